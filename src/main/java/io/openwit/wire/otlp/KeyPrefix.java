@@ -12,11 +12,6 @@ import io.openwit.wire.otlp.wire.Tags.KeyValueTag;
 /// tag of the key │ its length │ key │ tag of the value
 /// ```
 final class KeyPrefix {
-    /// Tags of the fields of a KeyValue.
-    private static final byte KEY = KeyValueTag.KEY;
-
-    private static final byte VALUE = KeyValueTag.VALUE;
-
     /// Number of bytes around the key: two tags and a length.
     private static final int AROUND_BYTES = 3;
 
@@ -38,10 +33,10 @@ final class KeyPrefix {
     KeyPrefix(byte[] source, int keyAt, int keyLength) {
         int size = keyLength + AROUND_BYTES;
         byte[] bytes = new byte[size + Bytes.SLACK];
-        bytes[0] = KEY;
+        bytes[0] = KeyValueTag.KEY;
         bytes[1] = (byte) keyLength;
         System.arraycopy(source, keyAt, bytes, 2, keyLength);
-        bytes[size - 1] = VALUE;
+        bytes[size - 1] = KeyValueTag.VALUE;
         length = keyLength <= Byte.MAX_VALUE ? size : Integer.MAX_VALUE / 2;
         first = LittleEndian.getLong(bytes, 0);
         last = LittleEndian.getLong(bytes, Math.max(0, size - WORD));

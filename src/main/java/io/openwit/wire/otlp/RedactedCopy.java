@@ -108,8 +108,7 @@ final class RedactedCopy {
             row.values.open(content, 1);
             values.value(tag, ofBody, 1, out);
         } else {
-            out.putVarint(Integer.toUnsignedLong(tag));
-            int start = out.openMessage();
+            int start = out.openMessage(tag);
             message(message, content, inside, out);
             out.closeMessage(start);
         }

@@ -28,9 +28,8 @@ final class RedactedValues {
     ///
     /// @param verdict on its key; it is not dropped
     void entry(int tag, Verdict verdict, int depth, ByteSink out) throws MalformedRequestException {
-        out.putVarint(Integer.toUnsignedLong(tag));
-        int start = out.openShort();
-        sized(KeyValueTag.KEY, wire.bytes(), values.key, out);
+        int start = out.openShort(tag);
+        out.putField(KeyValueTag.KEY, wire.bytes(), values.key);
         if (verdict.isHashed() && values.letter != 'n') {
             hash(out);
         } else {
@@ -45,20 +44,18 @@ final class RedactedValues {
                 AnyValues.isNested(letter) ? values.rendered(letter, values.content, texts, null) : values.content;
         byte[] hash = row.hashedValues.of(letter, content, texts);
         texts.truncate(0);
-        out.putTag(KeyValueTag.VALUE);
-        int start = out.openShort();
-        sized(ValueTag.STRING_VALUE, hash, Slice.of(0, TextHashes.LENGTH), out);
+        int start = out.openShort(KeyValueTag.VALUE);
+        out.putField(ValueTag.STRING_VALUE, hash, Slice.of(0, TextHashes.LENGTH));
         out.closeShort(start);
     }
 
     /// Writes the AnyValue that [AnyValues#open] has opened.
     void value(int tag, Verdict owner, int depth, ByteSink out) throws MalformedRequestException {
         long content = values.content;
-        out.putVarint(Integer.toUnsignedLong(tag));
-        int start = out.openShort();
+        int start = out.openShort(tag);
         switch (values.letter) {
             case 's' -> text(ValueTag.STRING_VALUE, content, owner, out);
-            case 'x' -> sized(ValueTag.BYTES_VALUE, wire.bytes(), content, out);
+            case 'x' -> out.putField(ValueTag.BYTES_VALUE, wire.bytes(), content);
             case 'a' -> elements(ValueTag.ARRAY_VALUE, content, owner, depth + 1, out);
             case 'k' -> elements(ValueTag.KVLIST_VALUE, content, owner, depth + 1, out);
             case 'b', 'i' -> {
@@ -79,16 +76,15 @@ final class RedactedValues {
     void text(int tag, long content, Verdict owner, ByteSink out) throws MalformedRequestException {
         Bytes redacted = row.redacted(content, owner, ByteSink.MAX_BYTES);
         if (redacted == null) {
-            sized(tag, wire.bytes(), content, out);
+            out.putField(tag, wire.bytes(), content);
         } else {
-            sized(tag, redacted.array(), Slice.of(0, redacted.size()), out);
+            out.putField(tag, redacted.array(), Slice.of(0, redacted.size()));
         }
     }
 
     private void elements(int tag, long content, Verdict owner, int depth, ByteSink out)
             throws MalformedRequestException {
-        out.putTag(tag);
-        int start = out.openShort();
+        int start = out.openShort(tag);
         long first = wire.first(ArrayTag.VALUES, content);
         for (long element = first; element != 0; element = wire.after(element, ArrayTag.VALUES, content)) {
             if (tag == ValueTag.ARRAY_VALUE) {
@@ -103,11 +99,5 @@ final class RedactedValues {
             }
         }
         out.closeShort(start);
-    }
-
-    private static void sized(int tag, byte[] source, long content, ByteSink out) throws MalformedRequestException {
-        out.putTag(tag);
-        out.putVarint(Slice.length(content));
-        out.put(source, Slice.at(content), Slice.length(content));
     }
 }

@@ -157,8 +157,7 @@ public final class RejectedRows {
         int before = out.length();
         int copiedBefore = copied;
         try {
-            out.putTag(tag);
-            int start = out.openMessage();
+            int start = out.openMessage(tag);
             copy(type.inside(tag), level + 1, Slice.at(content), Slice.end(content));
             out.closeMessage(start);
         } catch (LargeRequestException e) {

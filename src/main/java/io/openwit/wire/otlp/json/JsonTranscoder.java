@@ -12,6 +12,8 @@ import io.openwit.wire.otlp.wire.MalformedRequestException;
 import io.openwit.wire.otlp.wire.OtlpMessages;
 import io.openwit.wire.otlp.wire.OtlpMessages.Field;
 import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
+import io.openwit.wire.otlp.wire.Tags.KeyValueTag;
+import io.openwit.wire.otlp.wire.Tags.ValueTag;
 import io.openwit.wire.otlp.wire.UnknownFields;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -50,14 +52,6 @@ public final class JsonTranscoder {
     private static final Tokens INT_VALUE = Tokens.of(",\"value\":{\"intValue\":");
     private static final Tokens DOUBLE_VALUE = Tokens.of(",\"value\":{\"doubleValue\":");
     private static final Tokens END = Tokens.of("}}");
-
-    /// Tags of KeyValue and AnyValue on the wire.
-    private static final int KEY_TAG = 10;
-
-    private static final int VALUE_TAG = 18;
-    private static final int STRING_TAG = 10;
-    private static final int INT_TAG = 24;
-    private static final int DOUBLE_TAG = 33;
 
     private final JsonText json = new JsonText();
     private final JsonMembers members = new JsonMembers(json);
@@ -199,8 +193,7 @@ public final class JsonTranscoder {
                 tagged(field, depth, out);
             } while (json.take(','));
         } else {
-            out.putTag(field.tag());
-            int packed = out.openMessage();
+            int packed = out.openMessage(field.tag());
             do {
                 value(field, depth, out);
             } while (json.take(','));
@@ -279,9 +272,9 @@ public final class JsonTranscoder {
         int from = json.position();
         int start = out.length();
         if (json.take(KEY) && json.next() == '"') {
-            out.put(KEY_TAG);
+            out.put(KeyValueTag.KEY);
             string(out);
-            out.put(VALUE_TAG);
+            out.put(KeyValueTag.VALUE);
             int value = out.openShort();
             if (scalar(out) && json.take(END)) {
                 out.closeShort(value);
@@ -298,19 +291,19 @@ public final class JsonTranscoder {
             if (json.next() != '"') {
                 return false;
             }
-            out.put(STRING_TAG);
+            out.put(ValueTag.STRING_VALUE);
             string(out);
         } else if (json.take(INT_VALUE)) {
             if (json.next() == 'n') {
                 return false;
             }
-            out.put(INT_TAG);
+            out.put(ValueTag.INT_VALUE);
             out.putVarint(json.integer(true, out));
         } else if (json.take(DOUBLE_VALUE)) {
             if (json.next() == 'n') {
                 return false;
             }
-            out.put(DOUBLE_TAG);
+            out.put(ValueTag.DOUBLE_VALUE);
             out.putFixed64(Double.doubleToRawLongBits(json.number(out)));
         } else {
             return false;

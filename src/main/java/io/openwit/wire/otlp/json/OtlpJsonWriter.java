@@ -1,7 +1,5 @@
 package io.openwit.wire.otlp.json;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
@@ -15,6 +13,7 @@ import io.openwit.wire.otlp.wire.Wire;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Converts OTLP protobuf to OTLP JSON: the reverse of [JsonTranscoder]. Reused; not thread-safe.
@@ -27,8 +26,6 @@ import org.jspecify.annotations.Nullable;
 public final class OtlpJsonWriter {
     /// Deepest nesting of AnyValues.
     private static final int MAX_DEPTH = 256;
-
-    private static final byte[] ESCAPES = "0123456789abcdef".getBytes(US_ASCII);
 
     private final Wire wire = new Wire();
     private ByteSink out = new ByteSink(1);
@@ -71,7 +68,6 @@ public final class OtlpJsonWriter {
             at = wire.skip(head, end);
         }
         out.put('{');
-        boolean first = true;
         for (int number = 1; number <= MessageType.MAX_NUMBER; number++) {
             Field field = type.field(number);
             if (field == null || field.oneof() && field != chosen) {
@@ -80,9 +76,9 @@ public final class OtlpJsonWriter {
             // A member of a oneof is not merged with values from before another member replaced it.
             int start = field.oneof() ? chosenFrom : from;
             if (field.repeated()) {
-                first = array(type, field, start, end, inside, first);
+                array(type, field, start, end, inside);
             } else {
-                first = single(type, field, start, end, inside, first);
+                single(type, field, start, end, inside);
             }
         }
         out.put('}');
@@ -96,9 +92,8 @@ public final class OtlpJsonWriter {
         return fits ? field : null;
     }
 
-    private boolean array(MessageType type, Field field, int from, int end, int depth, boolean first)
-            throws MalformedRequestException {
-        boolean none = true;
+    private void array(MessageType type, Field field, int from, int end, int depth) throws MalformedRequestException {
+        int before = out.length();
         for (int at = from; at < end;) {
             long head = wire.head(at, end);
             at = Wire.behind(head);
@@ -108,33 +103,31 @@ public final class OtlpJsonWriter {
                 long packed = wire.slice(at, end);
                 at = Slice.at(packed);
                 while (at < Slice.end(packed)) {
-                    none = element(field, none, first);
+                    element(field, before);
                     at = value(field, at, Slice.end(packed), depth);
                 }
             } else {
-                none = element(field, none, first);
+                element(field, before);
                 at = value(field, at, end, depth);
             }
         }
-        if (!none) {
+        if (out.length() > before) {
             out.put(']');
         }
-        return first && none;
     }
 
-    private boolean element(Field field, boolean none, boolean first) throws MalformedRequestException {
-        if (none) {
-            name(field, first);
+    /// @param before the length of the JSON before the array
+    private void element(Field field, int before) throws MalformedRequestException {
+        if (out.length() == before) {
+            name(field);
             out.put('[');
         } else {
             out.put(',');
         }
-        return false;
     }
 
     /// Writes a field that is not repeated. The last value wins; messages are merged.
-    private boolean single(MessageType type, Field field, int from, int end, int depth, boolean first)
-            throws MalformedRequestException {
+    private void single(MessageType type, Field field, int from, int end, int depth) throws MalformedRequestException {
         long found = 0;
         for (int at = from; at < end;) {
             long head = wire.head(at, end);
@@ -151,25 +144,22 @@ public final class OtlpJsonWriter {
             }
         }
         if (found == 0) {
-            return first;
+            return;
         }
-        name(field, first);
+        name(field);
         MessageType message = field.message();
         if (message == null) {
             value(field, Slice.at(found), Slice.end(found), depth);
         } else {
             message(message, Slice.at(found), Slice.end(found), depth);
         }
-        return false;
     }
 
-    private void name(Field field, boolean first) throws MalformedRequestException {
-        if (!first) {
+    private void name(Field field) throws MalformedRequestException {
+        if (out.array()[out.length() - 1] != '{') {
             out.put(',');
         }
-        out.put('"');
-        out.put(field.nameBytes(), 0, field.nameBytes().length);
-        out.put('"');
+        quoted(field.name());
         out.put(':');
     }
 
@@ -177,48 +167,19 @@ public final class OtlpJsonWriter {
     ///
     /// @return the position after it
     private int value(Field field, int at, int end, int depth) throws MalformedRequestException {
+        int wireType = field.kind().wireType;
+        int behind = wire.skipValue(wireType, at, end);
+        int content = wireType == 2 ? Slice.at(wire.slice(at, end)) : at;
+        byte[] bytes = wire.bytes();
         switch (field.kind()) {
-            case STRING -> {
-                long text = wire.slice(at, end);
-                string(Slice.at(text), Slice.length(text));
-                return Slice.end(text);
-            }
-            case HEX -> {
-                long id = wire.slice(at, end);
-                quoted(HexFormat.of().formatHex(wire.bytes(), Slice.at(id), Slice.end(id)));
-                return Slice.end(id);
-            }
-            case BASE64 -> {
-                long content = wire.slice(at, end);
-                byte[] bytes = Arrays.copyOfRange(wire.bytes(), Slice.at(content), Slice.end(content));
-                quoted(Base64.getEncoder().encodeToString(bytes));
-                return Slice.end(content);
-            }
-            case MESSAGE -> {
-                long content = wire.slice(at, end);
-                MessageType message = field.message();
-                if (message == null) {
-                    throw new IllegalStateException("the field " + field.name() + " has no message type");
-                }
-                message(message, Slice.at(content), Slice.end(content), depth);
-                return Slice.end(content);
-            }
-            case FIXED32 -> {
-                ascii(Integer.toUnsignedString(wire.fixed32(at, end)));
-                return at + 4;
-            }
-            case FIXED64 -> {
-                quoted(Long.toUnsignedString(wire.fixed64(at, end)));
-                return at + 8;
-            }
-            case SFIXED64 -> {
-                quoted(Long.toString(wire.fixed64(at, end)));
-                return at + 8;
-            }
-            case DOUBLE -> {
-                number(Double.longBitsToDouble(wire.fixed64(at, end)));
-                return at + 8;
-            }
+            case STRING -> string(content, behind - content);
+            case HEX -> quoted(HexFormat.of().formatHex(bytes, content, behind));
+            case BASE64 -> quoted(Base64.getEncoder().encodeToString(Arrays.copyOfRange(bytes, content, behind)));
+            case MESSAGE -> message(Objects.requireNonNull(field.message()), content, behind, depth);
+            case FIXED32 -> ascii(Integer.toUnsignedString(wire.fixed32(at, end)));
+            case FIXED64 -> quoted(Long.toUnsignedString(wire.fixed64(at, end)));
+            case SFIXED64 -> quoted(Long.toString(wire.fixed64(at, end)));
+            case DOUBLE -> number(Double.longBitsToDouble(wire.fixed64(at, end)));
             case BOOL -> ascii(wire.varint(at, end) != 0 ? "true" : "false");
             case ENUM, INT32 -> ascii(Integer.toString((int) wire.varint(at, end)));
             case INT64 -> quoted(Long.toString(wire.varint(at, end)));
@@ -226,7 +187,7 @@ public final class OtlpJsonWriter {
             case UINT64 -> quoted(Long.toUnsignedString(wire.varint(at, end)));
             case SINT32 -> ascii(Integer.toString(Wire.zigZag(wire.varint(at, end))));
         }
-        return wire.next;
+        return behind;
     }
 
     private void number(double value) throws MalformedRequestException {
@@ -277,11 +238,7 @@ public final class OtlpJsonWriter {
                 case '\n' -> out.put('n');
                 case '\r' -> out.put('r');
                 case '\t' -> out.put('t');
-                default -> {
-                    ascii("u00");
-                    out.put(ESCAPES[c >>> 4]);
-                    out.put(ESCAPES[c & 15]);
-                }
+                default -> ascii("u00" + HexFormat.of().toHexDigits(c));
             }
         }
         out.put(text, plainFrom, end - plainFrom);

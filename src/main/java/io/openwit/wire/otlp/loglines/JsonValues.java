@@ -5,22 +5,14 @@ import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.JsonText;
 import io.openwit.wire.otlp.wire.LargeRequestException;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.Tags.ArrayTag;
+import io.openwit.wire.otlp.wire.Tags.KeyValueTag;
+import io.openwit.wire.otlp.wire.Tags.KvlistTag;
+import io.openwit.wire.otlp.wire.Tags.ValueTag;
 
 /// Converts any JSON value to an AnyValue of OTLP without loss. It also reads `NaN`, `Infinity` and `-Infinity`, which
 /// Python writes. Not thread-safe.
 final class JsonValues {
-    /// Tags of the fields of a KeyValue.
-    static final int KEY = 10;
-    static final int VALUE = 18;
-
-    private static final int STRING_VALUE = 10;
-    private static final int BOOL_VALUE = 16;
-    private static final int INT_VALUE = 24;
-    private static final int DOUBLE_VALUE = 33;
-    private static final int ARRAY_VALUE = 42;
-    private static final int KVLIST_VALUE = 50;
-    private static final int ELEMENT = 10;
-
     private final JsonText json;
     private boolean bytesAreText;
 
@@ -65,25 +57,22 @@ final class JsonValues {
         }
         switch (json.next()) {
             case '"' -> {
-                out.putTag(STRING_VALUE);
-                int start = out.openShort();
+                int start = out.openShort(ValueTag.STRING_VALUE);
                 json.string(out);
                 out.closeShort(start);
             }
             case '{' -> {
-                out.putTag(KVLIST_VALUE);
-                int start = out.openMessage();
-                entries(ELEMENT, out, depth + 1);
+                int start = out.openMessage(ValueTag.KVLIST_VALUE);
+                entries(KvlistTag.VALUES, out, depth + 1);
                 out.closeMessage(start);
             }
             case '[' -> {
-                out.putTag(ARRAY_VALUE);
-                int start = out.openMessage();
+                int start = out.openMessage(ValueTag.ARRAY_VALUE);
                 elements(out, depth + 1);
                 out.closeMessage(start);
             }
             case 't', 'f' -> {
-                out.putTag(BOOL_VALUE);
+                out.putTag(ValueTag.BOOL_VALUE);
                 out.put(json.bool() ? 1 : 0);
             }
             case 'n' -> {
@@ -99,8 +88,7 @@ final class JsonValues {
     private boolean takeBytes(ByteSink out) throws MalformedRequestException {
         int at = json.position();
         int before = out.length();
-        out.putTag(STRING_VALUE);
-        int start = out.openShort();
+        int start = out.openShort(ValueTag.STRING_VALUE);
         boolean goesOn = json.take('[');
         while (goesOn && json.next() >= '0' && json.next() <= '9') {
             double number = json.number(out);
@@ -125,7 +113,7 @@ final class JsonValues {
             int at = json.position();
             try {
                 long number = json.integer(true, out);
-                out.putTag(INT_VALUE);
+                out.putTag(ValueTag.INT_VALUE);
                 out.putVarint(number);
                 return;
             } catch (LargeRequestException e) {
@@ -136,43 +124,29 @@ final class JsonValues {
         }
         double special = json.nonFinite();
         double number = special != 0 ? special : json.number(out);
-        out.putTag(DOUBLE_VALUE);
+        out.putTag(ValueTag.DOUBLE_VALUE);
         out.putFixed64(Double.doubleToRawLongBits(number));
     }
 
     private void elements(ByteSink out, int depth) throws MalformedRequestException {
-        json.expect('[');
-        if (json.take(']')) {
-            return;
-        }
-        do {
-            out.putTag(ELEMENT);
-            int start = out.openMessage();
+        for (boolean more = json.begins('[', ']'); more; more = json.continues(']')) {
+            int start = out.openMessage(ArrayTag.VALUES);
             value(out, depth);
             out.closeMessage(start);
-        } while (json.take(','));
-        json.expect(']');
+        }
     }
 
     private void entries(int tag, ByteSink out, int depth) throws MalformedRequestException {
-        json.expect('{');
-        if (json.take('}')) {
-            return;
-        }
-        do {
-            out.putTag(tag);
-            int entry = out.openMessage();
-            out.putTag(KEY);
-            int key = out.openShort();
+        for (boolean more = json.begins('{', '}'); more; more = json.continues('}')) {
+            int entry = out.openMessage(tag);
+            int key = out.openShort(KeyValueTag.KEY);
             json.string(out);
             out.closeShort(key);
             json.expect(':');
-            out.putTag(VALUE);
-            int value = out.openMessage();
+            int value = out.openMessage(KeyValueTag.VALUE);
             value(out, depth);
             out.closeMessage(value);
             out.closeMessage(entry);
-        } while (json.take(','));
-        json.expect('}');
+        }
     }
 }

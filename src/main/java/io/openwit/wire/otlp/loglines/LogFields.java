@@ -9,22 +9,15 @@ import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.JsonText;
 import io.openwit.wire.otlp.wire.LargeRequestException;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.Tags.KeyValueTag;
+import io.openwit.wire.otlp.wire.Tags.LogTag;
+import io.openwit.wire.otlp.wire.Tags.ResourceTag;
+import io.openwit.wire.otlp.wire.Tags.ValueTag;
 import java.util.Arrays;
 
 /// The fields that a log line has besides its attributes. Each field takes the value of the member with the lowest
 /// rank. Reused; not thread-safe.
 final class LogFields {
-    /// Protobuf tags of a LogRecord, and of an AnyValue's string.
-    private static final int TIME = 9;
-
-    private static final int SEVERITY = 16;
-    private static final int SEVERITY_TEXT = 26;
-    private static final int BODY = 42;
-    private static final int TRACE_ID = 74;
-    private static final int SPAN_ID = 82;
-    private static final int STRING = 10;
-
-    private static final int RESOURCE_ATTRIBUTE = 10;
     private static final byte[] SERVICE_NAME = "service.name".getBytes(UTF_8);
 
     private static final int FIELDS = Field.values().length;
@@ -146,7 +139,7 @@ final class LogFields {
         }
         byte[] from = bodyIn.array();
         int at = Slice.at(body);
-        if (from[at] != STRING) {
+        if (from[at] != ValueTag.STRING_VALUE) {
             return NO_TEXT;
         }
         at = behindLength(from, at);
@@ -188,7 +181,7 @@ final class LogFields {
     }
 
     private boolean takeBody(Name name, ByteSink in, long value) {
-        boolean isText = Slice.length(value) > 0 && in.array()[Slice.at(value)] == STRING;
+        boolean isText = Slice.length(value) > 0 && in.array()[Slice.at(value)] == ValueTag.STRING_VALUE;
         if (Slice.length(value) == 0 || name.guarded() && !isText) {
             return false;
         }
@@ -230,7 +223,7 @@ final class LogFields {
     }
 
     private boolean takeResource() throws MalformedRequestException {
-        values.writeEntries(RESOURCE_ATTRIBUTE, resource);
+        values.writeEntries(ResourceTag.ATTRIBUTES, resource);
         return true;
     }
 
@@ -261,38 +254,31 @@ final class LogFields {
     }
 
     private void putService() throws MalformedRequestException {
-        resource.putTag(RESOURCE_ATTRIBUTE);
-        int attribute = resource.openMessage();
-        resource.putTag(JsonValues.KEY);
-        resource.putVarint(SERVICE_NAME.length);
-        resource.put(SERVICE_NAME, 0, SERVICE_NAME.length);
-        resource.putTag(JsonValues.VALUE);
-        int value = resource.openMessage();
-        putText(STRING, Field.SERVICE, resource);
+        int attribute = resource.openMessage(ResourceTag.ATTRIBUTES);
+        resource.putField(KeyValueTag.KEY, SERVICE_NAME, Slice.of(0, SERVICE_NAME.length));
+        int value = resource.openMessage(KeyValueTag.VALUE);
+        putText(ValueTag.STRING_VALUE, Field.SERVICE, resource);
         resource.closeMessage(value);
         resource.closeMessage(attribute);
     }
 
     private void putText(int tag, Field field, ByteSink out) throws MalformedRequestException {
-        long slice = text[field.ordinal()];
-        out.putTag(tag);
-        out.putVarint(Slice.length(slice));
-        out.put(texts.array(), Slice.at(slice), Slice.length(slice));
+        out.putField(tag, texts.array(), text[field.ordinal()]);
     }
 
     /// Writes the fields that a LogRecord has before its attributes.
     void writeHead(ByteSink out) throws MalformedRequestException {
         if (has(Field.TIME)) {
-            out.putTag(TIME);
+            out.putTag(LogTag.TIME_UNIX_NANO);
             out.putFixed64(time);
         }
         int severity = level.severity();
         if (severity > 0) {
-            out.putTag(SEVERITY);
+            out.putTag(LogTag.SEVERITY_NUMBER);
             out.putVarint(severity);
         }
         if (has(Field.SEVERITY) && !level.isSeverityNumber()) {
-            putText(SEVERITY_TEXT, Field.SEVERITY, out);
+            putText(LogTag.SEVERITY_TEXT, Field.SEVERITY, out);
         }
         if (has(Field.BODY)) {
             putBody(out);
@@ -302,10 +288,10 @@ final class LogFields {
     /// Writes the fields that a LogRecord has after its attributes.
     void writeIds(ByteSink out) throws MalformedRequestException {
         if (has(Field.TRACE_ID)) {
-            putText(TRACE_ID, Field.TRACE_ID, out);
+            putText(LogTag.TRACE_ID, Field.TRACE_ID, out);
         }
         if (has(Field.SPAN_ID)) {
-            putText(SPAN_ID, Field.SPAN_ID, out);
+            putText(LogTag.SPAN_ID, Field.SPAN_ID, out);
         }
     }
 
@@ -322,14 +308,13 @@ final class LogFields {
         byte[] from = bodyIn.array();
         int at = Slice.at(body);
         int end = Slice.end(body);
-        out.putTag(BODY);
-        int value = out.openShort();
+        int value = out.openShort(LogTag.BODY);
         if (bodyIsLine) {
             // Docker keeps the end of the line in the text.
             at = behindLength(from, at);
             end -= end > at && from[end - 1] == '\n' ? 1 : 0;
             end -= end > at && from[end - 1] == '\r' ? 1 : 0;
-            out.putTag(STRING);
+            out.putTag(ValueTag.STRING_VALUE);
             out.putVarint(end - at);
         }
         out.put(from, at, end - at);

@@ -8,6 +8,8 @@ import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.JsonText;
 import io.openwit.wire.otlp.wire.LargeRequestException;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.Tags.KeyValueTag;
+import io.openwit.wire.otlp.wire.Tags.LogTag;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -17,9 +19,6 @@ import org.jspecify.annotations.Nullable;
 /// and the attribute is left out. An object remains an attribute as a whole, even if a field has taken the value of one
 /// of its members. No field takes a value that the operator's rules drop or hash, so the rules find it as an attribute.
 final class LogLine {
-    /// Protobuf tag of a LogRecord's attributes.
-    private static final int ATTRIBUTE = 50;
-
     private final JsonText json;
     private final JsonValues values;
     private final LineSecrets secrets;
@@ -115,12 +114,8 @@ final class LogLine {
 
     private void object() throws MalformedRequestException {
         merged = 0;
-        json.expect('{');
-        if (!json.take('}')) {
-            do {
-                member();
-            } while (json.take(','));
-            json.expect('}');
+        for (boolean more = json.begins('{', '}'); more; more = json.continues('}')) {
+            member();
         }
     }
 
@@ -167,10 +162,8 @@ final class LogLine {
     /// Reads a member of the line as an attribute, and offers its value to the fields.
     private void member() throws MalformedRequestException {
         int from = attributes.length();
-        attributes.putTag(ATTRIBUTE);
-        int attribute = attributes.openMessage();
-        attributes.putTag(JsonValues.KEY);
-        int key = attributes.openShort();
+        int attribute = attributes.openMessage(LogTag.ATTRIBUTES);
+        int key = attributes.openShort(KeyValueTag.KEY);
         json.string(attributes);
         String name = LogNames.plain("", attributes.array(), key, attributes.length() - key);
         Verdict verdict = secrets.of(null, attributes, key);
@@ -185,8 +178,7 @@ final class LogLine {
             hasArrayOfObjects |= json.take('[') && json.next() == '{';
             json.goTo(at);
         }
-        attributes.putTag(JsonValues.VALUE);
-        int value = attributes.openMessage();
+        int value = attributes.openMessage(KeyValueTag.VALUE);
         values.write(attributes);
         attributes.closeMessage(value);
         attributes.closeMessage(attribute);

@@ -1,19 +1,15 @@
 package io.openwit.wire.otlp.loglines;
 
+import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.Tags.EntryTag;
+import io.openwit.wire.otlp.wire.Tags.RequestTag;
 import java.util.Arrays;
 
 /// Writes log lines as the records of an OTLP request. Consecutive records with the same resource share its messages.
 /// Reused; not thread-safe.
 final class LogRequest {
-    /// Protobuf tags.
-    private static final int RESOURCE_LOGS = 10;
-
-    private static final int RESOURCE = 10;
-    private static final int SCOPE_LOGS = 18;
-    private static final int RECORD = 18;
-
     /// Resource of the records before. Its messages are still open in the request if `open` is set.
     private byte[] openResource = {};
 
@@ -32,17 +28,12 @@ final class LogRequest {
         if (!open || !Arrays.equals(openResource, 0, openResource.length, resource.array(), 0, resource.length())) {
             close(out);
             openResource = Arrays.copyOf(resource.array(), resource.length());
-            out.putTag(RESOURCE_LOGS);
-            openLogs = out.openMessage();
-            out.putTag(RESOURCE);
-            out.putVarint(openResource.length);
-            out.put(openResource, 0, openResource.length);
-            out.putTag(SCOPE_LOGS);
-            openScope = out.openMessage();
+            openLogs = out.openMessage(RequestTag.RESOURCE_ENTRIES);
+            out.putField(EntryTag.ENVELOPE, openResource, Slice.of(0, openResource.length));
+            openScope = out.openMessage(EntryTag.CONTENT);
             open = true;
         }
-        out.putTag(RECORD);
-        int record = out.openShort();
+        int record = out.openShort(EntryTag.CONTENT);
         line.write(out);
         out.closeShort(record);
     }

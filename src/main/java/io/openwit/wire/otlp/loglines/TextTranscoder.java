@@ -1,27 +1,22 @@
 package io.openwit.wire.otlp.loglines;
 
+import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.Tags.EntryTag;
+import io.openwit.wire.otlp.wire.Tags.LogTag;
+import io.openwit.wire.otlp.wire.Tags.RequestTag;
+import io.openwit.wire.otlp.wire.Tags.ValueTag;
 
 /// Converts plain text to an OTLP request of log records. Each line that is not blank is the body of a record,
 /// without the NULs at its start.
 final class TextTranscoder {
-    /// Protobuf tags of an AnyValue's string and of the messages around it.
-    private static final int STRING = 10;
-
-    private static final int BODY = 42;
-    private static final int RECORD = 18;
-    private static final int SCOPE_LOGS = 18;
-    private static final int RESOURCE_LOGS = 10;
-
     private TextTranscoder() {}
 
     /// Appends the lines from `start` to `end` to a request.
     static void append(byte[] text, int start, int end, ByteSink out) throws MalformedRequestException {
-        out.putTag(RESOURCE_LOGS);
-        int logs = out.openMessage();
-        out.putTag(SCOPE_LOGS);
-        int scope = out.openMessage();
+        int logs = out.openMessage(RequestTag.RESOURCE_ENTRIES);
+        int scope = out.openMessage(EntryTag.CONTENT);
         for (int from = start; from < end;) {
             while (from < end && text[from] == 0) {
                 from++;
@@ -44,13 +39,9 @@ final class TextTranscoder {
     }
 
     private static void record(byte[] text, int from, int end, ByteSink out) throws MalformedRequestException {
-        out.putTag(RECORD);
-        int record = out.openShort();
-        out.putTag(BODY);
-        int body = out.openShort();
-        out.putTag(STRING);
-        out.putVarint(end - from);
-        out.put(text, from, end - from);
+        int record = out.openShort(EntryTag.CONTENT);
+        int body = out.openShort(LogTag.BODY);
+        out.putField(ValueTag.STRING_VALUE, text, Slice.of(from, end - from));
         out.closeShort(body);
         out.closeShort(record);
     }

@@ -1,6 +1,7 @@
 package io.openwit.wire.otlp.wire;
 
 import io.openwit.wire.columnar.bytes.LittleEndian;
+import io.openwit.wire.columnar.bytes.Slice;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -142,6 +143,15 @@ public final class ByteSink {
         bytes[length++] = (byte) rest;
     }
 
+    /// Writes a whole field with a length.
+    ///
+    /// @param content a [Slice] of `from`
+    public void putField(int tag, byte[] from, long content) throws MalformedRequestException {
+        putTag(tag);
+        putVarint(Slice.length(content));
+        put(from, Slice.at(content), Slice.length(content));
+    }
+
     public void putFixed32(int value) throws MalformedRequestException {
         ensure(4);
         LittleEndian.putInt(bytes, length, value);
@@ -163,6 +173,12 @@ public final class ByteSink {
         return length;
     }
 
+    /// Like [#openMessage()], after the tag of its field.
+    public int openMessage(int tag) throws MalformedRequestException {
+        putTag(tag);
+        return openMessage();
+    }
+
     public void closeMessage(int start) {
         int size = length - start;
         bytes[start - 4] = (byte) (size | 0x80);
@@ -177,6 +193,12 @@ public final class ByteSink {
     public int openShort() throws MalformedRequestException {
         ensure(1);
         return ++length;
+    }
+
+    /// Like [#openShort()], after the tag of its field.
+    public int openShort(int tag) throws MalformedRequestException {
+        putTag(tag);
+        return openShort();
     }
 
     public void closeShort(int start) throws MalformedRequestException {

@@ -170,30 +170,20 @@ public final class JsonMembers {
 
     private void skipObject(ByteSink scratch, int depth) throws MalformedRequestException {
         checkDepth(depth);
-        json.expect('{');
-        if (json.take('}')) {
-            return;
-        }
         int entered = enterObject();
-        do {
+        for (boolean more = json.begins('{', '}'); more; more = json.continues('}')) {
             name();
             unknownName(entered);
             skip(scratch, depth + 1);
-        } while (json.take(','));
+        }
         leaveObject(entered);
-        json.expect('}');
     }
 
     private void skipArray(ByteSink scratch, int depth) throws MalformedRequestException {
         checkDepth(depth);
-        json.expect('[');
-        if (json.take(']')) {
-            return;
-        }
-        do {
+        for (boolean more = json.begins('[', ']'); more; more = json.continues(']')) {
             skip(scratch, depth + 1);
-        } while (json.take(','));
-        json.expect(']');
+        }
     }
 
     private void checkDepth(int depth) throws MalformedRequestException {

@@ -115,6 +115,25 @@ public final class JsonText {
         }
     }
 
+    /// Reads the opening bracket of an array or object, and the closing one if it follows at once.
+    ///
+    /// @return whether an element or member comes next
+    public boolean begins(char opening, char closing) throws MalformedRequestException {
+        expect(opening);
+        return !take(closing);
+    }
+
+    /// Reads the comma or the closing bracket after an element or member.
+    ///
+    /// @return whether another one comes next
+    public boolean continues(char closing) throws MalformedRequestException {
+        if (take(',')) {
+            return true;
+        }
+        expect(closing);
+        return false;
+    }
+
     public void expectEnd() throws MalformedRequestException {
         if (next() != END) {
             throw malformed("unexpected text after the end");

@@ -285,7 +285,14 @@ public final class Wire {
         if (tag >>> 3 == 0) {
             throw malformed("a field has the number 0", at);
         }
-        return switch (tag & 7) {
+        return (tag & 7) == 3 ? group(tag, at, end, groups + 1) : skipValue(tag & 7, at, end);
+    }
+
+    /// Skips a value that follows a tag or is part of a packed field.
+    ///
+    /// @return the position after it
+    public int skipValue(int wireType, int at, int end) throws MalformedRequestException {
+        return switch (wireType) {
             case 0 -> {
                 varint(at, end);
                 yield next;
@@ -295,12 +302,11 @@ public final class Wire {
                 yield at + 8;
             }
             case 2 -> Slice.end(slice(at, end));
-            case 3 -> group(tag, at, end, groups + 1);
             case 5 -> {
                 fixed32(at, end);
                 yield at + 4;
             }
-            default -> throw malformed("a field has the unknown wire type " + (tag & 7), at);
+            default -> throw malformed("a field has the unknown wire type " + wireType, at);
         };
     }
 

@@ -93,13 +93,7 @@ public final class WireCheck {
     private void packed(Field field, int from, int end) throws MalformedRequestException {
         int at = from;
         while (at < end) {
-            if (field.kind().wireType == 0) {
-                wire.varint(at, end);
-                at = wire.next;
-            } else {
-                wire.fixed64(at, end);
-                at += 8;
-            }
+            at = wire.skipValue(field.kind().wireType, at, end);
         }
     }
 }

@@ -15,13 +15,13 @@ import java.util.Arrays;
 /// Rows of other writers have no types. Their values are written as what they are, and a struct like a map with the
 /// names of its members as keys.
 final class AttributesWriter {
-    private final FieldWriter out;
-    private final ValueWriter values;
-    private final PlainValues plain;
+    final FieldWriter out;
+    final ValueWriter values;
+    final PlainValues plain;
 
-    AttributesWriter(FieldWriter out, ValueWriter values) {
+    AttributesWriter(FieldWriter out) {
         this.out = out;
-        this.values = values;
+        values = new ValueWriter(out);
         plain = new PlainValues(out);
     }
 

@@ -37,8 +37,7 @@ final class FieldWriter {
     ///
     /// @return the argument for [#closeMessage]
     int openMessage(int number) throws MalformedRequestException {
-        out.putTag(number << 3 | BYTES);
-        return out.openShort();
+        return out.openShort(number << 3 | BYTES);
     }
 
     void closeMessage(int start) throws MalformedRequestException {
@@ -46,9 +45,7 @@ final class FieldWriter {
     }
 
     void bytes(int number, byte[] from, int offset, int length) throws MalformedRequestException {
-        out.putTag(number << 3 | BYTES);
-        out.putVarint(length);
-        out.put(from, offset, length);
+        out.putField(number << 3 | BYTES, from, Slice.of(offset, length));
     }
 
     void varint(int number, long value) throws MalformedRequestException {

@@ -9,43 +9,23 @@ import io.openwit.wire.otlp.wire.MalformedRequestException;
 /// too.
 ///
 /// Source: opentelemetry-proto 1.11, `LogRecord`.
-final class LogWriter implements RowWriter {
-    private final FieldWriter out;
-    private final ValueWriter values;
-    private final PlainValues plain;
-    private final AttributesWriter attributes;
-    private final OpenedColumn time;
-    private final OpenedColumn observedTime;
-    private final OpenedColumn severity;
-    private final OpenedColumn severityText;
-    private final OpenedColumn body;
-    private final OpenedColumn bodyType;
-    private final OpenedColumn traceId;
-    private final OpenedColumn spanId;
-    private final OpenedColumn flags;
-    private final OpenedColumn eventName;
-    private final OpenedColumn droppedAttributes;
-    private final OpenedColumn map;
-    private final OpenedColumn types;
+final class LogWriter extends MessageWriter implements RowWriter {
+    private final OpenedColumn time = column("time");
+    private final OpenedColumn observedTime = column("observed_time");
+    private final OpenedColumn severity = column("severity");
+    private final OpenedColumn severityText = column("severity_text");
+    private final OpenedColumn body = column("body");
+    private final OpenedColumn bodyType = column("body_type");
+    private final OpenedColumn traceId = column("trace_id");
+    private final OpenedColumn spanId = column("span_id");
+    private final OpenedColumn flags = column("flags");
+    private final OpenedColumn eventName = column("event_name");
+    private final OpenedColumn droppedAttributes = column("dropped_attributes");
+    private final OpenedColumn map = column("attributes");
+    private final OpenedColumn types = column("attributes_types");
 
-    LogWriter(SealedRows rows, FieldWriter out, ValueWriter values, AttributesWriter attributes) {
-        this.out = out;
-        this.values = values;
-        this.attributes = attributes;
-        plain = new PlainValues(out);
-        time = rows.column("time");
-        observedTime = rows.column("observed_time");
-        severity = rows.column("severity");
-        severityText = rows.column("severity_text");
-        body = rows.column("body");
-        bodyType = rows.column("body_type");
-        traceId = rows.column("trace_id");
-        spanId = rows.column("span_id");
-        flags = rows.column("flags");
-        eventName = rows.column("event_name");
-        droppedAttributes = rows.column("dropped_attributes");
-        map = rows.column("attributes");
-        types = rows.column("attributes_types");
+    LogWriter(SealedRows rows, AttributesWriter attributes) {
+        super(rows, attributes);
     }
 
     @Override
@@ -73,9 +53,9 @@ final class LogWriter implements RowWriter {
         }
         int value = out.openMessage(5);
         if (body.kind() != Kind.TEXT) {
-            plain.write(body, row);
+            attributes.plain.write(body, row);
         } else if (!body.isNull(row)) {
-            values.write(bodyLetter(row), body.bytes(), body.from(row), body.length(row));
+            attributes.values.write(bodyLetter(row), body.bytes(), body.from(row), body.length(row));
         }
         out.closeMessage(value);
     }

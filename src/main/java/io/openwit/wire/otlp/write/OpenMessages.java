@@ -2,12 +2,14 @@ package io.openwit.wire.otlp.write;
 
 import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
+import java.util.Arrays;
 
 /// The messages that enclose the row which is being written, from the resource inwards. It knows how large the request
 /// will be when they are closed. Not thread-safe.
 final class OpenMessages {
     private final FieldWriter out;
     private final SharedMessage[] messages;
+    private final Runs[] runs;
 
     /// For each open message: where its content begins, its first row, and the size of its tail.
     private final int[] starts;
@@ -29,6 +31,7 @@ final class OpenMessages {
     OpenMessages(FieldWriter out, SharedMessage... messages) {
         this.out = out;
         this.messages = messages;
+        runs = Arrays.stream(messages).map(message -> new Runs(message.shared)).toArray(Runs[]::new);
         starts = new int[messages.length];
         firstRows = new int[messages.length];
         tailBytes = new int[messages.length];
@@ -44,7 +47,7 @@ final class OpenMessages {
     void enter(int row) throws MalformedRequestException {
         sharedDepth = depth;
         for (int level = messages.length - 1; level >= 0; level--) {
-            if (messages[level].changes(lastRow, row)) {
+            if (runs[level].changes(lastRow, row)) {
                 sharedDepth = level;
             }
         }

@@ -22,17 +22,16 @@ public final class OtlpWriter {
 
     public OtlpWriter(SealedRows opened) {
         rowCount = opened.rows();
-        ValueWriter values = new ValueWriter(out);
-        AttributesWriter attributes = new AttributesWriter(out, values);
-        SharedMessage resource = new ResourceWriter(opened, out, attributes);
-        SharedMessage scope = new ScopeWriter(opened, out, attributes);
+        AttributesWriter attributes = new AttributesWriter(out);
+        SharedMessage resource = new ResourceWriter(opened, attributes);
+        SharedMessage scope = new ScopeWriter(opened, attributes);
         rows = switch (opened.signal()) {
-            case LOGS -> new LogWriter(opened, out, values, attributes);
-            case TRACES -> new SpanWriter(opened, out, attributes);
-            case METRICS -> new PointWriter(opened, out, attributes);
+            case LOGS -> new LogWriter(opened, attributes);
+            case TRACES -> new SpanWriter(opened, attributes);
+            case METRICS -> new PointWriter(opened, attributes);
         };
         around = rows instanceof PointWriter data
-                ? new OpenMessages(out, resource, scope, new MetricWriter(opened, out, attributes), data)
+                ? new OpenMessages(out, resource, scope, new MetricWriter(opened, attributes), data)
                 : new OpenMessages(out, resource, scope);
     }
 

@@ -10,14 +10,6 @@ import java.time.Instant;
 /// Writes the values of any column as AnyValues: numbers as numbers, lists as arrays, structs and maps as lists of
 /// KeyValues. Times, and integers beyond 63 bits, become text, because OTLP has no type for them. Not thread-safe.
 final class PlainValues {
-    private static final int STRING = 1;
-    private static final int BOOL = 2;
-    private static final int INT = 3;
-    private static final int DOUBLE = 4;
-    private static final int ARRAY = 5;
-    private static final int KVLIST = 6;
-    private static final int BYTES = 7;
-
     private final FieldWriter out;
 
     PlainValues(FieldWriter out) {
@@ -32,17 +24,17 @@ final class PlainValues {
         switch (column.kind()) {
             case NULL -> {
             }
-            case TEXT -> out.bytes(STRING, column.bytes(), column.from(at), column.length(at));
-            case BYTES -> out.bytes(BYTES, column.bytes(), column.from(at), column.length(at));
-            case BOOL -> out.varint(BOOL, column.bool(at) ? 1 : 0);
+            case TEXT -> out.bytes(ValueWriter.STRING, column.bytes(), column.from(at), column.length(at));
+            case BYTES -> out.bytes(ValueWriter.BYTES, column.bytes(), column.from(at), column.length(at));
+            case BOOL -> out.varint(ValueWriter.BOOL, column.bool(at) ? 1 : 0);
             case INTEGER -> {
                 if (column.isBeyondLong(at)) {
                     text(Long.toUnsignedString(column.number(at)));
                 } else {
-                    out.varint(INT, column.number(at));
+                    out.varint(ValueWriter.INT, column.number(at));
                 }
             }
-            case DOUBLE -> out.fixed64(DOUBLE, column.number(at));
+            case DOUBLE -> out.fixed64(ValueWriter.DOUBLE, column.number(at));
             case TIME -> {
                 if (column.number(at) == OpenedColumn.TIME_OUT_OF_RANGE) {
                     throw new MalformedRequestException("column " + column.name()
@@ -51,7 +43,7 @@ final class PlainValues {
                 text(Instant.ofEpochSecond(0, column.number(at)).toString());
             }
             case LIST -> {
-                int array = out.openMessage(ARRAY);
+                int array = out.openMessage(ValueWriter.ARRAY);
                 for (int i = column.first(at); i < column.end(at); i++) {
                     int element = out.openMessage(1);
                     write(column.elements(), i);
@@ -60,12 +52,12 @@ final class PlainValues {
                 out.closeMessage(array);
             }
             case STRUCT -> {
-                int list = out.openMessage(KVLIST);
+                int list = out.openMessage(ValueWriter.KVLIST);
                 members(1, column, at);
                 out.closeMessage(list);
             }
             case MAP -> {
-                int list = out.openMessage(KVLIST);
+                int list = out.openMessage(ValueWriter.KVLIST);
                 entries(1, column, at);
                 out.closeMessage(list);
             }
@@ -74,7 +66,7 @@ final class PlainValues {
 
     private void text(String value) throws MalformedRequestException {
         byte[] text = value.getBytes(UTF_8);
-        out.bytes(STRING, text, 0, text.length);
+        out.bytes(ValueWriter.STRING, text, 0, text.length);
     }
 
     /// Writes the entries of a map as KeyValues.
@@ -107,7 +99,7 @@ final class PlainValues {
         }
     }
 
-    private void entry(int number, byte[] key, int from, int length, OpenedColumn values, int at)
+    void entry(int number, byte[] key, int from, int length, OpenedColumn values, int at)
             throws MalformedRequestException {
         int entry = out.openMessage(number);
         out.bytes(1, key, from, length);

@@ -8,80 +8,47 @@ import io.openwit.wire.otlp.wire.MalformedRequestException;
 import io.openwit.wire.otlp.wire.MetricKind;
 
 /// Writes rows as data points, and the Gauge, Sum or other message that holds them: the reverse of `PointReader`.
+/// [MetricWriter] finds where that message ends.
 ///
 /// Source: opentelemetry-proto 1.11, `Metric`.
-final class PointWriter implements RowWriter, SharedMessage {
+final class PointWriter extends SharedMessage implements RowWriter {
     private static final MetricKind[] TYPES = MetricKind.values();
 
-    private final FieldWriter out;
-    private final AttributesWriter attributes;
-    private final OpenedColumn type;
-    private final OpenedColumn temporality;
-    private final OpenedColumn monotonic;
-    private final OpenedColumn startTime;
-    private final OpenedColumn time;
-    private final OpenedColumn value;
-    private final OpenedColumn valueInt;
-    private final OpenedColumn count;
-    private final OpenedColumn sum;
-    private final OpenedColumn min;
-    private final OpenedColumn max;
-    private final OpenedColumn bucketCounts;
-    private final OpenedColumn explicitBounds;
-    private final OpenedColumn scale;
-    private final OpenedColumn zeroCount;
-    private final OpenedColumn zeroThreshold;
-    private final OpenedColumn positiveOffset;
-    private final OpenedColumn negativeOffset;
-    private final OpenedColumn positive;
-    private final OpenedColumn negative;
-    private final OpenedColumn quantiles;
-    private final OpenedColumn exemplars;
-    private final OpenedColumn flags;
-    private final OpenedColumn map;
-    private final OpenedColumn types;
+    private final OpenedColumn type = column("type");
+    private final OpenedColumn temporality = column("temporality");
+    private final OpenedColumn monotonic = column("monotonic");
+    private final OpenedColumn startTime = column("start_time");
+    private final OpenedColumn time = column("time");
+    private final OpenedColumn value = column("value");
+    private final OpenedColumn valueInt = column("value_int");
+    private final OpenedColumn count = column("count");
+    private final OpenedColumn sum = column("sum");
+    private final OpenedColumn min = column("min");
+    private final OpenedColumn max = column("max");
+    private final OpenedColumn bucketCounts = column("bucket_counts");
+    private final OpenedColumn explicitBounds = column("explicit_bounds");
+    private final OpenedColumn scale = column("scale");
+    private final OpenedColumn zeroCount = column("zero_count");
+    private final OpenedColumn zeroThreshold = column("zero_threshold");
+    private final OpenedColumn positiveOffset = column("positive_offset");
+    private final OpenedColumn negativeOffset = column("negative_offset");
+    private final OpenedColumn positive = column("positive");
+    private final OpenedColumn negative = column("negative");
+    private final OpenedColumn quantiles = column("quantiles");
+    private final OpenedColumn exemplars = column("exemplars");
+    private final OpenedColumn flags = column("flags");
+    private final OpenedColumn map = column("attributes");
+    private final OpenedColumn types = column("attributes_types");
 
     /// The type of the open metric.
     private MetricKind openType = MetricKind.GAUGE;
 
-    PointWriter(SealedRows rows, FieldWriter out, AttributesWriter attributes) {
-        this.out = out;
-        this.attributes = attributes;
-        type = rows.column("type");
-        temporality = rows.column("temporality");
-        monotonic = rows.column("monotonic");
-        startTime = rows.column("start_time");
-        time = rows.column("time");
-        value = rows.column("value");
-        valueInt = rows.column("value_int");
-        count = rows.column("count");
-        sum = rows.column("sum");
-        min = rows.column("min");
-        max = rows.column("max");
-        bucketCounts = rows.column("bucket_counts");
-        explicitBounds = rows.column("explicit_bounds");
-        scale = rows.column("scale");
-        zeroCount = rows.column("zero_count");
-        zeroThreshold = rows.column("zero_threshold");
-        positiveOffset = rows.column("positive_offset");
-        negativeOffset = rows.column("negative_offset");
-        positive = rows.column("positive");
-        negative = rows.column("negative");
-        quantiles = rows.column("quantiles");
-        exemplars = rows.column("exemplars");
-        flags = rows.column("flags");
-        map = rows.column("attributes");
-        types = rows.column("attributes_types");
-    }
-
-    /// [MetricWriter] finds the changes.
-    @Override
-    public boolean changes(int before, int row) {
-        return false;
+    PointWriter(SealedRows rows, AttributesWriter attributes) {
+        super(rows, attributes);
     }
 
     @Override
-    public int open(int row) throws MalformedRequestException {
+    int open(int row) throws MalformedRequestException {
         openType = typeOf(row);
         return out.openMessage(openType.tag >>> 3);
     }
@@ -98,7 +65,7 @@ final class PointWriter implements RowWriter, SharedMessage {
     }
 
     @Override
-    public void writeTail(int row) throws MalformedRequestException {
+    void writeTail(int row) throws MalformedRequestException {
         out.varint(2, temporality, row);
         if (!monotonic.isNull(row) && monotonic.bool(row)) {
             out.varint(3, 1);

@@ -9,48 +9,32 @@ import io.openwit.wire.otlp.wire.MalformedRequestException;
 import org.jspecify.annotations.Nullable;
 
 /// Writes a ResourceLogs, ResourceSpans or ResourceMetrics, without its scopes.
-final class ResourceWriter implements SharedMessage {
+final class ResourceWriter extends SharedMessage {
     private static final byte[] SERVICE_NAME = "service.name".getBytes(UTF_8);
 
-    private final FieldWriter out;
-    private final AttributesWriter attributes;
-    private final OpenedColumn serviceName;
-    private final OpenedColumn map;
-    private final OpenedColumn types;
-    private final OpenedColumn dropped;
-    private final OpenedColumn entityRefs;
-    private final OpenedColumn schemaUrl;
-    private final Runs runs;
+    private final OpenedColumn serviceName = share("service_name");
+    private final OpenedColumn map = share("resource");
+    private final OpenedColumn types = share("resource_types");
+    private final OpenedColumn dropped = share("resource_dropped");
+    private final OpenedColumn entityRefs = share("resource_entity_refs");
+    private final OpenedColumn schemaUrl = share("resource_schema_url");
 
     /// Created on first use, because few resources have entities.
     private @Nullable JsonTranscoder entities;
 
-    ResourceWriter(SealedRows rows, FieldWriter out, AttributesWriter attributes) {
-        this.out = out;
-        this.attributes = attributes;
-        serviceName = rows.column("service_name");
-        map = rows.column("resource");
-        types = rows.column("resource_types");
-        dropped = rows.column("resource_dropped");
-        entityRefs = rows.column("resource_entity_refs");
-        schemaUrl = rows.column("resource_schema_url");
-        runs = new Runs(serviceName, schemaUrl, dropped, types, entityRefs, map);
+    ResourceWriter(SealedRows rows, AttributesWriter attributes) {
+        super(rows, attributes);
     }
 
     @Override
-    public boolean changes(int before, int row) {
-        return runs.changes(before, row);
-    }
-
-    @Override
-    public int open(int row) throws MalformedRequestException {
+    int open(int row) throws MalformedRequestException {
         int start = out.openMessage(1);
         resource(row);
         return start;
     }
 
     @Override
-    public void writeTail(int row) throws MalformedRequestException {
+    void writeTail(int row) throws MalformedRequestException {
         out.text(3, schemaUrl, row);
     }
 
@@ -63,12 +47,7 @@ final class ResourceWriter implements SharedMessage {
         }
         int message = out.openMessage(1);
         if (needsName) {
-            int entry = out.openMessage(1);
-            out.bytes(1, SERVICE_NAME, 0, SERVICE_NAME.length);
-            int value = out.openMessage(2);
-            out.bytes(1, serviceName.bytes(), serviceName.from(row), serviceName.length(row));
-            out.closeMessage(value);
-            out.closeMessage(entry);
+            attributes.plain.entry(1, SERVICE_NAME, 0, SERVICE_NAME.length, serviceName, row);
         }
         attributes.write(1, map, types, row);
         out.varint(2, dropped, row);

@@ -1,6 +1,7 @@
 package io.openwit.wire.otlp.write;
 
 import io.openwit.wire.columnar.read.OpenedColumn;
+import java.util.List;
 
 /// Finds where the values of some columns change, such as those of the resource. Not thread-safe.
 ///
@@ -18,12 +19,14 @@ final class Runs {
     /// The smallest of [#ends].
     private int end;
 
-    Runs(OpenedColumn... columns) {
-        this.columns = columns;
+    Runs(List<OpenedColumn> shared) {
+        columns = shared.toArray(OpenedColumn[]::new);
         ends = new int[columns.length];
     }
 
-    /// See [SharedMessage#changes].
+    /// Whether a row has other values than the row before it. Called for each written row, in ascending order.
+    ///
+    /// @param before the row of the last call; negative in the first call
     boolean changes(int before, int row) {
         if (before >= 0 && row < end) {
             return false;

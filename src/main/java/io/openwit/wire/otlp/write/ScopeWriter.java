@@ -5,43 +5,27 @@ import io.openwit.wire.columnar.read.SealedRows;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
 
 /// Writes a ScopeLogs, ScopeSpans or ScopeMetrics, without its rows.
-final class ScopeWriter implements SharedMessage {
-    private final FieldWriter out;
-    private final AttributesWriter attributes;
-    private final OpenedColumn name;
-    private final OpenedColumn version;
-    private final OpenedColumn map;
-    private final OpenedColumn types;
-    private final OpenedColumn dropped;
-    private final OpenedColumn schemaUrl;
-    private final Runs runs;
+final class ScopeWriter extends SharedMessage {
+    private final OpenedColumn name = share("scope_name");
+    private final OpenedColumn version = share("scope_version");
+    private final OpenedColumn map = share("scope");
+    private final OpenedColumn types = share("scope_types");
+    private final OpenedColumn dropped = share("scope_dropped");
+    private final OpenedColumn schemaUrl = share("scope_schema_url");
 
-    ScopeWriter(SealedRows rows, FieldWriter out, AttributesWriter attributes) {
-        this.out = out;
-        this.attributes = attributes;
-        name = rows.column("scope_name");
-        version = rows.column("scope_version");
-        map = rows.column("scope");
-        types = rows.column("scope_types");
-        dropped = rows.column("scope_dropped");
-        schemaUrl = rows.column("scope_schema_url");
-        runs = new Runs(name, version, schemaUrl, dropped, types, map);
+    ScopeWriter(SealedRows rows, AttributesWriter attributes) {
+        super(rows, attributes);
     }
 
     @Override
-    public boolean changes(int before, int row) {
-        return runs.changes(before, row);
-    }
-
-    @Override
-    public int open(int row) throws MalformedRequestException {
+    int open(int row) throws MalformedRequestException {
         int start = out.openMessage(2);
         scope(row);
         return start;
     }
 
     @Override
-    public void writeTail(int row) throws MalformedRequestException {
+    void writeTail(int row) throws MalformedRequestException {
         out.text(3, schemaUrl, row);
     }
 

@@ -7,49 +7,28 @@ import io.openwit.wire.otlp.wire.MalformedRequestException;
 /// Writes rows as spans: the reverse of `SpanReader`.
 ///
 /// Source: opentelemetry-proto 1.11, `Span`.
-final class SpanWriter implements RowWriter {
-    private final FieldWriter out;
-    private final AttributesWriter attributes;
-    private final OpenedColumn traceId;
-    private final OpenedColumn spanId;
-    private final OpenedColumn parentSpanId;
-    private final OpenedColumn traceState;
-    private final OpenedColumn flags;
-    private final OpenedColumn name;
-    private final OpenedColumn kind;
-    private final OpenedColumn startTime;
-    private final OpenedColumn endTime;
-    private final OpenedColumn statusCode;
-    private final OpenedColumn statusMessage;
-    private final OpenedColumn droppedAttributes;
-    private final OpenedColumn droppedEvents;
-    private final OpenedColumn droppedLinks;
-    private final OpenedColumn map;
-    private final OpenedColumn types;
-    private final OpenedColumn events;
-    private final OpenedColumn links;
+final class SpanWriter extends MessageWriter implements RowWriter {
+    private final OpenedColumn traceId = column("trace_id");
+    private final OpenedColumn spanId = column("span_id");
+    private final OpenedColumn parentSpanId = column("parent_span_id");
+    private final OpenedColumn traceState = column("trace_state");
+    private final OpenedColumn flags = column("flags");
+    private final OpenedColumn name = column("name");
+    private final OpenedColumn kind = column("kind");
+    private final OpenedColumn startTime = column("start_time");
+    private final OpenedColumn endTime = column("end_time");
+    private final OpenedColumn statusCode = column("status_code");
+    private final OpenedColumn statusMessage = column("status_message");
+    private final OpenedColumn droppedAttributes = column("dropped_attributes");
+    private final OpenedColumn droppedEvents = column("dropped_events");
+    private final OpenedColumn droppedLinks = column("dropped_links");
+    private final OpenedColumn map = column("attributes");
+    private final OpenedColumn types = column("attributes_types");
+    private final OpenedColumn events = column("events");
+    private final OpenedColumn links = column("links");
 
-    SpanWriter(SealedRows rows, FieldWriter out, AttributesWriter attributes) {
-        this.out = out;
-        this.attributes = attributes;
-        traceId = rows.column("trace_id");
-        spanId = rows.column("span_id");
-        parentSpanId = rows.column("parent_span_id");
-        traceState = rows.column("trace_state");
-        flags = rows.column("flags");
-        name = rows.column("name");
-        kind = rows.column("kind");
-        startTime = rows.column("start_time");
-        endTime = rows.column("end_time");
-        statusCode = rows.column("status_code");
-        statusMessage = rows.column("status_message");
-        droppedAttributes = rows.column("dropped_attributes");
-        droppedEvents = rows.column("dropped_events");
-        droppedLinks = rows.column("dropped_links");
-        map = rows.column("attributes");
-        types = rows.column("attributes_types");
-        events = rows.column("events");
-        links = rows.column("links");
+    SpanWriter(SealedRows rows, AttributesWriter attributes) {
+        super(rows, attributes);
     }
 
     @Override

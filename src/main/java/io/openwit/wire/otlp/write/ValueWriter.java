@@ -18,13 +18,14 @@ final class ValueWriter {
     /// Any number with so many digits fits in a `long`.
     private static final int SAFE_DIGITS = 18;
 
-    private static final int STRING = 1;
-    private static final int BOOL = 2;
-    private static final int INT = 3;
-    private static final int DOUBLE = 4;
-    private static final int ARRAY = 5;
-    private static final int KVLIST = 6;
-    private static final int BYTES = 7;
+    /// The numbers of the fields of an AnyValue.
+    static final int STRING = 1;
+    static final int BOOL = 2;
+    static final int INT = 3;
+    static final int DOUBLE = 4;
+    static final int ARRAY = 5;
+    static final int KVLIST = 6;
+    static final int BYTES = 7;
 
     private final FieldWriter out;
     private final JsonText json = new JsonText();
@@ -142,14 +143,10 @@ final class ValueWriter {
 
     private void array(int depth) throws MalformedRequestException {
         int start = out.openMessage(ARRAY);
-        json.expect('[');
-        if (!json.take(']')) {
-            do {
-                int element = out.openMessage(1);
-                value(depth + 1);
-                out.closeMessage(element);
-            } while (json.take(','));
-            json.expect(']');
+        for (boolean more = json.begins('[', ']'); more; more = json.continues(']')) {
+            int element = out.openMessage(1);
+            value(depth + 1);
+            out.closeMessage(element);
         }
         out.closeMessage(start);
     }
@@ -216,16 +213,12 @@ final class ValueWriter {
 
     private void pairs(int depth) throws MalformedRequestException {
         int start = out.openMessage(KVLIST);
-        json.expect('[');
-        if (!json.take(']')) {
-            do {
-                json.expect('[');
-                int key = scratch.length();
-                json.string(scratch);
-                json.expect(',');
-                entry(key, depth);
-                json.expect(']');
-            } while (json.take(','));
+        for (boolean more = json.begins('[', ']'); more; more = json.continues(']')) {
+            json.expect('[');
+            int key = scratch.length();
+            json.string(scratch);
+            json.expect(',');
+            entry(key, depth);
             json.expect(']');
         }
         out.closeMessage(start);
