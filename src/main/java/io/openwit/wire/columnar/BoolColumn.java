@@ -10,12 +10,6 @@ public final class BoolColumn extends Column {
 
     BoolColumn() {}
 
-    public void append(boolean value) {
-        validity.value(count);
-        put(count, value);
-        count++;
-    }
-
     /// Appends a block of values, one bit for each.
     ///
     /// @param present the values that are not null, one bit for each
@@ -65,7 +59,6 @@ public final class BoolColumn extends Column {
 
     @Override
     void layOut(Sealer out) {
-        out.node(count, validity.nulls());
         validity.layOut(count, out);
         out.buffer(bits.array, 0, bits.size);
     }

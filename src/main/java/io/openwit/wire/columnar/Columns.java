@@ -5,15 +5,17 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchHeader.SourceRange;
+import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.bytes.Bytes;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.apache.arrow.vector.types.pojo.Field;
-import org.jspecify.annotations.Nullable;
 
 /// The open batch of one signal and tenant. It has rows in columns, and knows the request parts to which they belong.
 ///
@@ -35,19 +37,24 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
 
     private final Signal signal;
     private final MendedTexts mended = new MendedTexts();
-    final List<StructColumn.Named> columns = new ArrayList<>();
+    private final StructColumn all = new StructColumn();
+    final List<StructColumn.Named> columns = all.members;
 
-    /// What each of [#columns] holds, in Markdown.
-    private final List<String> meanings = new ArrayList<>();
+    /// What each of [#columns] holds, by name, in Markdown.
+    final Map<String, String> meanings = new LinkedHashMap<>();
 
-    private final List<Dictionary> dictionaries = new ArrayList<>();
+    final List<Dictionary> dictionaries = new ArrayList<>();
     private final RowFingerprints fingerprints = new RowFingerprints();
     private final RowOrdinals ordinals = new RowOrdinals();
-    private final PartFingerprint partFingerprint = new PartFingerprint();
+
+    /// Hashes the fingerprints of a section's rows in their order, their number, and the name of the request. It needs
+    /// no secret key, because the fingerprints of the rows are keyed.
+    private final Fingerprint partFingerprint = new Fingerprint(new FingerprintKey(0x6f70656e776974L, 0x70617274L));
+
     private final DictColumn tenants;
     private final List<Repeats> repeated = new ArrayList<>();
 
-    private @Nullable TenantId tenant;
+    private TenantId tenant = TenantId.DEFAULT;
     private byte[] tenantBytes = {};
     private long sourceBytes;
     private long minTime;
@@ -94,16 +101,15 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
     }
 
     final <C extends Column> C add(String name, C column, String meaning) {
-        meanings.add(meaning);
-        return add(name, true, column);
+        return add(name, true, column, meaning);
     }
 
     final <C extends Column> C addRequired(String name, C column, String meaning) {
-        meanings.add(meaning);
-        return add(name, false, column);
+        return add(name, false, column, meaning);
     }
 
-    private <C extends Column> C add(String name, boolean nullable, C column) {
+    private <C extends Column> C add(String name, boolean nullable, C column, String meaning) {
+        meanings.put(name, meaning);
         columns.add(new StructColumn.Named(name, nullable, column));
         column.dictionaries(dictionaries);
         return column;
@@ -157,9 +163,6 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
 
     /// The tenant that owns the rows.
     public final TenantId tenant() {
-        if (tenant == null) {
-            throw new IllegalStateException("reset has not been called yet");
-        }
         return tenant;
     }
 
@@ -174,10 +177,7 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
 
     /// Memory allocated for the columns. [#reset] does not release it.
     public final long heldBytes() {
-        long bytes = 0;
-        for (StructColumn.Named named : columns) {
-            bytes += named.column().heldBytes();
-        }
+        long bytes = all.heldBytes();
         for (Dictionary dictionary : dictionaries) {
             bytes += dictionary.heldBytes();
         }
@@ -190,10 +190,7 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
     /// Size of the rows in messages before compression, for all messages together.
     public final long messageBytes() {
         addTenants();
-        long bytes = 0;
-        for (StructColumn.Named named : columns) {
-            bytes += named.column().messageBytes();
-        }
+        long bytes = all.valueBytes();
         for (Dictionary dictionary : dictionaries) {
             bytes += dictionary.messageBytes();
         }
@@ -318,7 +315,7 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
     /// The content of a section of the closed part: the rows from `from` to before `to`.
     public final SectionContent content(int from, int to) {
         checkState(partClosed && partFirstRow <= from && from < to && to <= rows(), "no closed part has these rows");
-        return partFingerprint.content(fingerprints, from, to);
+        return fingerprints.content(from, to, partFingerprint);
     }
 
     /// Gives each row of the closed part an identity from the request's name and the row's content.
@@ -338,7 +335,8 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
             partOpen = false;
             partClosed = false;
         }
-        partFingerprint.name(content, nameHigh, nameLow);
+        partFingerprint.resume(content.stateHigh(), content.stateLow());
+        partFingerprint.add(nameHigh, nameLow);
         if (parts == partRows.length) {
             partHigh = Arrays.copyOf(partHigh, parts * 2);
             partLow = Arrays.copyOf(partLow, parts * 2);
@@ -415,23 +413,9 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
         return new Batch(header.finish(), memory.slice());
     }
 
-    int dictionaryCount() {
-        return dictionaries.size();
-    }
-
     /// The fields of the schema. The ids of the dictionaries are numbered in the order of the schema.
     final List<Field> fields() {
-        Column.DictionaryIds ids = new Column.DictionaryIds();
-        List<Field> fields = new ArrayList<>();
-        for (StructColumn.Named named : columns) {
-            fields.add(named.column().field(named.name(), named.nullable(), ids));
-        }
-        return fields;
-    }
-
-    /// What each column holds, in the order of [#fields].
-    final List<String> meanings() {
-        return List.copyOf(meanings);
+        return all.field("", false, new Column.DictionaryIds()).getChildren();
     }
 
     private static void checkState(boolean holds, String message) {

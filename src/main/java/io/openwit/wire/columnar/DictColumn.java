@@ -165,7 +165,7 @@ public final class DictColumn extends Column {
 
     @Override
     Field field(String name, boolean nullable, DictionaryIds ids) {
-        DictionaryEncoding encoding = new DictionaryEncoding(ids.next(), false, Dictionary.indexType());
+        DictionaryEncoding encoding = new DictionaryEncoding(ids.next(), false, new ArrowType.Int(32, true));
         return new Field(name, new FieldType(nullable, ArrowType.Utf8.INSTANCE, encoding), List.of());
     }
 }

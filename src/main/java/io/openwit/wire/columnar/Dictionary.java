@@ -8,7 +8,6 @@ import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.columnar.bytes.Utf8;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
-import org.apache.arrow.vector.types.pojo.ArrowType;
 
 /// The distinct strings of a column, numbered in the order of their first appearance.
 ///
@@ -35,7 +34,6 @@ public final class Dictionary {
     private static final int NO_SLOT = 0;
     private static final long C1 = 0x9E3779B97F4A7C15L;
     private static final long C2 = 0xC2B2AE3D27D4EB4FL;
-    private static final ArrowType.Int INDEX = new ArrowType.Int(32, true);
 
     private static final AtomicLong VERSIONS = new AtomicLong();
 
@@ -82,10 +80,6 @@ public final class Dictionary {
     /// A dictionary of byte sequences that need not be UTF-8, such as trace ids. Use only [#index] on it.
     public static Dictionary ofBytes() {
         return new Dictionary(new MendedTexts(), true);
-    }
-
-    static ArrowType.Int indexType() {
-        return INDEX;
     }
 
     /// Allocated memory.

@@ -88,7 +88,6 @@ final class Expander {
     }
 
     private void layOut(int count, Validity present, Ints buffer) {
-        out.node(count, present.nulls());
         present.layOut(count, out);
         out.buffer(buffer);
     }

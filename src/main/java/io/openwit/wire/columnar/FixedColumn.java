@@ -85,7 +85,6 @@ public final class FixedColumn extends Column {
 
     @Override
     void layOut(Sealer out) {
-        out.node(count, validity.nulls());
         validity.layOut(count, out);
         out.buffer(values);
     }

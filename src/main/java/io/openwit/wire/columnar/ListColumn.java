@@ -21,12 +21,6 @@ public final class ListColumn<C extends Column> extends Column {
         return elements;
     }
 
-    /// Closes a list. It has the elements appended after the list before, and may be empty.
-    public void append() {
-        offsets.put(elements.count);
-        validity.value(count++);
-    }
-
     /// Closes a block of lists. Their elements must have been appended.
     ///
     /// @param ends for each list: number of elements in all lists of the block up to and including it
@@ -69,7 +63,6 @@ public final class ListColumn<C extends Column> extends Column {
 
     @Override
     void layOut(Sealer out) {
-        out.node(count, validity.nulls());
         validity.layOut(count, out);
         out.buffer(offsets);
         elements.layOut(out);

@@ -83,7 +83,6 @@ public final class LongColumn extends Column {
 
     @Override
     void layOut(Sealer out) {
-        out.node(count, validity.nulls());
         validity.layOut(count, out);
         out.buffer(values);
     }

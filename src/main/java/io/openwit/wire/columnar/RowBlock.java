@@ -67,8 +67,4 @@ public final class RowBlock {
     public void truncate(int rows) {
         count = rows;
     }
-
-    public void clear() {
-        count = 0;
-    }
 }

@@ -43,6 +43,19 @@ final class RowFingerprints {
         count = rows;
     }
 
+    /// Computes the fingerprint of the rows from `from` to before `to`, without a name.
+    SectionContent content(int from, int to, Fingerprint fingerprint) {
+        fingerprint.reset();
+        for (int row = from; row < to; row++) {
+            fingerprint.add(highs[row], lows[row]);
+        }
+        fingerprint.add(to - from, 0);
+        long stateHigh = fingerprint.stateHigh();
+        long stateLow = fingerprint.stateLow();
+        fingerprint.add(0, 0);
+        return new SectionContent(from, to - from, fingerprint.high(), fingerprint.low(), stateHigh, stateLow);
+    }
+
     boolean allMatchAlone(int firstRow) {
         for (int row = firstRow; row < count; row++) {
             if (!matchesAlone[row]) {

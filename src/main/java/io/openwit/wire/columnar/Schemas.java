@@ -4,15 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.wire.columnar.bytes.Bytes;
-import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.EnumMap;
-import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
-import org.apache.arrow.vector.ipc.message.IpcOption;
-import org.apache.arrow.vector.ipc.message.MessageSerializer;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /// The Arrow schema of each signal: the names and types of its columns.
@@ -22,9 +15,6 @@ public final class Schemas {
     /// Key in the schema's metadata for the signal and the version, such as `logs.v1`.
     public static final String VERSION_KEY = "openwit.schema";
 
-    private static final int CONTINUATION = 0xFFFFFFFF;
-    private static final int PREFIX_BYTES = 8;
-
     private static final Map<Signal, Schema> SCHEMAS = new EnumMap<>(Signal.class);
     private static final Map<Signal, byte[]> MESSAGES = new EnumMap<>(Signal.class);
 
@@ -32,7 +22,7 @@ public final class Schemas {
         for (Signal signal : Signal.values()) {
             Schema schema = new Schema(Columns.of(signal).fields(), Map.of(VERSION_KEY, signal.schema()));
             SCHEMAS.put(signal, schema);
-            MESSAGES.put(signal, encapsulated(schema));
+            MESSAGES.put(signal, schema.serializeAsMessage());
         }
     }
 
@@ -46,11 +36,7 @@ public final class Schemas {
     /// What each column of the SQL view holds, by name, in Markdown. The view has the columns of the schema, and those
     /// that storage adds. `docs/reference/columns.md` is generated from this.
     public static Map<String, String> meanings(Signal signal) {
-        List<String> texts = Columns.of(signal).meanings();
-        Map<String, String> meanings = new LinkedHashMap<>();
-        for (int i = 0; i < texts.size(); i++) {
-            meanings.put(of(signal).getFields().get(i).getName(), texts.get(i));
-        }
+        Map<String, String> meanings = Columns.of(signal).meanings;
         meanings.put("batch_id", "The batch that brought the row; `./openwit batch ID` looks it up. Not in Flight.");
         if (signal == Signal.LOGS) {
             meanings.put("event_time", "`time`, or `observed_time` if that is null. Only in the view.");
@@ -81,17 +67,5 @@ public final class Schemas {
     /// The end of a stream after its last batch: the marker and a length of 0.
     public static byte[] endMark() {
         return new byte[] {-1, -1, -1, -1, 0, 0, 0, 0};
-    }
-
-    private static byte[] encapsulated(Schema schema) {
-        ByteBuffer metadata = MessageSerializer.serializeMetadata(schema, IpcOption.DEFAULT);
-        int length = metadata.remaining();
-        Bytes out = new Bytes(PREFIX_BYTES + length + PREFIX_BYTES);
-        out.putInt(CONTINUATION);
-        out.putInt(length + PREFIX_BYTES - 1 & -PREFIX_BYTES);
-        int at = out.room(length);
-        metadata.get(out.array, at, length);
-        out.putZeros(-length & PREFIX_BYTES - 1);
-        return Arrays.copyOf(out.array, out.size);
     }
 }

@@ -20,11 +20,6 @@ public final class StructColumn extends Column {
         return column;
     }
 
-    /// Closes a struct. Each member must have one new value.
-    public void append() {
-        append(1);
-    }
-
     /// Closes `times` structs. Each member must have a new value for each.
     public void append(int times) {
         validity.fill(count, true, times);
@@ -70,7 +65,6 @@ public final class StructColumn extends Column {
 
     @Override
     void layOut(Sealer out) {
-        out.node(count, validity.nulls());
         validity.layOut(count, out);
         for (Named member : members) {
             member.column.layOut(out);

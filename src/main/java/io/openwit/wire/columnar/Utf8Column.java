@@ -82,7 +82,6 @@ public final class Utf8Column extends Column {
 
     @Override
     void layOut(Sealer out) {
-        out.node(count, validity.nulls());
         validity.layOut(count, out);
         out.buffer(offsets);
         out.buffer(texts.array, 0, texts.size);

@@ -69,8 +69,9 @@ final class Validity {
         nulls = 0;
     }
 
-    /// Writes the bitmap, or an empty buffer if no value is null.
+    /// Writes the column's node and its bitmap, which is an empty buffer if no value is null.
     void layOut(int count, Sealer out) {
+        out.node(count, nulls);
         out.buffer(bits, 0, nulls == 0 ? 0 : (count + 7) >>> 3);
     }
 

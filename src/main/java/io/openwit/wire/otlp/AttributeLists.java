@@ -28,7 +28,7 @@ final class AttributeLists {
 
     private final RowState row;
     private final KnownKeys known;
-    private final ListEntries entries;
+    final ListEntries entries;
     private final ListValues table;
     private final ListReader reader;
     private final AttributeStore store;
@@ -54,7 +54,7 @@ final class AttributeLists {
         entries = new ListEntries(row);
         table = new ListValues(known.none());
         reader = new ListReader(row, entries, table, known, maxEntries, areOfRows);
-        store = new AttributeStore(row, table.texts);
+        store = new AttributeStore(row, table);
     }
 
     /// Removes all lists.
@@ -81,11 +81,6 @@ final class AttributeLists {
         return longest;
     }
 
-    /// Adds the lengths of all attributes, including their keys.
-    void addLengths(ValueLengths to) {
-        entries.addLengths(to);
-    }
-
     /// Removes the lists from `to` on.
     void truncate(int to) {
         if (to < lists) {
@@ -99,11 +94,6 @@ final class AttributeLists {
         }
     }
 
-    /// Adds one KeyValue of the wire to the open list.
-    void add(long entry) throws LargeRequestException {
-        entries.add(entry);
-    }
-
     /// Adds a KeyValue and the KeyValues directly after it in the same field. Usually this is the whole list.
     ///
     /// @param tag tag of the field, below 128
@@ -111,13 +101,8 @@ final class AttributeLists {
     /// @return the position after the last one
     int addRun(int tag, int at, int end) throws MalformedRequestException {
         long first = row.wire.slice(at, end);
-        add(first);
-        return addShort(tag, Slice.end(first), end);
-    }
-
-    /// See [ListEntries#addShort].
-    int addShort(int tag, int from, int end) {
-        return entries.addShort(tag, from, end);
+        entries.add(first);
+        return entries.addShort(tag, Slice.end(first), end);
     }
 
     /// Closes the open list and opens the next one.
@@ -245,7 +230,7 @@ final class AttributeLists {
         store.open(table.keysOf, lists, map);
         for (int g = 0; g < table.groupCount; g++) {
             if (table.groups[g].size > 0) {
-                store.add(table.groups[g], table.members, table.letters, table.contents, map, types, high, low);
+                store.add(table.groups[g], map, types, high, low);
             }
         }
         store.close(lists, map, types);

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// ```
 final class AttributeStore {
     private final RowState row;
+    private final ListValues table;
     private final Wire wire;
     private final AnyValues values;
     private final Fingerprint fingerprint;
@@ -51,9 +52,10 @@ final class AttributeStore {
 
     private int[] numbers = new int[64];
 
-    AttributeStore(RowState row, Bytes texts) {
+    AttributeStore(RowState row, ListValues table) {
         this.row = row;
-        this.texts = texts;
+        this.table = table;
+        texts = table.texts;
         wire = row.wire;
         values = row.values;
         fingerprint = row.fingerprint;
@@ -85,18 +87,10 @@ final class AttributeStore {
 
     /// Stores the lists of a group.
     ///
-    /// @param members list numbers; those of the group are next to each other
-    /// @param letters with `contents`: the values
     /// @param high with `low`: for each list, the fingerprint state of its owner; updated
-    void add(
-            AlikeLists group,
-            int[] members,
-            byte[] letters,
-            long[] contents,
-            MapColumn map,
-            DictColumn types,
-            long[] high,
-            long[] low) {
+    void add(AlikeLists group, MapColumn map, DictColumn types, long[] high, long[] low) {
+        int[] members = table.members;
+        byte[] letters = table.letters;
         KeyList keyList = group.keys;
         int first = group.membersAt;
         int count = group.size;
@@ -114,7 +108,7 @@ final class AttributeStore {
         }
         fingerprint.add(keyList.high(), keyList.low(), count, highs, lows);
         for (int place = 0; place < keyList.count(); place++) {
-            storePlace(group, place, letters, contents, map);
+            storePlace(group, place, letters, table.contents, map);
         }
         int size = keyList.numbers().length;
         int typesNumber = keyList.typesNumber(letters, group.valuesAt, group.stride, types);
@@ -153,7 +147,7 @@ final class AttributeStore {
                 || group.isCut
                 || group.isMixed && !isOneKind(letters, at, count)
                 || changesText(letter, target)) {
-            storeMixed(letters, contents, at, entry, target, owner, count, map);
+            storeMixed(at, entry, target, owner, count, map);
             return;
         }
         if (entry == KeyList.LEFT_OUT) {
@@ -274,18 +268,10 @@ final class AttributeStore {
     /// than received.
     ///
     /// @param owner as from [Secrets#inside]
-    private void storeMixed(
-            byte[] letters,
-            long[] contents,
-            int at,
-            int entry,
-            byte target,
-            @Nullable Verdict owner,
-            int count,
-            MapColumn map) {
+    private void storeMixed(int at, int entry, byte target, @Nullable Verdict owner, int count, MapColumn map) {
         for (int i = 0; i < count; i++) {
-            byte letter = letters[at + i];
-            long content = contents[at + i];
+            byte letter = table.letters[at + i];
+            long content = table.contents[at + i];
             fingerprint.resume(highs[i], lows[i]);
             values.add(letter, content, texts);
             fingerprint.save(highs, lows, i);
@@ -315,13 +301,9 @@ final class AttributeStore {
             map.noValue(at);
         } else if (letter == 's') {
             map.value(at, known.index(wire.bytes(), Slice.at(content), row.kept(letter, content)));
-        } else if (AnyValues.isNested(letter)) {
-            map.value(at, known.index(texts.array(), Slice.at(content), Slice.length(content)));
         } else {
-            int from = texts.size();
-            values.text(letter, letter == 'x' ? row.keptBytes(content) : content, texts);
-            map.value(at, known.index(texts.array(), from, texts.size() - from));
-            texts.truncate(from);
+            long text = row.storedText(letter, content, texts);
+            map.value(at, known.index(texts.array(), Slice.at(text), Slice.length(text)));
         }
     }
 }

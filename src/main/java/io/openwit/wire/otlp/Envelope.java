@@ -307,7 +307,7 @@ final class Envelope {
             longest = row.limits.maxValueBytes();
             if (bytes > maxBytes) {
                 row.lengths.clear();
-                attributes.addLengths(row.lengths);
+                attributes.entries.addLengths(row.lengths);
                 longest = Math.min(row.lengths.longest(maxBytes), longest);
             }
             int before = row.maxValueBytes(longest);

@@ -33,13 +33,7 @@ final class HashedValues {
         if (letter == 's') {
             return hashes.of(row.wire.bytes(), Slice.at(content), row.kept(letter, content));
         }
-        if (AnyValues.isNested(letter)) {
-            return hashes.of(texts.array(), Slice.at(content), Slice.length(content));
-        }
-        int from = texts.size();
-        row.values.text(letter, letter == 'x' ? row.keptBytes(content) : content, texts);
-        byte[] hash = hashes.of(texts.array(), from, texts.size() - from);
-        texts.truncate(from);
-        return hash;
+        long text = row.storedText(letter, content, texts);
+        return hashes.of(texts.array(), Slice.at(text), Slice.length(text));
     }
 }

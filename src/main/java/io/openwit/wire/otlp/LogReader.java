@@ -187,7 +187,7 @@ final class LogReader extends RowReader {
             body[i] = value;
             at = Slice.end(value);
         }
-        at = attributes.addShort(LogTag.ATTRIBUTES, at, end);
+        at = attributes.entries.addShort(LogTag.ATTRIBUTES, at, end);
         if (end - at >= 5 && bytes[at] == LogTag.FLAGS) {
             flags[i] = LittleEndian.getInt(bytes, at + 1);
             at += 5;
@@ -380,13 +380,9 @@ final class LogReader extends RowReader {
     private void storeOther(LogColumns out, byte kind, long content) {
         if (kind == 'n') {
             out.body.appendNull();
-        } else if (AnyValues.isNested(kind)) {
-            out.body.append(texts.array(), Slice.at(content), Slice.length(content));
         } else {
-            int from = texts.size();
-            row.values.text(kind, kind == 'x' ? Slice.of(Slice.at(content), row.kept(kind, content)) : content, texts);
-            out.body.append(texts.array(), from, texts.size() - from);
-            texts.truncate(from);
+            long text = row.storedText(kind, content, texts);
+            out.body.append(texts.array(), Slice.at(text), Slice.length(text));
         }
     }
 

@@ -139,7 +139,7 @@ final class OpenRows {
     /// Clears the block after it has been stored, or before a new request.
     private void forget(int rows) {
         reader().clear(rows);
-        block.clear();
+        block.truncate(0);
         blockBytes = 0;
         weight = 0;
         runFrom = 0;

@@ -218,7 +218,7 @@ final class PointReader extends RowReader {
         int metadataBytes = 0;
         int tag = MetricTag.METADATA;
         for (long entry = wire.first(tag, metadataFields); entry != 0; entry = wire.after(entry, tag, metadataFields)) {
-            metadata.add(entry);
+            metadata.entries.add(entry);
             metadataBytes += Slice.length(entry);
         }
         metadata.end();

@@ -116,9 +116,9 @@ abstract sealed class RowReader permits LogReader, SpanReader, PointReader {
     /// @param texts the arrays with the other strings of the block's rows
     final void cut(int i, long body, long[]... texts) {
         row.lengths.clear();
-        attributes.addLengths(row.lengths);
+        attributes.entries.addLengths(row.lengths);
         for (InnerRows kind : inner) {
-            kind.attributes.addLengths(row.lengths);
+            kind.attributes.entries.addLengths(row.lengths);
         }
         row.lengths.add(body);
         for (long[] text : texts) {

@@ -337,9 +337,19 @@ final class RowState {
         return text.size() <= maxValueBytes ? text.size() : cutText(text.array(), 0, maxValueBytes);
     }
 
-    /// The part of a bytes value that is stored.
-    long keptBytes(long content) {
-        return Slice.of(Slice.at(content), kept((byte) 'x', content));
+    /// The text that is stored of a value that is neither a string nor unset.
+    ///
+    /// @param texts holds the JSON of nested values; other texts are written after its end
+    /// @return a slice of `texts`, valid until the next write to it
+    long storedText(byte letter, long content, Bytes texts) {
+        if (AnyValues.isNested(letter)) {
+            return content;
+        }
+        int from = texts.size();
+        values.text(letter, letter == 'x' ? Slice.of(Slice.at(content), kept(letter, content)) : content, texts);
+        long text = Slice.of(from, texts.size() - from);
+        texts.truncate(from);
+        return text;
     }
 
     /// Shortens a string of a large row to the limit, and notes if it was cut.

@@ -32,7 +32,7 @@ public final class GivenRows {
             return;
         }
         switch (column) {
-            case BoolColumn bools -> bools.append((Boolean) value);
+            case BoolColumn bools -> bools.append((Boolean) value ? 1 : 0, 1, 1);
             case IntColumn ints -> ints.append(((Number) value).intValue());
             case LongColumn longs -> longs.append(
                     value instanceof Double real ? Double.doubleToRawLongBits(real) : ((Number) value).longValue());
@@ -55,11 +55,11 @@ public final class GivenRows {
             }
             case StructColumn struct -> {
                 struct.members.forEach(member -> append(member.column(), ((Map<?, ?>) value).get(member.name())));
-                struct.append();
+                struct.append(1);
             }
             case ListColumn<?> list -> {
                 ((List<?>) value).forEach(element -> append(list.elements(), element));
-                list.append();
+                list.append(new int[] {((List<?>) value).size()}, 1, 1);
             }
         }
     }

@@ -59,7 +59,7 @@ public final class RandomRows {
             return;
         }
         switch (column) {
-            case BoolColumn bools -> bools.append(random.nextBoolean());
+            case BoolColumn bools -> bools.append(random.nextBoolean() ? 1 : 0, 1, 1);
             case IntColumn ints -> ints.append(random.nextInt());
             case LongColumn longs -> longs.append(random.nextLong());
             case FixedColumn fixed -> {
@@ -86,13 +86,14 @@ public final class RandomRows {
             }
             case StructColumn struct -> {
                 struct.members.forEach(member -> fill(member.column(), member.nullable()));
-                struct.append();
+                struct.append(1);
             }
             case ListColumn<?> list -> {
+                int before = list.elements().count();
                 for (int i = random.nextInt(4); i > 0; i--) {
                     fill(list.elements(), false);
                 }
-                list.append();
+                list.append(new int[] {list.elements().count() - before}, 1, 1);
             }
         }
     }

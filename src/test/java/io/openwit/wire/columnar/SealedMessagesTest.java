@@ -46,7 +46,7 @@ class SealedMessagesTest {
         }
         assertThat(bytes).isEqualTo(rows.remaining());
         assertThat(records).isEqualTo(1);
-        assertThat(id).isEqualTo(Columns.of(signal).dictionaryCount());
+        assertThat(id).isEqualTo(Columns.of(signal).dictionaries.size());
     }
 
     @Test

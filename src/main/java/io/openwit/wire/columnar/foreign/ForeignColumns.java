@@ -28,35 +28,23 @@ final class ForeignColumns {
 
     private static final int MAX_INLINE_BYTES = 12;
     private static final byte[] ALL_PRESENT = new byte[0];
-    private static final int[] NO_OFFSETS = new int[0];
 
     private final ForeignBuffers buffers;
     private final ForeignRows.Memory memory;
     private final Map<Long, ForeignDictionary> dictionaries;
-    private final ForeignNumbers numbers;
 
     ForeignColumns(ForeignBuffers buffers, Map<Long, ForeignDictionary> dictionaries) {
         this.buffers = buffers;
         this.dictionaries = dictionaries;
         memory = buffers.memory();
-        numbers = new ForeignNumbers(memory);
     }
 
     /// A column in which all values are null.
     static OpenedColumn nulls(String name, int count, ForeignRows.Memory memory) {
         memory.take(count / 8 + 4L * (count + 1));
-        OpenedColumn element =
-                new OpenedColumn("", Kind.NULL, 0, ALL_PRESENT, ALL_PRESENT, 0, new int[1], List.of(), null);
-        return new OpenedColumn(
-                name,
-                Kind.NULL,
-                count,
-                new byte[(count + 7) >>> 3],
-                ALL_PRESENT,
-                0,
-                new int[count + 1],
-                List.of(element, element),
-                null);
+        OpenedColumn element = OpenedColumn.nested("", Kind.NULL, 0, ALL_PRESENT, new int[1], List.of());
+        byte[] validity = new byte[(count + 7) >>> 3];
+        return OpenedColumn.nested(name, Kind.NULL, count, validity, new int[count + 1], List.of(element, element));
     }
 
     /// Opens the next column of the batch.
@@ -79,7 +67,7 @@ final class ForeignColumns {
         return switch (type) {
             case ArrowType.Bool _ -> {
                 Piece bits = buffers.next(name).atLeast((count + 7L) >>> 3, name);
-                yield column(name, Kind.BOOL, count, validity, copy(bits, (count + 7) >>> 3), 0);
+                yield OpenedColumn.fixed(name, Kind.BOOL, count, validity, copy(bits, (count + 7) >>> 3), 0);
             }
             case ArrowType.Utf8 _ -> texts(name, Kind.TEXT, count, validity, false);
             case ArrowType.LargeUtf8 _ -> texts(name, Kind.TEXT, count, validity, true);
@@ -91,8 +79,7 @@ final class ForeignColumns {
                 int width = Math.max(fixed.getByteWidth(), 0);
                 Piece data = buffers.next(name).atLeast((long) count * width, name);
                 int[] offsets = steps(count, width, data.from());
-                yield new OpenedColumn(
-                        name, Kind.BYTES, count, validity, data.array(), 0, offsets, List.of(), null);
+                yield OpenedColumn.sized(name, Kind.BYTES, count, validity, data.array(), offsets);
             }
             case ArrowType.List _ -> list(field, Kind.LIST, count, validity, false);
             case ArrowType.LargeList _ -> list(field, Kind.LIST, count, validity, true);
@@ -106,7 +93,8 @@ final class ForeignColumns {
                     throw unsupported(name, type);
                 }
                 Piece data = buffers.next(name).atLeast((long) count * ForeignNumbers.widthOf(type), name);
-                OpenedColumn opened = column(name, kind, count, validity, wide(name, type, data, count, validity), 8);
+                byte[] values = wide(name, type, data, count, validity);
+                OpenedColumn opened = OpenedColumn.fixed(name, kind, count, validity, values, 8);
                 yield type instanceof ArrowType.Int integer && !integer.getIsSigned() ? opened.unsigned() : opened;
             }
         };
@@ -114,11 +102,6 @@ final class ForeignColumns {
 
     private static MalformedBatchException unsupported(String name, ArrowType type) {
         return new MalformedBatchException("column " + name + " has the type " + type + ", which is not supported");
-    }
-
-    private static OpenedColumn column(
-            String name, Kind kind, int count, byte[] validity, byte[] values, int width) {
-        return new OpenedColumn(name, kind, count, validity, values, width, NO_OFFSETS, List.of(), null);
     }
 
     private byte[] validity(String name, int count, long nulls) throws MalformedBatchException {
@@ -171,7 +154,7 @@ final class ForeignColumns {
         Piece ends = buffers.next(name);
         Piece data = buffers.next(name);
         int[] offsets = offsets(name, count, large, data.from(), ends, data.length());
-        return new OpenedColumn(name, kind, count, validity, data.array(), 0, offsets, List.of(), null);
+        return OpenedColumn.sized(name, kind, count, validity, data.array(), offsets);
     }
 
     /// Copies texts that are spread over several buffers into one array.
@@ -207,13 +190,14 @@ final class ForeignColumns {
             }
             System.arraycopy(data[buffer].array(), data[buffer].from() + from, all, offsets[i], length);
         }
-        return new OpenedColumn(name, kind, count, validity, all, 0, offsets, List.of(), null);
+        return OpenedColumn.sized(name, kind, count, validity, all, offsets);
     }
 
     private byte[] wide(String name, ArrowType type, Piece data, int count, byte[] validity)
             throws MalformedBatchException {
+        memory.take(8L * count);
         try {
-            return numbers.widen(type, data, count, validity);
+            return ForeignNumbers.widen(type, data, count, validity);
         } catch (ArithmeticException e) {
             throw new MalformedBatchException(
                     "column " + name + " has a decimal that does not fit in 64 bits: send it as text", e);
@@ -247,7 +231,7 @@ final class ForeignColumns {
                 && (elements.kind() != Kind.STRUCT || elements.members().size() != 2)) {
             throw new MalformedBatchException("column " + name + " is a map without keys and values");
         }
-        return new OpenedColumn(name, kind, count, validity, ALL_PRESENT, 0, offsets, List.of(elements), null);
+        return OpenedColumn.nested(name, kind, count, validity, offsets, List.of(elements));
     }
 
     private OpenedColumn struct(Field field, int count, byte[] validity) throws MalformedBatchException {
@@ -262,8 +246,7 @@ final class ForeignColumns {
         }
         return members.isEmpty()
                 ? nulls(field.getName(), count, memory)
-                : new OpenedColumn(
-                        field.getName(), Kind.STRUCT, count, validity, ALL_PRESENT, 0, NO_OFFSETS, members, null);
+                : OpenedColumn.nested(field.getName(), Kind.STRUCT, count, validity, OpenedColumn.NO_OFFSETS, members);
     }
 
     /// Opens a column that refers to a dictionary.
@@ -287,7 +270,6 @@ final class ForeignColumns {
                 present[i >>> 3] |= (byte) (1 << (i & 7));
             }
         }
-        return new OpenedColumn(
-                name, Kind.TEXT, count, present, values, 4, NO_OFFSETS, List.of(), dictionary.texts());
+        return OpenedColumn.indices(name, count, present, values, dictionary.texts());
     }
 }

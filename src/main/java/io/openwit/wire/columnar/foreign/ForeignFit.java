@@ -18,8 +18,6 @@ import org.apache.arrow.vector.types.pojo.Field;
 /// an id, a struct for a map of attributes. What does not fit is refused with the name of the column and what would
 /// fit.
 final class ForeignFit {
-    private static final int[] NO_OFFSETS = new int[0];
-
     private final ForeignRows.Memory memory;
 
     ForeignFit(ForeignRows.Memory memory) {
@@ -166,8 +164,7 @@ final class ForeignFit {
                         | HexFormat.fromHexDigit(found.bytes()[at + 1]));
             }
         }
-        return new OpenedColumn(
-                found.name(), Kind.BYTES, found.count(), found.validity(), ids, 0, offsets, List.of(), null);
+        return OpenedColumn.sized(found.name(), Kind.BYTES, found.count(), found.validity(), ids, offsets);
     }
 
     /// Attributes are a map with texts as keys, a list of structs with `key` and `value`, as Polars writes maps, or a
@@ -187,17 +184,7 @@ final class ForeignFit {
             if (pair.size() != 2 || !pair.get(0).name().equals("key") || !pair.get(1).name().equals("value")) {
                 throw mistake(expected, found, path);
             }
-            OpenedColumn pairs = struct(found.elements(), found.elements().name(), pair);
-            map = new OpenedColumn(
-                    name,
-                    Kind.MAP,
-                    found.count(),
-                    found.validity(),
-                    new byte[0],
-                    0,
-                    found.offsets(),
-                    List.of(pairs),
-                    null);
+            map = with(found, Kind.MAP, List.of(with(found.elements(), Kind.STRUCT, pair))).named(name);
         }
         if (map.kind() != Kind.MAP) {
             throw mistake(expected, found, path);
@@ -225,16 +212,7 @@ final class ForeignFit {
         expect(Kind.LIST, "a list", found, path);
         refuseNulls(found, found.elements(), path);
         OpenedColumn elements = fit(wanted.getChildren().getFirst(), found.elements(), path);
-        return new OpenedColumn(
-                found.name(),
-                Kind.LIST,
-                found.count(),
-                found.validity(),
-                new byte[0],
-                0,
-                found.offsets(),
-                List.of(elements),
-                null);
+        return with(found, Kind.LIST, List.of(elements));
     }
 
     private OpenedColumn struct(Field wanted, OpenedColumn found, String path) throws MalformedBatchException {
@@ -252,12 +230,11 @@ final class ForeignFit {
             throw new MalformedBatchException("there is no " + path + "." + sent.keySet().iterator().next() + ": use "
                     + wanted.getChildren().stream().map(Field::getName).toList());
         }
-        return struct(found, found.name(), members);
+        return with(found, Kind.STRUCT, members);
     }
 
-    private static OpenedColumn struct(OpenedColumn like, String name, List<OpenedColumn> members) {
-        return new OpenedColumn(
-                name, Kind.STRUCT, like.count(), like.validity(), new byte[0], 0, NO_OFFSETS, members, null);
+    private static OpenedColumn with(OpenedColumn like, Kind kind, List<OpenedColumn> members) {
+        return OpenedColumn.nested(like.name(), kind, like.count(), like.validity(), like.offsets(), members);
     }
 
     private byte[] numbers(OpenedColumn like) {
@@ -266,6 +243,6 @@ final class ForeignFit {
     }
 
     private static OpenedColumn with(OpenedColumn like, Kind kind, byte[] validity, byte[] values) {
-        return new OpenedColumn(like.name(), kind, like.count(), validity, values, 8, NO_OFFSETS, List.of(), null);
+        return OpenedColumn.fixed(like.name(), kind, like.count(), validity, values, 8);
     }
 }

@@ -18,11 +18,7 @@ final class ForeignNumbers {
     /// The largest scale of a decimal in Arrow, which has up to 76 digits.
     private static final int MAX_SCALE = 76;
 
-    private final ForeignRows.Memory memory;
-
-    ForeignNumbers(ForeignRows.Memory memory) {
-        this.memory = memory;
-    }
+    private ForeignNumbers() {}
 
     /// @return null if the type is no number and no time
     static @Nullable Kind kindOf(ArrowType type) {
@@ -54,8 +50,7 @@ final class ForeignNumbers {
 
     /// @param data has enough bytes for `count` values
     /// @throws ArithmeticException a decimal does not fit in 64 bits
-    byte[] widen(ArrowType type, Piece data, int count, byte[] validity) {
-        memory.take(8L * count);
+    static byte[] widen(ArrowType type, Piece data, int count, byte[] validity) {
         byte[] wide = new byte[8 * count];
         for (int i = 0; i < count; i++) {
             // A null may have any bytes.

@@ -18,13 +18,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.apache.arrow.flatbuf.DictionaryBatch;
 import org.apache.arrow.flatbuf.Message;
 import org.apache.arrow.flatbuf.MessageHeader;
 import org.apache.arrow.flatbuf.RecordBatch;
 import org.apache.arrow.vector.types.pojo.DictionaryEncoding;
 import org.apache.arrow.vector.types.pojo.Field;
+import org.apache.arrow.vector.types.pojo.FieldType;
 import org.apache.arrow.vector.types.pojo.Schema;
 import org.jspecify.annotations.Nullable;
 
@@ -87,8 +87,7 @@ public final class ForeignRows {
     private record Read(Message message, int bodyAt) {}
 
     private void checkNames() throws MalformedBatchException {
-        Set<String> known =
-                Schemas.of(signal).getFields().stream().map(Field::getName).collect(Collectors.toSet());
+        List<String> known = Schemas.of(signal).getFields().stream().map(Field::getName).toList();
         Set<String> seen = new HashSet<>();
         for (Field field : schema.getFields()) {
             String name = field.getName();
@@ -97,13 +96,9 @@ public final class ForeignRows {
             }
             if (!known.contains(name) && !IGNORED.contains(name)) {
                 throw new MalformedBatchException(signal.label() + " have no column " + name
-                        + ": put the value into attributes, or use one of " + columnNames());
+                        + ": put the value into attributes, or use one of " + String.join(", ", known));
             }
         }
-    }
-
-    private String columnNames() {
-        return Schemas.of(signal).getFields().stream().map(Field::getName).collect(Collectors.joining(", "));
     }
 
     private void findDictionaries(Field field) {
@@ -147,10 +142,7 @@ public final class ForeignRows {
             throw new MalformedBatchException("the dictionary of column " + user.getName()
                     + " is a delta, which is not supported: send each dictionary as a whole");
         }
-        Field entries = new Field(
-                user.getName(),
-                new org.apache.arrow.vector.types.pojo.FieldType(true, user.getType(), null),
-                user.getChildren());
+        Field entries = new Field(user.getName(), FieldType.nullable(user.getType()), user.getChildren());
         dictionaries.put(batch.id(), new ForeignDictionary(columns.read(entries), memory));
     }
 
@@ -180,14 +172,7 @@ public final class ForeignRows {
     private void checkTenant(OpenedColumn tenants) throws MalformedBatchException {
         byte[] expected = tenant.value().getBytes(UTF_8);
         for (int row = 0; row < tenants.count(); row++) {
-            if (!tenants.isNull(row)
-                    && !Arrays.equals(
-                            tenants.bytes(),
-                            tenants.from(row),
-                            tenants.from(row) + tenants.length(row),
-                            expected,
-                            0,
-                            expected.length)) {
+            if (!tenants.isNull(row) && !tenants.isText(row, expected)) {
                 throw new MalformedBatchException("column tenant has another tenant than " + tenant
                         + ", for which the client sends: leave the column out");
             }

@@ -10,32 +10,28 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The code that creates it has checked its offsets and dictionary indices, so reading a value that is not null never
 /// leaves an array. The arrays may be longer than their content. Nothing changes them while the rows are valid.
-public final class OpenedColumn {
+///
+/// @param validity one bit for each value; empty if no value is null
+/// @param values numbers and ids of `width` bytes each, bits, texts, or dictionary indices
+/// @param offsets of texts in `values`, or of lists in their elements; empty for other types
+/// @param members the members of structs; lists and maps have one, their [#elements]
+/// @param dictionary the dictionary to which `values` refer; null if they are not indices
+public record OpenedColumn(
+        String name,
+        Kind kind,
+        int count,
+        byte[] validity,
+        byte[] values,
+        int width,
+        boolean signed,
+        int[] offsets,
+        List<OpenedColumn> members,
+        @Nullable OpenedColumn dictionary) {
     /// Stands for a time that is too early or too late for nanoseconds. OTLP has no times before 1970, so that the
     /// reader of the rows finds it out of range.
     public static final long TIME_OUT_OF_RANGE = Long.MIN_VALUE;
 
-    private final String name;
-    private final Kind kind;
-    private final int count;
-
-    /// One bit for each value; empty if no value is null.
-    private final byte[] validity;
-
-    /// The values: numbers and ids of `width` bytes each, bits, texts, or dictionary indices.
-    final byte[] values;
-
-    final int width;
-    private final boolean signed;
-
-    /// Offsets of texts in [#values], or of lists in their elements; empty for other types.
-    private final int[] offsets;
-
-    /// The elements of lists, the keys and values of maps, or the members of structs.
-    private final List<OpenedColumn> children;
-
-    /// The dictionary to which [#values] refer; null if they are not indices.
-    private final @Nullable OpenedColumn dictionary;
+    public static final int[] NO_OFFSETS = {};
 
     /// What the values are.
     public enum Kind {
@@ -53,78 +49,40 @@ public final class OpenedColumn {
         MAP
     }
 
-    /// Creates a column whose arrays have been checked. They are not copied.
-    public OpenedColumn(
-            String name,
-            Kind kind,
-            int count,
-            byte[] validity,
-            byte[] values,
-            int width,
-            int[] offsets,
-            List<OpenedColumn> children,
-            @Nullable OpenedColumn dictionary) {
-        this(name, kind, count, validity, values, width, true, offsets, children, dictionary);
+    /// Values of `width` bytes each, or bits if that is 0.
+    public static OpenedColumn fixed(String name, Kind kind, int count, byte[] validity, byte[] values, int width) {
+        return new OpenedColumn(name, kind, count, validity, values, width, true, NO_OFFSETS, List.of(), null);
     }
 
-    private OpenedColumn(
-            String name,
-            Kind kind,
-            int count,
-            byte[] validity,
-            byte[] values,
-            int width,
-            boolean signed,
-            int[] offsets,
-            List<OpenedColumn> children,
-            @Nullable OpenedColumn dictionary) {
-        this.name = name;
-        this.kind = kind;
-        this.count = count;
-        this.validity = validity;
-        this.values = values;
-        this.width = width;
-        this.signed = signed;
-        this.offsets = offsets;
-        this.children = List.copyOf(children);
-        this.dictionary = dictionary;
+    /// Texts or bytes of any length.
+    public static OpenedColumn sized(String name, Kind kind, int count, byte[] validity, byte[] values, int[] offsets) {
+        return new OpenedColumn(name, kind, count, validity, values, 0, true, offsets, List.of(), null);
+    }
+
+    /// Texts as indices of 32 bits into a dictionary.
+    public static OpenedColumn indices(String name, int count, byte[] validity, byte[] indices, OpenedColumn texts) {
+        return new OpenedColumn(name, Kind.TEXT, count, validity, indices, 4, true, NO_OFFSETS, List.of(), texts);
+    }
+
+    /// Lists, maps, or structs, which have [#NO_OFFSETS].
+    public static OpenedColumn nested(
+            String name, Kind kind, int count, byte[] validity, int[] offsets, List<OpenedColumn> members) {
+        return new OpenedColumn(name, kind, count, validity, new byte[0], 0, true, offsets, List.copyOf(members), null);
     }
 
     /// The same column with another name.
     public OpenedColumn named(String other) {
-        return new OpenedColumn(other, kind, count, validity, values, width, signed, offsets, children, dictionary);
+        return new OpenedColumn(other, kind, count, validity, values, width, signed, offsets, members, dictionary);
     }
 
     /// The same column, whose numbers have no sign.
     public OpenedColumn unsigned() {
-        return new OpenedColumn(name, kind, count, validity, values, width, false, offsets, children, dictionary);
+        return new OpenedColumn(name, kind, count, validity, values, width, false, offsets, members, dictionary);
     }
 
     /// Whether a number is too large for a `long`. Then [#number] returns its raw bits.
     public boolean isBeyondLong(int at) {
         return !signed && number(at) < 0;
-    }
-
-    public String name() {
-        return name;
-    }
-
-    public Kind kind() {
-        return kind;
-    }
-
-    public int count() {
-        return count;
-    }
-
-    /// One bit for each value; empty if no value is null. Shared, not copied.
-    public byte[] validity() {
-        return validity;
-    }
-
-    /// Offsets of lists in their elements. Shared, not copied.
-    public int[] offsets() {
-        return offsets;
     }
 
     public boolean isNull(int at) {
@@ -176,6 +134,11 @@ public final class OpenedColumn {
         return width > 0 ? Slice.of(at * width, width) : Slice.of(offsets[at], offsets[at + 1] - offsets[at]);
     }
 
+    /// Whether a text that is not null has these bytes.
+    public boolean isText(int at, byte[] text) {
+        return Arrays.equals(bytes(), from(at), Slice.end(slice(at)), text, 0, text.length);
+    }
+
     /// Index of the first element of a list or a map. A null list has no elements.
     public int first(int at) {
         return offsets[at];
@@ -188,19 +151,14 @@ public final class OpenedColumn {
 
     /// The elements of all lists of this column, one list after another.
     public OpenedColumn elements() {
-        return children.getFirst();
-    }
-
-    /// The members of this column's structs.
-    public List<OpenedColumn> members() {
-        return children;
+        return members.getFirst();
     }
 
     /// A member of this column's structs.
     ///
     /// @throws IllegalArgumentException there is no member with this name
     public OpenedColumn member(String member) {
-        for (OpenedColumn child : children) {
+        for (OpenedColumn child : members) {
             if (child.name.equals(member)) {
                 return child;
             }
@@ -210,12 +168,12 @@ public final class OpenedColumn {
 
     /// The keys of this column's maps, with the same indices as [#elements].
     public OpenedColumn keys() {
-        return elements().children.get(0);
+        return elements().members.get(0);
     }
 
     /// The values of this column's maps, with the same indices as [#elements].
     public OpenedColumn mapValues() {
-        return elements().children.get(1);
+        return elements().members.get(1);
     }
 
     /// Whether two values are equal: both are null, or they have the same content.
@@ -226,7 +184,7 @@ public final class OpenedColumn {
         if (dictionary != null && LittleEndian.getInt(values, one * 4) == LittleEndian.getInt(values, other * 4)) {
             return true;
         }
-        if (!children.isEmpty()) {
+        if (!members.isEmpty()) {
             return offsets.length == 0 ? sameMembers(one, other) : sameElements(one, other);
         }
         if (dictionary == null && width == 0 && offsets.length == 0) {
@@ -238,7 +196,7 @@ public final class OpenedColumn {
     }
 
     private boolean sameMembers(int one, int other) {
-        for (OpenedColumn member : children) {
+        for (OpenedColumn member : members) {
             if (!member.same(one, other)) {
                 return false;
             }
@@ -279,7 +237,7 @@ public final class OpenedColumn {
                     Arrays.mismatch(values, from * width, (end - period) * width, values, second * width, end * width);
             same = mismatch < 0 ? end : second + mismatch / width;
         } else if (kind == Kind.STRUCT) {
-            for (OpenedColumn member : children) {
+            for (OpenedColumn member : members) {
                 same = member.endOfPattern(from, same, period);
             }
         } else if (kind == Kind.MAP && period == 1) {

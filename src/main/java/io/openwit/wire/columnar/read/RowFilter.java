@@ -50,7 +50,7 @@ public final class RowFilter {
         out.node(chosen.length, nulls);
         copyBits(column.validity(), nulls == 0 ? new int[0] : chosen, out);
         switch (column.kind()) {
-            case BOOL -> copyBits(column.values, chosen, out);
+            case BOOL -> copyBits(column.values(), chosen, out);
             case STRUCT -> column.members().forEach(member -> copy(member, chosen, out));
             case LIST, MAP -> copyLists(column, chosen, out);
             default -> copyValues(column, chosen, out);
@@ -80,11 +80,11 @@ public final class RowFilter {
 
     /// Writes values of a fixed width, or texts with their offsets.
     private static void copyValues(OpenedColumn column, int[] chosen, Sealer out) {
-        int width = column.width;
+        int width = column.width();
         Bytes values = new Bytes(width > 0 ? chosen.length * width : copyOffsets(column.offsets(), chosen, out));
         for (int at : chosen) {
             long value = width > 0 ? Slice.of(at * width, width) : column.slice(at);
-            values.put(column.values, Slice.at(value), Slice.length(value));
+            values.put(column.values(), Slice.at(value), Slice.length(value));
         }
         out.buffer(values.array, 0, values.size);
     }

@@ -26,7 +26,6 @@ public final class RowOpener {
     private static final int TEXTS = 2;
 
     private static final byte[] NO_BYTES = {};
-    private static final int[] NO_OFFSETS = {};
 
     private final long maxBytes;
 
@@ -111,10 +110,9 @@ public final class RowOpener {
             case ArrowType.Bool _ -> fixed(from, field, Kind.BOOL, count, validity, 1);
             case ArrowType.FixedSizeBinary id ->
                 fixed(from, field, Kind.BYTES, count, validity, id.getByteWidth() * Byte.SIZE);
-            case ArrowType.Map _ -> lists(from, field, Kind.MAP, count, validity);
-            case ArrowType.List _ -> lists(from, field, Kind.LIST, count, validity);
-            case ArrowType.Struct _ ->
-                nested(field, Kind.STRUCT, count, validity, NO_OFFSETS, columns(from, field.getChildren(), count));
+            case ArrowType.Map _ -> nested(from, field, Kind.MAP, count, validity);
+            case ArrowType.List _ -> nested(from, field, Kind.LIST, count, validity);
+            case ArrowType.Struct _ -> nested(from, field, Kind.STRUCT, count, validity);
             default -> throw new IllegalStateException("no schema has the type " + field.getType());
         };
     }
@@ -129,13 +127,12 @@ public final class RowOpener {
 
     private OpenedColumn fixed(SealedColumns from, Field field, Kind kind, int count, byte[] validity, int bits) {
         byte[] values = atLeast((long) count * bits + 7 >>> 3, read(from, field, CONTENT), field);
-        return new OpenedColumn(
-                field.getName(), kind, count, validity, values, bits / Byte.SIZE, NO_OFFSETS, List.of(), null);
+        return OpenedColumn.fixed(field.getName(), kind, count, validity, values, bits / Byte.SIZE);
     }
 
     private static OpenedColumn texts(Field field, int count, byte[] validity, int[] ends, Bytes texts) {
         byte[] values = atLeast(ends[count], texts, field);
-        return new OpenedColumn(field.getName(), Kind.TEXT, count, validity, values, 0, ends, List.of(), null);
+        return OpenedColumn.sized(field.getName(), Kind.TEXT, count, validity, values, ends);
     }
 
     private OpenedColumn indices(SealedColumns from, Field field, int count, byte[] validity) {
@@ -143,8 +140,7 @@ public final class RowOpener {
         int[] ends = offsets(readDictionary(from, field, CONTENT), field, size);
         OpenedColumn dictionary = texts(field, size, NO_BYTES, ends, readDictionary(from, field, TEXTS));
         byte[] indices = atLeast((long) count * Integer.BYTES, read(from, field, CONTENT), field);
-        OpenedColumn column = new OpenedColumn(
-                field.getName(), Kind.TEXT, count, validity, indices, Integer.BYTES, NO_OFFSETS, List.of(), dictionary);
+        OpenedColumn column = OpenedColumn.indices(field.getName(), count, validity, indices, dictionary);
         for (int at = 0; at < count; at++) {
             int index = LittleEndian.getInt(indices, at * Integer.BYTES);
             if (Integer.compareUnsigned(index, size) >= 0) {
@@ -154,14 +150,10 @@ public final class RowOpener {
         return column;
     }
 
-    private OpenedColumn lists(SealedColumns from, Field field, Kind kind, int count, byte[] validity) {
-        int[] ends = offsets(read(from, field, CONTENT), field, count);
-        return nested(field, kind, count, validity, ends, columns(from, field.getChildren(), ends[count]));
-    }
-
-    private static OpenedColumn nested(
-            Field field, Kind kind, int count, byte[] validity, int[] ends, List<OpenedColumn> children) {
-        return new OpenedColumn(field.getName(), kind, count, validity, NO_BYTES, 0, ends, children, null);
+    private OpenedColumn nested(SealedColumns from, Field field, Kind kind, int count, byte[] validity) {
+        int[] ends = kind == Kind.STRUCT ? OpenedColumn.NO_OFFSETS : offsets(read(from, field, CONTENT), field, count);
+        List<OpenedColumn> members = columns(from, field.getChildren(), kind == Kind.STRUCT ? count : ends[count]);
+        return OpenedColumn.nested(field.getName(), kind, count, validity, ends, members);
     }
 
     /// Converts and checks the `count + 1` offsets of texts or lists.

@@ -10,10 +10,6 @@ public final class Places {
     private long[] slices = {};
     private int count;
 
-    void clear() {
-        count = 0;
-    }
-
     void truncate(int to) {
         count = to;
     }

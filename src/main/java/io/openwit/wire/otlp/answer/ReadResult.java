@@ -113,8 +113,8 @@ public final class ReadResult {
         rejected = 0;
         firstReason = "";
         advice = "";
-        rejectedRows.clear();
-        rejectedLines.clear();
+        rejectedRows.truncate(0);
+        rejectedLines.truncate(0);
     }
 
     public Places rejectedRows() {

@@ -71,45 +71,25 @@ public record ReaderLimits(
 
     /// The same limits for a storage that keeps rows for so many days.
     public ReaderLimits withRetention(RetentionDays days) {
-        return new ReaderLimits(
-                maxAttributes,
-                maxValueBytes,
-                truncate,
-                maxPastNanos,
-                maxFutureNanos,
-                maxPartBytes,
-                maxRowBytes,
-                maxSharedAttributes,
-                maxDepth,
-                days);
+        return with(maxPartBytes, maxRowBytes, maxSharedAttributes, days);
     }
 
     /// The same limits with another size of parts.
     public ReaderLimits withPartBytes(long bytes) {
-        return withBytes(bytes, maxRowBytes);
+        return with(bytes, maxRowBytes, maxSharedAttributes, retention);
     }
 
     /// The same limits with parts and rows of half the size.
     public ReaderLimits halved() {
-        return withBytes(Math.max(maxPartBytes / 2, 1), Math.max(maxRowBytes / 2, 1));
+        return with(Math.max(maxPartBytes / 2, 1), Math.max(maxRowBytes / 2, 1), maxSharedAttributes, retention);
     }
 
     /// The same limits with few attributes of a resource.
     public ReaderLimits withFewSharedAttributes() {
-        return new ReaderLimits(
-                maxAttributes,
-                maxValueBytes,
-                truncate,
-                maxPastNanos,
-                maxFutureNanos,
-                maxPartBytes,
-                maxRowBytes,
-                FEW_SHARED_ATTRIBUTES,
-                maxDepth,
-                retention);
+        return with(maxPartBytes, maxRowBytes, FEW_SHARED_ATTRIBUTES, retention);
     }
 
-    private ReaderLimits withBytes(long ofPart, int ofRow) {
+    private ReaderLimits with(long ofPart, int ofRow, int sharedAttributes, RetentionDays days) {
         return new ReaderLimits(
                 maxAttributes,
                 maxValueBytes,
@@ -118,9 +98,9 @@ public record ReaderLimits(
                 maxFutureNanos,
                 ofPart,
                 ofRow,
-                maxSharedAttributes,
+                sharedAttributes,
                 maxDepth,
-                retention);
+                days);
     }
 
     /// The time before which a row of the tenant is older than the retention; 0 if no row is.

@@ -6,7 +6,6 @@ import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.columnar.read.OpenedColumn;
 import io.openwit.wire.columnar.read.OpenedColumn.Kind;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
-import java.util.Arrays;
 
 /// Writes maps with their types as lists of KeyValues: the reverse of `AttributeStore`.
 ///
@@ -75,9 +74,7 @@ final class AttributesWriter {
             return map.members().stream().anyMatch(member -> member.name().equals(name) && !member.isNull(at));
         }
         for (int i = map.first(at); i < map.end(at); i++) {
-            OpenedColumn keys = map.keys();
-            int from = keys.from(i);
-            if (Arrays.equals(keys.bytes(), from, from + keys.length(i), key, 0, key.length)) {
+            if (map.keys().isText(i, key)) {
                 return true;
             }
         }

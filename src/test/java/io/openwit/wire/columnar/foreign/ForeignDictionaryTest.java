@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.wire.columnar.read.OpenedColumn;
 import io.openwit.wire.columnar.read.OpenedColumn.Kind;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -26,8 +25,8 @@ class ForeignDictionaryTest {
             }
             offsets[number + 1] = all.length();
         }
-        OpenedColumn texts = new OpenedColumn(
-                "body", Kind.TEXT, count, new byte[0], all.toString().getBytes(US_ASCII), 0, offsets, List.of(), null);
+        OpenedColumn texts = OpenedColumn.sized(
+                "body", Kind.TEXT, count, new byte[0], all.toString().getBytes(US_ASCII), offsets);
 
         ForeignDictionary dictionary = new ForeignDictionary(texts, _ -> {});
 
