@@ -1,57 +1,32 @@
 package io.openwit.follower.copy;
 
-import io.openwit.follower.copy.CopyHead.OutputMark;
 import io.openwit.follower.handoff.Destination;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Optional;
 
 /// The batches of a start that one of its recipients gets in a replay.
-sealed interface CopyDebt {
-    /// No earlier object has one of them.
-    long firstObject();
-
-    boolean includes(CopiedBatch batch);
-
+///
+/// Storage also gets the batches that it has answered, because it may have lost them with the same disk. It drops those
+/// that it has. An output would store a batch again, so it gets only those behind its last known position.
+///
+/// @param endpoint empty for an output
+/// @param firstObject no earlier object has one of the batches
+record CopyDebt(String name, Optional<Destination> endpoint, long firstObject, long firstPosition) {
     static List<CopyDebt> all(CopyHead head) {
-        return Stream.<CopyDebt>concat(
-                head.endpoints().stream().map(ToEndpoint::new), head.outputs().stream().map(ToOutput::new))
-                .toList();
+        List<CopyDebt> debts = new ArrayList<>();
+        head.endpoints().forEach(to -> debts.add(new CopyDebt(to.name(), Optional.of(to), 1, 0)));
+        head.outputs()
+                .forEach(to -> debts.add(new CopyDebt(to.name(), Optional.empty(), to.firstObject(), to.position())));
+        return debts;
     }
 
-    /// Storage also gets the batches that it has answered, because it may have lost them with the same disk. It drops
-    /// those that it has.
-    record ToEndpoint(Destination endpoint) implements CopyDebt {
-        @Override
-        public long firstObject() {
-            return 1;
-        }
-
-        @Override
-        public boolean includes(CopiedBatch batch) {
-            return batch.endpoint().equals(endpoint.name());
-        }
-
-        @Override
-        public String toString() {
-            return "endpoint " + endpoint.name();
-        }
+    boolean includes(CopiedBatch batch) {
+        return endpoint.isPresent() ? batch.endpoint().equals(name) : batch.position() >= firstPosition;
     }
 
-    /// An output would store a batch again, so it gets only those behind its last known position.
-    record ToOutput(OutputMark output) implements CopyDebt {
-        @Override
-        public long firstObject() {
-            return output.firstObject();
-        }
-
-        @Override
-        public boolean includes(CopiedBatch batch) {
-            return batch.position() >= output.position();
-        }
-
-        @Override
-        public String toString() {
-            return "output " + output.name();
-        }
+    @Override
+    public String toString() {
+        return (endpoint.isPresent() ? "endpoint " : "output ") + name;
     }
 }

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.LongConsumer;
 import java.util.random.RandomGenerator;
@@ -283,8 +284,8 @@ public final class CopyFollower implements Stepper {
     }
 
     private Map<String, Long> positionsInObjects() {
-        Map<String, Long> positions = recipients.outputPositions();
-        positions.replaceAll((_, position) -> Math.min(position, packedTo));
+        Map<String, Long> positions = new TreeMap<>();
+        recipients.outputs().forEach((name, position) -> positions.put(name, Math.min(position.getAsLong(), packedTo)));
         return positions;
     }
 

@@ -2,6 +2,7 @@ package io.openwit.follower.copy;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
@@ -26,7 +27,6 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.zip.CRC32C;
 
 /// Writes and reads the bytes of an object. Numbers are big-endian, and a text is a u16 length and ASCII:
 ///
@@ -116,15 +116,9 @@ final class CopyFormat {
         byte[] content = bytes.toByteArray();
         return ByteBuffer.allocate(SECTION_HEAD_BYTES + content.length)
                 .putInt(content.length)
-                .putInt(checksum(content))
+                .putInt(Crc32cMath.of(ByteBuffer.wrap(content)))
                 .put(content)
                 .flip();
-    }
-
-    private static int checksum(byte[] bytes) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes);
-        return (int) crc.getValue();
     }
 
     // --- reading
@@ -199,7 +193,7 @@ final class CopyFormat {
         BitSet keep = BitSet.valueOf(fields.readNBytes(fields.readInt()));
         keep.flip(0, rows);
         byte[] sealed = bytes(in, fields.readInt());
-        if (checksum(sealed) != fields.readInt()) {
+        if (Crc32cMath.of(ByteBuffer.wrap(sealed)) != fields.readInt()) {
             damages.accept("the " + keep.cardinality() + " rows of batch " + id + " do not match their checksum");
             return Optional.empty();
         }
@@ -214,7 +208,7 @@ final class CopyFormat {
             throw new DamagedFileException("a section claims " + length + " bytes");
         }
         byte[] content = bytes(in, length);
-        if (checksum(content) != head.getInt()) {
+        if (Crc32cMath.of(ByteBuffer.wrap(content)) != head.getInt()) {
             throw new DamagedFileException("a section does not match its checksum");
         }
         return new DataInputStream(new ByteArrayInputStream(content));

@@ -4,7 +4,6 @@ import io.openwit.follower.handoff.Destination;
 import io.openwit.wal.Frame;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -25,11 +24,5 @@ public record CopyRecipients(
                 .mapToLong(LongSupplier::getAsLong)
                 .min()
                 .orElse(Long.MAX_VALUE);
-    }
-
-    Map<String, Long> outputPositions() {
-        Map<String, Long> positions = new TreeMap<>();
-        outputs.forEach((name, position) -> positions.put(name, position.getAsLong()));
-        return positions;
     }
 }

@@ -12,7 +12,6 @@ import io.openwit.base.model.Wakeup;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.copy.CopyHead.OutputMark;
 import io.openwit.follower.copy.CopyReplay.Part;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.KeptBatch;
@@ -264,10 +263,8 @@ public final class CopyRecovery implements Stepper {
         if (from >= reader.start().end()) {
             return;
         }
-        CopyTarget target = switch (debt) {
-            case CopyDebt.ToEndpoint(Destination endpoint) -> node.endpoint(endpoint);
-            case CopyDebt.ToOutput(OutputMark output) -> node.output(output.name());
-        };
+        CopyTarget target =
+                debt.endpoint().isPresent() ? node.endpoint(debt.endpoint().get()) : node.output(debt.name());
         Part part = new Part(from, Long.MAX_VALUE, isLost.and(debt::includes));
         LOG.info("recovery from the copy of the WAL begins: from=" + place.object(from) + " to=" + debt);
         Sending sending = new Sending(reader, target, debt.toString(), line -> noteDamage(place, line));

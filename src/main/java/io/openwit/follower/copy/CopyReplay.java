@@ -1,6 +1,7 @@
 package io.openwit.follower.copy;
 
 import io.openwit.base.model.MalformedBatchException;
+import io.openwit.follower.copy.CopyFormat.Content;
 import io.openwit.follower.handoff.ChosenRows;
 import io.openwit.follower.handoff.KeptBatch;
 import io.openwit.follower.handoff.select.Selection;
@@ -8,6 +9,11 @@ import io.openwit.follower.resend.BatchSource;
 import io.openwit.follower.resend.Resend;
 import io.openwit.follower.resend.Target;
 import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.Future;
 import java.util.function.Predicate;
 
 /// The batches of one start for one recipient, without their duplicates. The objects are only read. Owned by one
@@ -16,12 +22,16 @@ final class CopyReplay implements BatchSource {
     /// After this many bytes, the replay waits for all answers. A failure repeats only the batches since then.
     private static final long ROUND_BYTES = 8 << 20;
 
+    /// The most objects that are downloaded at the same time.
+    private static final int READ_AHEAD = 4;
+
     private final CopyReader reader;
     private final Part part;
     private final Selection selection;
     private final Target to;
     private final Rounds rounds;
     private long roundBytes;
+    /// Nothing more can be had of the objects before this number.
     private long passed;
 
     /// Some batches of a start.
@@ -51,29 +61,35 @@ final class CopyReplay implements BatchSource {
 
     @Override
     public void read(Resend resend) throws IOException, InterruptedException {
-        reader.read(part.first, part.end, new CopyReader.Visitor() {
-            @Override
-            public void batch(CopiedBatch batch) throws IOException, InterruptedException {
+        CopiedStart start = reader.start();
+        // If the last wanted object is missing, the next one is read, so that the gap before it is reported.
+        long end = Math.min(start.end(), start.next(Math.min(part.end, start.end()) - 1) + 1);
+        long expected = Math.max(part.first, start.floor());
+        long ahead = start.next(expected);
+        boolean isUnbroken = true;
+        Queue<Future<Optional<Content>>> downloads = new ArrayDeque<>();
+        for (long number = ahead; number < end; number = start.next(expected)) {
+            for (; ahead < end && downloads.size() < READ_AHEAD; ahead = start.next(ahead + 1)) {
+                downloads.add(reader.begin(ahead));
+            }
+            Optional<Content> content = StoreCalls.await(downloads.remove());
+            isUnbroken &= reader.passMissing(expected, content.isPresent() ? number : number + 1, resend::damaged);
+            expected = number + 1;
+            for (CopiedBatch batch : content.map(Content::batches).orElse(List.of())) {
                 if (part.isOwed.test(batch) && selection.takes(batch.tenant(), batch.signal())) {
                     offer(batch, resend);
                 }
             }
-
-            @Override
-            public void damaged(String line) {
-                resend.damaged(line);
+            for (String damage : content.map(Content::damages).orElse(List.of())) {
+                resend.damaged(start.place().object(number) + " is damaged: " + damage);
             }
-
-            @Override
-            public void passed(long number) throws IOException, InterruptedException {
-                passed = number;
-                if (roundBytes == 0 || roundBytes >= ROUND_BYTES) {
-                    resend.awaitAnswers();
-                    roundBytes = 0;
-                    rounds.ended(number);
-                }
+            passed = isUnbroken ? expected : passed;
+            if (isUnbroken && (roundBytes == 0 || roundBytes >= ROUND_BYTES)) {
+                resend.awaitAnswers();
+                roundBytes = 0;
+                rounds.ended(passed);
             }
-        });
+        }
         resend.finish(to);
         rounds.ended(passed);
     }

@@ -2,7 +2,6 @@ package io.openwit.follower.copy;
 
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
-import io.openwit.follower.copy.CopyHead.OutputMark;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.resend.BatchSource;
 import io.openwit.follower.resend.Target;
@@ -62,20 +61,16 @@ public final class LostCopy {
 
     /// The batches for storage, divided among the endpoints that an operator names as [Destination#among] says.
     public BatchSource toStorage(Map<Destination, Target> endpoints) {
-        return owed((debt, head) -> {
-            if (!(debt instanceof CopyDebt.ToEndpoint(Destination owner))) {
-                return Optional.empty();
-            }
+        return owed((debt, head) -> debt.endpoint().flatMap(owner -> {
             List<Destination> all = head.endpoints();
             return owner.among(endpoints.keySet(), named -> all.size() > 1 && all.stream().anyMatch(named::standsFor))
                     .map(endpoints::get)
                     .or(() -> Optional.of(Target.closed("add --endpoint " + owner.name() + "=grpc://HOST:PORT")));
-        });
+        }));
     }
 
     public BatchSource toOutput(String name, Target to) {
-        return owed((debt, _) -> Optional.of(to)
-                .filter(_ -> debt instanceof CopyDebt.ToOutput(OutputMark output) && output.name().equals(name)));
+        return owed((debt, _) -> Optional.of(to).filter(_ -> debt.endpoint().isEmpty() && debt.name().equals(name)));
     }
 
     /// The batches of all starts, the oldest first. If one recipient fails, the others still get theirs.
