@@ -26,7 +26,7 @@ final class Copies {
 
     void deliver(Frame frame) {
         if (frame.copy()) {
-            delivered.merge(frame.original(), frame.position().bytes(), Math::min);
+            delivered.merge(frame.firstPosition().bytes(), frame.position().bytes(), Math::min);
         } else {
             delivered.clear();
         }

@@ -15,9 +15,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by one thread, except for the methods that say otherwise.
 public final class Follower {
-    private final Followers followers;
     private final Segments segments;
-    private final WalClock clock;
+    private final Room room;
     private final String name;
     private final boolean needsRows;
     private final PositionFile file;
@@ -34,18 +33,9 @@ public final class Follower {
     }
 
     /// @param bornAt as for [FrameCursor]
-    Follower(
-            Followers followers,
-            Segments segments,
-            WalClock clock,
-            String name,
-            boolean needsRows,
-            PositionFile file,
-            long start,
-            long bornAt) {
-        this.followers = followers;
+    Follower(Segments segments, Room room, String name, boolean needsRows, PositionFile file, long start, long bornAt) {
         this.segments = segments;
-        this.clock = clock;
+        this.room = room;
         this.name = name;
         this.needsRows = needsRows;
         this.file = file;
@@ -140,7 +130,7 @@ public final class Follower {
             checkWithinWal(position);
             file.write(position, Followers.note(needsRows));
             durable = position;
-            followers.moved();
+            segments.keeperWakeup.wake();
         }
     }
 
@@ -177,12 +167,12 @@ public final class Follower {
     /// Whether arrival times may come from a wrong wall clock. Nothing may then be deleted because of its age.
     /// Thread-safe.
     public boolean clockSuspect() {
-        return clock.suspect();
+        return segments.clock().suspect();
     }
 
     /// The time by the WAL's clock, which also gives the arrival times: nanoseconds since 1970. Thread-safe.
     public long nowNanos() {
-        return clock.nowNanos();
+        return segments.clock().nowNanos();
     }
 
     /// Durable bytes of the WAL that this follower has not handled. Thread-safe.
@@ -213,7 +203,10 @@ public final class Follower {
     /// If the WAL runs out of room and only this follower is in the way: the position that it must pass to free a
     /// segment. Otherwise 0, also if passing it would give the WAL no room. Thread-safe.
     public long heldUpTo() {
-        return followers.heldUpTo(this);
+        long end = room.wanted();
+        boolean isOnlyHolder = passed() < end && segments.followers().stream()
+                .noneMatch(other -> !other.equals(this) && other.holdsRows() && other.passed() < end);
+        return isOnlyHolder ? end : 0;
     }
 
     /// Whether the backlog is more than a segment, which no follower that keeps up has. Thread-safe.

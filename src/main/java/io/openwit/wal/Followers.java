@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.UnreadableSectorException;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.IOException;
@@ -34,8 +33,6 @@ public final class Followers implements Iterable<Follower> {
 
     private final Segments segments;
     private final Room room;
-    private final WalClock clock;
-    private final Wakeup keeperWakeup;
     private final Disk disk;
     private final Path directory;
     private final Telemetry telemetry;
@@ -47,12 +44,9 @@ public final class Followers implements Iterable<Follower> {
     /// @param end first position of the oldest segment that is left
     public record Missed(WalPosition first, WalPosition end) {}
 
-    /// @param keeperWakeup signalled when a follower has stored a new position
-    Followers(Segments segments, Room room, WalClock clock, Wakeup keeperWakeup, Telemetry telemetry) {
+    Followers(Segments segments, Room room, Telemetry telemetry) {
         this.segments = segments;
         this.room = room;
-        this.clock = clock;
-        this.keeperWakeup = keeperWakeup;
         this.telemetry = telemetry;
         open = segments.followers();
         disk = segments.disk();
@@ -89,8 +83,7 @@ public final class Followers implements Iterable<Follower> {
             file.write(start, note(needsRows));
         }
         boolean knowsAllBefore = known.isPresent() && start == known.get().position();
-        Follower follower =
-                new Follower(this, segments, clock, name, needsRows, file, start, knowsAllBefore ? 0 : start);
+        Follower follower = new Follower(segments, room, name, needsRows, file, start, knowsAllBefore ? 0 : start);
         open.add(follower);
         return follower;
     }
@@ -118,25 +111,6 @@ public final class Followers implements Iterable<Follower> {
         }
     }
 
-    /// Tells the keeper that a follower has stored a new position. Thread-safe.
-    void moved() {
-        keeperWakeup.wake();
-    }
-
-    /// As [Follower#heldUpTo]. Thread-safe.
-    long heldUpTo(Follower follower) {
-        long end = room.wanted();
-        if (end <= follower.passed()) {
-            return 0; // the keeper is about to recycle the segment
-        }
-        for (Follower other : open) {
-            if (!other.equals(follower) && other.holdsRows() && other.passed() < end) {
-                return 0;
-            }
-        }
-        return end;
-    }
-
     void close() throws IOException {
         for (Follower follower : open) {
             follower.close();
@@ -152,6 +126,16 @@ public final class Followers implements Iterable<Follower> {
     /// Whether segments are kept for the follower that has stored this value.
     static boolean keepsRows(PositionFile.Value value) {
         return Arrays.equals(value.note(), KEEP_ROWS);
+    }
+
+    private Optional<PositionFile.Value> stored(String name) throws IOException {
+        return disk.exists(path(name)) ? PositionFile.peek(disk, path(name)) : Optional.empty();
+    }
+
+    private void store(String name, long position, byte[] note) throws IOException {
+        try (PositionFile file = PositionFile.open(disk, path(name))) {
+            file.write(position, note);
+        }
     }
 
     /// The file with a follower's position.
@@ -187,21 +171,14 @@ public final class Followers implements Iterable<Follower> {
 
     /// Whether a follower with rows that is not open would receive a batch before `end`.
     public boolean isOwed(String name, WalPosition end) throws IOException {
-        long start;
-        try (PositionFile position = PositionFile.open(disk, path(name))) {
-            start = start(true, position.read());
-        }
+        long start = start(true, stored(name));
         return start < end.bytes() && mayHoldBatch(start, end.bytes());
     }
 
     /// The part of the WAL that a released follower with rows will not receive when it is opened again; empty if no
     /// batch stands there.
     public Optional<Missed> missed(String name) throws IOException {
-        Optional<PositionFile.Value> at;
-        try (PositionFile position = PositionFile.open(disk, path(name))) {
-            at = position.read().filter(Followers::isReleased);
-        }
-        long first = at.map(PositionFile.Value::position).orElse(Long.MAX_VALUE);
+        long first = stored(name).filter(Followers::isReleased).map(PositionFile.Value::position).orElse(Long.MAX_VALUE);
         long end = segments.oldest(true);
         if (first >= end || isEmpty(first, end)) {
             return Optional.empty();
@@ -228,34 +205,26 @@ public final class Followers implements Iterable<Follower> {
     /// the follower has a position already.
     public void begin(String name, WalPosition from) throws IOException {
         if (!disk.exists(path(name))) {
-            try (PositionFile position = PositionFile.open(disk, path(name))) {
-                position.write(Math.max(from.bytes(), segments.oldest(true)), KEEP_ROWS);
-            }
+            store(name, Math.max(from.bytes(), segments.oldest(true)), KEEP_ROWS);
         }
     }
 
     /// Moves the position of a follower with rows back to `to`, if it is further. The follower must not be open.
     public void moveBack(String name, WalPosition to) throws IOException {
-        try (PositionFile position = PositionFile.open(disk, path(name))) {
-            Optional<PositionFile.Value> at = position.read();
-            if (at.isPresent() && at.get().position() > to.bytes()) {
-                position.write(to.bytes(), KEEP_ROWS);
-            }
+        if (stored(name).filter(at -> at.position() > to.bytes()).isPresent()) {
+            store(name, to.bytes(), KEEP_ROWS);
         }
     }
 
     /// Releases a follower that is not open: nothing is kept for it any more. When it is opened again, it begins where
     /// it was, or at the oldest segment if that is later.
     public void release(String name) throws IOException {
-        try (PositionFile position = PositionFile.open(disk, path(name))) {
-            Optional<PositionFile.Value> at = position.read();
-            if (at.isPresent() && !isReleased(at.get())) {
-                // Move past padding, end marks and copies. Once the segments are gone, they could not be told from
-                // batches.
-                long from = at.get().position();
-                long end = segments.durable();
-                position.write(end > from && isEmpty(from, end) ? end : from, RELEASED);
-            }
+        Optional<PositionFile.Value> at = stored(name);
+        if (at.isPresent() && !isReleased(at.get())) {
+            // Move past padding, end marks and copies. Once the segments are gone, they could not be told from batches.
+            long from = at.get().position();
+            long end = segments.durable();
+            store(name, end > from && isEmpty(from, end) ? end : from, RELEASED);
         }
     }
 

@@ -16,9 +16,7 @@ public final class Frame {
     private final Segment segment;
     private final FrameHead head;
     private final BatchId id;
-    private final long arrivalNanos;
-    private final long logAgeNanos;
-    private final long groupPosition;
+    private final GroupHeader group;
     private final int framesLeft;
 
     /// @param framesLeft in the group, with this frame
@@ -27,9 +25,7 @@ public final class Frame {
         this.segment = segment;
         this.head = head;
         id = head.id(segment.header().node());
-        arrivalNanos = group.arrival();
-        logAgeNanos = group.logAge();
-        groupPosition = group.first();
+        this.group = group;
         this.framesLeft = framesLeft;
     }
 
@@ -40,7 +36,7 @@ public final class Frame {
 
     /// The place of this frame, to which [Follower#rewind(Bookmark)] returns.
     public Bookmark bookmark() {
-        return new Bookmark(position(), new WalPosition(groupPosition), framesLeft);
+        return new Bookmark(position(), new WalPosition(group.first()), framesLeft);
     }
 
     /// Position behind the frame. A follower advances to it when it has handled the frame.
@@ -79,20 +75,16 @@ public final class Frame {
 
     /// When the batch was appended, in nanoseconds since 1970.
     public long arrivalNanos() {
-        return arrivalNanos;
+        return group.arrival();
     }
 
     /// How long the WAL had been open when the batch was appended, over all starts of the node.
     public long logAgeNanos() {
-        return logAgeNanos;
+        return group.logAge();
     }
 
     boolean copy() {
         return head.copy();
-    }
-
-    long original() {
-        return head.original();
     }
 
     /// Whether every row is a duplicate. Such a frame has no rows, and the batch is never sent.

@@ -72,35 +72,30 @@ final class FrameCursor implements Closeable {
     }
 
     void move(long newPosition) throws IOException {
-        move(newPosition, this::find);
+        move(newPosition, null);
     }
 
     void move(Bookmark mark) throws IOException {
-        move(mark.position().bytes(), (in, at) -> {
-            in.moveTo(mark.group().bytes() - at.first());
-            // If the header is damaged, the walk stays before it, and the next read reports it.
-            group = in.nextGroup(groupsEnd(in, at));
-            if (group != null) {
-                in.skipTo(mark.position().bytes() - at.first(), mark.framesLeft());
-            }
-        });
+        move(mark.position().bytes(), mark);
     }
 
-    /// Moves a walk to the position, which is in its segment.
-    private interface Finding {
-        void find(FrameWalk in, Segment at) throws IOException;
-    }
-
-    private void move(long newPosition, Finding finding) throws IOException {
+    private void move(long newPosition, @Nullable Bookmark mark) throws IOException {
         FrameWalk in = walk;
         Segment at = segment;
         long before = position;
         position = newPosition;
         try {
-            if (in != null && at != null && !in.reader().header().heads() && isIn(newPosition, at)) {
-                finding.find(in, at);
-            } else {
+            if (in == null || at == null || in.reader().header().heads() || !isIn(newPosition, at)) {
                 leave();
+            } else if (mark == null) {
+                find(in, at);
+            } else {
+                in.moveTo(mark.group().bytes() - at.first());
+                // If the header is damaged, the walk stays before it, and the next read reports it.
+                group = in.nextGroup(groupsEnd(in, at));
+                if (group != null) {
+                    in.skipTo(newPosition - at.first(), mark.framesLeft());
+                }
             }
         } catch (IOException e) {
             // The cursor keeps its old position, and the next call opens the file again.

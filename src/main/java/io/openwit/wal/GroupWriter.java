@@ -91,24 +91,14 @@ final class GroupWriter {
         pieceFrom = GroupHeader.BYTES;
     }
 
-    /// Adds a frame. Reads `rows` now, and again in [#write] if they are large.
+    /// Adds a frame. Reads its rows now, and again in [#write] if they are large.
     ///
-    /// @param flags as in [FrameHead]
     /// @param original position of the batch's first frame, or -1 if this is the first
-    /// @param rows from position to limit; empty in a header-only frame
     /// @return the head of the frame
-    FrameHead add(
-            long epoch,
-            long sequence,
-            int incarnation,
-            int flags,
-            long original,
-            long[] mask,
-            int duplicates,
-            BatchHeader header,
-            ByteBuffer rows) {
+    FrameHead add(long epoch, long sequence, int incarnation, long original, Wal.Entry entry) {
+        ByteBuffer rows = entry.headerOnly() ? NOTHING : entry.rows();
         int rowBytes = rows.remaining();
-        long length = frameBytes(header, mask.length, rowBytes);
+        long length = entry.bytes();
         long position = first + GroupHeader.BYTES + frameBytes;
         int rowsCrc = rowBytes == 0 ? 0 : checksum.begin(nonce).add(rows).value();
         FrameHead head = new FrameHead(
@@ -118,13 +108,13 @@ final class GroupWriter {
                 epoch,
                 sequence,
                 incarnation,
-                flags,
+                (entry.headerOnly() ? FrameHead.HEADER_ONLY : 0) | (original < 0 ? 0 : FrameHead.COPY),
                 position,
                 original < 0 ? position : original,
-                duplicates,
+                entry.duplicates(),
                 rowsCrc,
-                mask,
-                header);
+                entry.mask(),
+                entry.header());
         add(head, rows);
         return head;
     }

@@ -19,9 +19,13 @@ final class HeadsDraft {
     /// The largest head that is worth its memory: about 200 rows.
     private static final int MAX_HEAD_BYTES = 4096;
 
-    private final Chunks chunks;
+    private final Memory memory;
     private final HeadsWriter heads;
     private int lastCrc;
+    private boolean givenUp;
+
+    /// The bytes of the draft behind its first block. All chunks but the last are full.
+    private final Deque<ByteBuffer> filled = new ArrayDeque<>();
 
     /// The memory of all drafts of a WAL. The limit is enough for a segment of the default size with batches of 1 KiB,
     /// and a third of the next segment. Allocated when it is needed, and then kept. Thread-safe.
@@ -48,65 +52,10 @@ final class HeadsDraft {
         }
     }
 
-    /// The bytes of the draft behind its first block.
-    private static final class Chunks implements GroupWriter.Target {
-        private final Memory memory;
-
-        /// All chunks but the last are full.
-        private final Deque<ByteBuffer> filled = new ArrayDeque<>();
-
-        private boolean givenUp;
-
-        private Chunks(Memory memory) {
-            this.memory = memory;
-        }
-
-        /// Appends the pieces. The offset is not needed, because the groups come in order and without gaps.
-        @Override
-        public void write(ByteBuffer[] pieces, int count, long offset) {
-            for (int i = 0; i < count && !givenUp; i++) {
-                ByteBuffer piece = pieces[i];
-                while (piece.hasRemaining() && !givenUp) {
-                    ByteBuffer chunk = filled.peekLast();
-                    if (chunk == null || !chunk.hasRemaining()) {
-                        chunk = memory.take();
-                        if (chunk == null) {
-                            giveUp();
-                            return;
-                        }
-                        filled.add(chunk);
-                    }
-                    int part = Math.min(piece.remaining(), chunk.remaining());
-                    chunk.put(chunk.position(), piece, piece.position(), part).position(chunk.position() + part);
-                    piece.position(piece.position() + part);
-                }
-            }
-        }
-
-        private void giveUp() {
-            givenUp = true;
-            while (!filled.isEmpty()) {
-                memory.give(filled.removeFirst());
-            }
-        }
-
-        /// Writes the chunks behind the first block of the file, and returns each to the memory at once.
-        private void writeTo(DiskFile file) throws IOException {
-            long at = SegmentHeader.BLOCK_BYTES;
-            while (!filled.isEmpty()) {
-                ByteBuffer chunk = filled.getFirst().flip();
-                int bytes = chunk.remaining();
-                file.write(new ByteBuffer[] {chunk}, 1, at);
-                at += bytes;
-                memory.give(filled.removeFirst());
-            }
-        }
-    }
-
     /// @param writer as for [HeadsWriter]
     HeadsDraft(GroupWriter writer, long nonce, Memory memory) {
-        chunks = new Chunks(memory);
-        heads = new HeadsWriter(writer, chunks, nonce);
+        this.memory = memory;
+        heads = new HeadsWriter(writer, this::append, nonce);
     }
 
     /// Begins a group, as [HeadsWriter#begin].
@@ -133,13 +82,36 @@ final class HeadsDraft {
         }
     }
 
+    /// The offset is not needed, because the groups come in order and without gaps.
+    private void append(ByteBuffer[] pieces, int count, long unusedOffset) {
+        for (int i = 0; i < count; i++) {
+            ByteBuffer piece = pieces[i];
+            while (piece.hasRemaining()) {
+                ByteBuffer chunk = filled.peekLast();
+                if (chunk == null || !chunk.hasRemaining()) {
+                    chunk = memory.take();
+                    if (chunk == null) {
+                        giveUp();
+                        return;
+                    }
+                    filled.add(chunk);
+                }
+                int part = Math.min(piece.remaining(), chunk.remaining());
+                chunk.put(chunk.position(), piece, piece.position(), part).position(chunk.position() + part);
+                piece.position(piece.position() + part);
+            }
+        }
+    }
+
     /// Gives the memory back. The draft cannot be used any more.
     void giveUp() {
-        chunks.giveUp();
+        givenUp = true;
+        filled.forEach(memory::give);
+        filled.clear();
     }
 
     boolean givenUp() {
-        return chunks.givenUp;
+        return givenUp;
     }
 
     /// Writes everything but the first block. Gives the memory back, also if writing fails.
@@ -147,7 +119,10 @@ final class HeadsDraft {
     /// @param end position behind the segment's last group
     SegmentHeader.Summary write(DiskFile file, long end) throws IOException {
         try {
-            chunks.writeTo(file);
+            for (long at = SegmentHeader.BLOCK_BYTES; !filled.isEmpty(); at += Memory.CHUNK_BYTES) {
+                file.write(new ByteBuffer[] {filled.getFirst().flip()}, 1, at);
+                memory.give(filled.removeFirst());
+            }
             return heads.finish(file, end, lastCrc);
         } finally {
             giveUp();

@@ -58,8 +58,6 @@ final class HeadsParts {
     /// Index in [#out] of the open run's part count.
     private int countAt;
 
-    private boolean full;
-
     /// Index in [#out] behind the parts of the last group that was ended.
     private int endedAt = RUNS_AT;
 
@@ -68,11 +66,10 @@ final class HeadsParts {
         logAgeNanos = newWalAgeNanos;
         tenant = null;
         out.position(endedAt);
-        full = endedAt > MAX_BYTES;
     }
 
     void add(BatchHeader header) {
-        for (int part = 0; part < header.parts() && !full; part++) {
+        for (int part = 0; part < header.parts() && out.position() <= MAX_BYTES; part++) {
             if (header.partMatches(part)) {
                 if (!header.tenant().equals(tenant)) {
                     beginRun(header.tenant());
@@ -101,7 +98,6 @@ final class HeadsParts {
         if (out.remaining() < bytes) {
             out = ByteBuffer.allocate(out.capacity() * 2).order(LITTLE_ENDIAN).put(out.flip());
         }
-        full = out.position() > MAX_BYTES;
     }
 
     /// Writes the parts of all ended groups at `offset`. Writes nothing if they take more than [#MAX_BYTES].

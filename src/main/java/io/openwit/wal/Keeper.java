@@ -1,15 +1,17 @@
 package io.openwit.wal;
 
 import io.openwit.base.disk.Disk;
+import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.LoopTimes.State;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -26,46 +28,33 @@ final class Keeper implements Stepper {
     private final Segments segments;
     private final Spares spares;
     private final Room room;
-    private final WalClock walClock;
     private final Clocks clocks;
     private final Telemetry telemetry;
-    private final Wakeup wakeup;
-    private long nextCheckNanos;
+    private final Job checks;
 
     /// After a failure the keeper does no jobs before this time.
     private long pausedUntilNanos;
 
-    /// @param wakeup ends a wait for work; signalled by the writer and the followers
-    Keeper(
-            Segments segments,
-            Spares spares,
-            Room room,
-            WalClock walClock,
-            Clocks clocks,
-            Telemetry telemetry,
-            Wakeup wakeup) {
+    Keeper(Segments segments, Spares spares, Room room, Clocks clocks, Telemetry telemetry) {
         config = segments.config();
         disk = segments.disk();
         this.segments = segments;
         this.spares = spares;
         this.room = room;
-        this.walClock = walClock;
         this.clocks = clocks;
         this.telemetry = telemetry;
-        this.wakeup = wakeup;
-        nextCheckNanos = clocks.monotonicNanos();
-        pausedUntilNanos = nextCheckNanos;
+        checks = Job.every(Duration.ofNanos(SECOND_NANOS), clocks, () -> {
+            updateGauges();
+            checkFiles();
+            confirmClock();
+        });
+        pausedUntilNanos = clocks.monotonicNanos();
     }
 
     @Override
     public boolean step() {
         long now = clocks.monotonicNanos();
-        if (now - nextCheckNanos >= 0) {
-            nextCheckNanos = now + SECOND_NANOS;
-            updateGauges();
-            checkFiles();
-            confirmClock();
-        }
+        checks.step();
         if (now - pausedUntilNanos < 0) {
             return false;
         }
@@ -89,7 +78,7 @@ final class Keeper implements Stepper {
         if (clocks.monotonicNanos() - pausedUntilNanos < 0) {
             telemetry.loopTimes().enter(State.BLOCKED);
         }
-        wakeup.await(Math.min(maxNanos, SECOND_NANOS));
+        segments.keeperWakeup.await(Math.min(maxNanos, SECOND_NANOS));
     }
 
     // --- once a second
@@ -128,7 +117,7 @@ final class Keeper implements Stepper {
                 // Delete the file durably first: it must not confirm the clock again after a restart.
                 disk.delete(confirmation);
                 disk.syncDirectory(config.directory());
-                walClock.confirm();
+                segments.clock().confirm();
                 LOG.log(Level.INFO, "clock confirmed, arrivals follow it again: file={0}", confirmation);
             } catch (IOException e) {
                 LOG.log(Level.WARNING, "clock not confirmed, because the file cannot be removed: file={0} reason={1}",
@@ -202,29 +191,22 @@ final class Keeper implements Stepper {
             headsPassed = Math.min(headsPassed, done);
             rowsDone = Math.min(rowsDone, follower.needsRows() ? done : Long.MAX_VALUE);
         }
-        long youngest = walClock.lastAgeNanos() - config.headsAge().toNanos();
-        Segment before = null;
-        for (Segment segment : segments.oldestFirst()) {
-            // The next segment's age is the age at which this one ended.
-            if (before != null
-                    && !before.hasRows()
-                    && segment.header().logAge() < youngest
-                    && (before.end() <= headsPassed || before.end() <= rowsDone && isHeadsRoomShort())) {
-                segments.dropHeadsTo(segment.first());
-                if (before.end() > headsPassed) {
-                    LOG.log(Level.WARNING, "heads file deleted before all followers have passed it: file={0} end={1}",
-                            new Object[] {before.headsPath(), Long.toString(before.end())});
-                }
-                segments.remove(before);
-                disk.delete(before.headsPath());
-                return true;
-            }
-            if (before != null) {
-                return false;
-            }
-            before = segment;
+        List<Segment> oldest = segments.oldestFirst().stream().limit(2).toList();
+        Segment segment = oldest.getFirst();
+        // The next segment's age is the age at which this one ended.
+        boolean isOld = oldest.size() == 2 && !segment.hasRows()
+                && oldest.getLast().header().logAge() < segments.clock().lastAgeNanos() - config.headsAge().toNanos();
+        if (!isOld || segment.end() > headsPassed && (segment.end() > rowsDone || !isHeadsRoomShort())) {
+            return false;
         }
-        return false;
+        segments.dropHeadsTo(oldest.getLast().first());
+        if (segment.end() > headsPassed) {
+            LOG.warning("heads file deleted before all followers have passed it: file=" + segment.headsPath()
+                    + " end=" + segment.end());
+        }
+        segments.remove(segment);
+        disk.delete(segment.headsPath());
+        return true;
     }
 
     /// Whether the heads files of recycled segments take more than `processing.wal.max_bytes`, or the volume has no

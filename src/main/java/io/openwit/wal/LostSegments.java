@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
@@ -44,27 +45,14 @@ final class LostSegments {
     /// A segment is recycled only when all followers with rows have passed it, and its heads file is deleted only when
     /// all followers have. So everything between the position of a follower with rows and the oldest segment was lost,
     /// unless the heads files show that no new rows stand there.
-    void findBeforeFirst(Consumer<Damage> damages) throws IOException {
+    ///
+    /// @param follower the position of the follower that needs the rows; empty for all followers
+    void findBeforeFirst(OptionalLong follower, Consumer<Damage> damages) throws IOException {
         // Read in this order, because the node may be running: a segment that is recycled in between then has a heads
         // file, or was passed.
         Map.Entry<Long, String> oldest = files.segments().firstEntry();
         TreeMap<Long, String> heads = files.heads();
-        findBeforeFirst(oldest, heads, leastPositionWithRows(), damages);
-    }
-
-    /// As [#findBeforeFirst(Consumer)] in a WAL that no node has open.
-    ///
-    /// @param owed the position of the follower that needs the rows
-    void findBeforeFirst(long owed, Consumer<Damage> damages) throws IOException {
-        findBeforeFirst(files.segments().firstEntry(), files.heads(), owed, damages);
-    }
-
-    private void findBeforeFirst(
-            Map.@Nullable Entry<Long, String> oldest,
-            TreeMap<Long, String> heads,
-            long owed,
-            Consumer<Damage> damages)
-            throws IOException {
+        long owed = follower.isPresent() ? follower.getAsLong() : leastPositionWithRows();
         SegmentHeader first = oldest == null ? null : files.headerOf(oldest.getValue());
         if (first == null) {
             return; // a damaged header is reported when the segment is read

@@ -4,7 +4,6 @@ import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.Invariant;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -12,8 +11,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by the thread that writes the WAL.
 final class NextGroup {
-    private static final ByteBuffer NO_ROWS = ByteBuffer.allocate(0);
-
     private final int incarnation;
     private final long epoch;
     private final GroupWriter writer = new GroupWriter();
@@ -44,11 +41,8 @@ final class NextGroup {
     /// Begins an empty group, and drops what is laid out.
     ///
     /// @param first position of the group
-    void begin(long first, WalClock.Stamp newStamp) {
-        begin(first, newStamp, null);
-    }
-
-    private void begin(long first, WalClock.Stamp newStamp, @Nullable ByteBuffer memory) {
+    /// @param memory for the whole group, if it enters the [TailCache]
+    void begin(long first, WalClock.Stamp newStamp, @Nullable ByteBuffer memory) {
         long before = stamp == null ? 0 : stamp.logAgeNanos();
         long age = newStamp.logAgeNanos();
         Invariant.check(age >= before, "the age of the WAL went back from %d to %d ns", before, age);
@@ -60,39 +54,11 @@ final class NextGroup {
     /// Adds a copy of a frame that an earlier start has written.
     void add(Recovery.Recovered frame) {
         FrameHead head = frame.head();
-        heads().add(writer.add(
-                head.epoch(),
-                head.sequence(),
-                head.incarnation(),
-                head.flags() | FrameHead.COPY,
-                head.original(),
-                head.mask(),
-                head.duplicates(),
-                head.header(),
-                frame.rows()));
+        heads().add(writer.add(head.epoch(), head.sequence(), head.incarnation(), head.original(), frame.entry()));
     }
 
-    /// Begins a group of these batches.
-    ///
-    /// @param first position of the group
-    /// @param memory for the whole group, if it enters the [TailCache]
-    void layOut(long first, WalClock.Stamp newStamp, List<Wal.Entry> entries, @Nullable ByteBuffer memory) {
-        begin(first, newStamp, memory);
-        entries.forEach(this::add);
-    }
-
-    private void add(Wal.Entry entry) {
-        boolean headerOnly = entry.headerOnly();
-        heads().add(writer.add(
-                epoch,
-                nextBatch++,
-                incarnation,
-                headerOnly ? FrameHead.HEADER_ONLY : 0,
-                -1,
-                entry.mask(),
-                entry.duplicates(),
-                entry.header(),
-                headerOnly ? NO_ROWS : entry.rows()));
+    void add(Wal.Entry entry) {
+        heads().add(writer.add(epoch, nextBatch++, incarnation, -1, entry));
     }
 
     /// The sequence number of the last batch of this start; 0 before the first.

@@ -46,7 +46,7 @@ public final class PositionFile implements Closeable {
 
     private final Disk disk;
     private final Path path;
-    private final boolean damaged;
+    private boolean damaged;
     private final ByteBuffer slot = ByteBuffer.allocateDirect(SLOT_BYTES).order(LITTLE_ENDIAN);
     private final ByteBuffer[] pieces = {slot};
     private final Checksum checksum = new Checksum();
@@ -66,47 +66,40 @@ public final class PositionFile implements Closeable {
 
     /// Opens the file. If it does not exist, the first write creates it.
     public static PositionFile open(Disk disk, Path path) throws IOException {
-        if (!disk.exists(path)) {
-            return new PositionFile(disk, path, null, new ByteBuffer[0]);
+        PositionFile opened = new PositionFile(disk, path);
+        if (disk.exists(path)) {
+            opened.damaged = opened.load().isEmpty();
+            opened.file = disk.open(path);
         }
-        ByteBuffer[] slots;
-        try (DiskFile file = disk.openForReading(path)) {
-            slots = slots(file);
-        }
-        return new PositionFile(disk, path, disk.open(path), slots);
+        return opened;
     }
 
     /// Reads the value without opening the file for writing: another process may use the file.
     ///
     /// @throws java.nio.file.NoSuchFileException the file does not exist
     public static Optional<Value> peek(Disk disk, Path path) throws IOException {
-        try (DiskFile file = disk.openForReading(path)) {
-            return new PositionFile(disk, path, null, slots(file)).read();
-        }
+        return new PositionFile(disk, path).load();
     }
 
-    private static ByteBuffer[] slots(DiskFile file) throws IOException {
-        ByteBuffer[] slots = new ByteBuffer[2];
-        for (int i = 0; i < slots.length; i++) {
-            slots[i] = ByteBuffer.allocate(SLOT_BYTES).order(LITTLE_ENDIAN);
-            file.read(slots[i], (long) i * SLOT_BYTES);
-        }
-        return slots;
-    }
-
-    private PositionFile(Disk disk, Path path, @Nullable DiskFile file, ByteBuffer[] slots) {
+    private PositionFile(Disk disk, Path path) {
         this.disk = disk;
         this.path = path;
-        this.file = file;
-        for (ByteBuffer in : slots) {
-            if (whole(in) && in.getLong(TURN_AT) > turn) {
-                turn = in.getLong(TURN_AT);
-                byte[] note = new byte[in.getInt(NOTE_BYTES_AT)];
-                in.get(NOTE_AT, note);
-                value = new Value(in.getLong(POSITION_AT), note);
+    }
+
+    private Optional<Value> load() throws IOException {
+        try (DiskFile slots = disk.openForReading(path)) {
+            for (long at = 0; at <= SLOT_BYTES; at += SLOT_BYTES) {
+                ByteBuffer in = ByteBuffer.allocate(SLOT_BYTES).order(LITTLE_ENDIAN);
+                slots.read(in, at);
+                if (whole(in) && in.getLong(TURN_AT) > turn) {
+                    turn = in.getLong(TURN_AT);
+                    byte[] note = new byte[in.getInt(NOTE_BYTES_AT)];
+                    in.get(NOTE_AT, note);
+                    value = new Value(in.getLong(POSITION_AT), note);
+                }
             }
         }
-        damaged = file != null && value == null;
+        return read();
     }
 
     private boolean whole(ByteBuffer in) {
@@ -150,24 +143,17 @@ public final class PositionFile implements Closeable {
                 open.write(pieces, 1, turn % 2 * SLOT_BYTES);
                 open.force();
             } catch (IOException e) {
-                forget(open);
+                close();
                 throw e;
             }
         }
         value = new Value(position, note);
     }
 
-    private void forget(DiskFile broken) throws IOException {
-        file = null;
-        broken.close();
-    }
-
     @Override
     public void close() throws IOException {
-        DiskFile open = file;
-        file = null;
-        if (open != null) {
-            open.close();
+        try (DiskFile _ = file) {
+            file = null;
         }
     }
 }

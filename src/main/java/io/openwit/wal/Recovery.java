@@ -34,41 +34,30 @@ final class Recovery {
     private final Quarantine quarantine;
     private final Telemetry telemetry;
 
-    private final TreeMap<Long, Segment> segments = new TreeMap<>();
-    private long lastNumber;
-    private long lastEpoch;
-    private long end;
-    private int lastCrc;
-    private @Nullable Stamp lastStamp;
+    /// By number. All of them are closed.
+    final TreeMap<Long, Segment> segments = new TreeMap<>();
+
+    /// The highest number of any segment or heads file, and the highest epoch; 0 in a new WAL.
+    long lastNumber;
+    long lastEpoch;
+
+    /// Position behind the last whole group and behind all unreadable segments.
+    long end;
+
+    /// The header crc and the times of the last whole group; 0 and null in a new WAL.
+    int lastCrc;
+    @Nullable Stamp lastStamp;
 
     /// Sizes of the segment files whose first block is damaged, by number.
     private final TreeMap<Long, Long> unreadable = new TreeMap<>();
 
-    private final List<Recovered> doubtful = new ArrayList<>();
-
-    /// The result.
-    ///
-    /// @param segments by number; all of them are closed
-    /// @param lastNumber highest number of any segment or heads file, 0 in a new WAL
-    /// @param lastEpoch highest epoch of any segment, 0 in a new WAL
-    /// @param end position behind the last whole group and behind all unreadable segments
-    /// @param lastCrc header crc of that group
-    /// @param lastStamp times of that group, or null in a new WAL
-    /// @param doubtful frames of the last group, which may stand only in the page cache; empty if that group is an end
-    ///     mark
-    record Found(
-            TreeMap<Long, Segment> segments,
-            long lastNumber,
-            long lastEpoch,
-            long end,
-            int lastCrc,
-            @Nullable Stamp lastStamp,
-            List<Recovered> doubtful) {}
+    /// Frames of the last group, which may stand only in the page cache; empty if that group is an end mark.
+    final List<Recovered> doubtful = new ArrayList<>();
 
     /// A frame with its rows in memory.
     record Recovered(FrameHead head, ByteBuffer rows) {
-        long bytes() {
-            return GroupWriter.frameBytes(head.header(), head.mask().length, rows.remaining());
+        Wal.Entry entry() {
+            return new Wal.Entry(head.header(), head.mask(), head.duplicates(), rows);
         }
     }
 
@@ -80,7 +69,8 @@ final class Recovery {
         this.telemetry = telemetry;
     }
 
-    Found run() throws IOException {
+    /// Sets the fields that are not private.
+    void run() throws IOException {
         list();
         reportUnreadableFirst();
         Segment before = null;
@@ -95,7 +85,6 @@ final class Recovery {
             findDoubtful();
         }
         passOverUnreadable(before == null ? 0 : before.number());
-        return new Found(segments, lastNumber, lastEpoch, end, lastCrc, lastStamp, doubtful);
     }
 
     private void list() throws IOException {
@@ -109,7 +98,7 @@ final class Recovery {
             Path path = directory.resolve(name);
             long number = Long.parseLong(file.group(1));
             lastNumber = Math.max(lastNumber, number);
-            SegmentHeader header = read(path);
+            SegmentHeader header = SegmentHeader.read(disk, path);
             boolean heads = file.group(2).equals("heads");
             if (header == null || header.number() != number || header.heads() != heads) {
                 LOG.log(Level.SEVERE, "segment header is damaged: file={0}", path);
@@ -136,12 +125,6 @@ final class Recovery {
             }
             segments.put(number, segment);
         });
-    }
-
-    private @Nullable SegmentHeader read(Path path) throws IOException {
-        try (DiskFile file = disk.openForReading(path)) {
-            return SegmentHeader.read(file, path.toString());
-        }
     }
 
     // --- segments with a damaged first block

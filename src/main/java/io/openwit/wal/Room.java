@@ -143,14 +143,12 @@ public final class Room {
     /// The position that all followers with rows have durably passed; 0 if there is no such follower.
     public long rowsPassed() {
         long passed = Long.MAX_VALUE;
-        boolean any = false;
         for (Follower follower : segments.followers()) {
             if (follower.needsRows()) {
-                any = true;
                 passed = Math.min(passed, follower.passed());
             }
         }
-        return any ? passed : 0;
+        return passed == Long.MAX_VALUE ? 0 : passed;
     }
 
     /// As [#rowsPassed], but a follower that gives way counts as having passed everything.

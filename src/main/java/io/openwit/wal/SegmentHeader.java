@@ -3,10 +3,12 @@ package io.openwit.wal;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.NodeId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /// The first block of a segment file (`000042.wal`) and of a heads file (`000042.heads`).
@@ -118,6 +120,12 @@ record SegmentHeader(
         out.putLong(ROWS_MATCHING_ALONE_AT, summary.rowsMatchingAlone);
         out.putInt(CRC_AT, new Checksum().begin(0).add(out, 0, CRC_AT).value());
         return out.rewind();
+    }
+
+    static @Nullable SegmentHeader read(Disk disk, Path path) throws IOException {
+        try (DiskFile file = disk.openForReading(path)) {
+            return read(file, path.toString());
+        }
     }
 
     /// Reads the header of an open file.

@@ -199,8 +199,7 @@ final class SegmentVerifier {
 
     private long tailAt(long at) throws IOException {
         ByteBuffer in = bytes(at, GroupHeader.BYTES);
-        boolean claims = in != null && GroupHeader.claims(in, header.epoch(), header.first() + at);
-        return claims && in != null
+        return in != null && GroupHeader.claims(in, header.epoch(), header.first() + at)
                 ? Math.clamp(GroupHeader.claimedLength(in), 0, fileBytes - at - GroupHeader.BYTES) + GroupHeader.BYTES
                 : 0;
     }
@@ -333,12 +332,7 @@ final class SegmentVerifier {
             return false;
         }
         ByteBuffer in = bytes(from, (int) (until - from));
-        while (in != null && in.hasRemaining()) {
-            if (in.get() != 0) {
-                return false;
-            }
-        }
-        return in != null;
+        return in != null && in.equals(ByteBuffer.allocate(in.remaining()));
     }
 
     private @Nullable ByteBuffer bytes(long at, int length) throws IOException {

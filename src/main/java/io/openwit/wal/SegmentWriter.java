@@ -5,7 +5,6 @@ import io.openwit.base.disk.DiskError;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Invariant;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -33,10 +32,9 @@ final class SegmentWriter {
     private final Segments segments;
     private final Spares spares;
     private final Room room;
-    private final Wakeup keeperWakeup;
     private final RandomGenerator random;
     private final Telemetry telemetry;
-    private final Start start;
+    private final Wal.StartName start;
     private final NextGroup next;
 
     private long nextNumber;
@@ -49,6 +47,7 @@ final class SegmentWriter {
 
     private int previousCrc;
     private boolean hasEndMark;
+    /// Set while the disk is changed, so that any failure leaves it set.
     private boolean broken;
 
     /// Null before the first segment, and after a segment was abandoned because the disk was full.
@@ -57,38 +56,23 @@ final class SegmentWriter {
     /// The last segment that was opened.
     private @Nullable Segment open;
 
-    /// Where this start of the node continues the WAL.
-    ///
-    /// @param number of the first segment of this start
-    /// @param first position of that segment
-    /// @param previousEnd position behind the last group of earlier starts
-    /// @param previousCrc header crc of that group
-    record Start(int incarnation, long epoch, long number, long first, long previousEnd, int previousCrc) {}
-
-    /// @param keeperWakeup signalled when a segment was closed
     /// @param random draws the nonce of each segment
     SegmentWriter(
             Segments segments,
             Spares spares,
             Room room,
-            Wakeup keeperWakeup,
             RandomGenerator random,
             Telemetry telemetry,
-            Start start) {
+            Wal.StartName start) {
         config = segments.config();
         disk = segments.disk();
         this.segments = segments;
         this.spares = spares;
         this.room = room;
-        this.keeperWakeup = keeperWakeup;
         this.random = random;
         this.telemetry = telemetry;
         this.start = start;
         next = new NextGroup(start.incarnation(), start.epoch());
-        nextNumber = start.number();
-        nextFirst = start.first();
-        forced = start.previousEnd();
-        previousCrc = start.previousCrc();
     }
 
     /// The longest frame that any group can hold.
@@ -99,21 +83,23 @@ final class SegmentWriter {
 
     /// Opens the first segment of this start, and writes and forces a copy of the last group before anything else.
     ///
-    /// @param doubtful frames of the last group of earlier starts
-    void begin(WalClock.Stamp stamp, List<Recovery.Recovered> doubtful) throws IOException {
-        long bytes = GroupHeader.BYTES;
-        for (Recovery.Recovered frame : doubtful) {
-            bytes += frame.bytes();
-        }
+    /// @param first position of the segment
+    void begin(Recovery found, long first) throws IOException {
+        nextNumber = found.lastNumber + 1;
+        nextFirst = first;
+        forced = found.end;
+        previousCrc = found.lastCrc;
+        WalClock.Stamp stamp = segments.clock().next();
+        long bytes = GroupHeader.BYTES + found.doubtful.stream().mapToLong(frame -> frame.entry().bytes()).sum();
         // May exceed the limits, because nothing can be recycled before the WAL is open.
         openSegment(spares.takeAnyway(segmentBytesFor(bytes)), stamp);
-        if (!doubtful.isEmpty()) {
-            next.begin(nextFirst, stamp);
-            doubtful.forEach(next::add);
+        if (!found.doubtful.isEmpty()) {
+            next.begin(nextFirst, stamp, null);
+            found.doubtful.forEach(next::add);
             writeGroup(GroupHeader.Kind.COPY);
             force();
         }
-        hasEndMark = doubtful.isEmpty();
+        hasEndMark = found.doubtful.isEmpty();
     }
 
     private static long segmentBytesFor(long groupBytes) {
@@ -130,6 +116,7 @@ final class SegmentWriter {
             entry.checkMask();
             bytes += entry.bytes();
         }
+        broken = true;
         try {
             if (file == null || current().removed() || GroupHeader.aligned(bytes) > room.inOpenSegment()) {
                 roll(stamp, bytes);
@@ -137,18 +124,10 @@ final class SegmentWriter {
             long first = nextFirst;
             writeBatches(stamp, entries, GroupHeader.aligned(bytes));
             hasEndMark = false;
+            broken = false;
             return first;
-        } catch (WalFullException e) {
-            throw e;
         } catch (IOException e) {
-            if (DiskError.isFull(e)) {
-                throw abandon(e);
-            }
-            broken = true;
-            throw e;
-        } catch (RuntimeException | Error e) {
-            broken = true;
-            throw e;
+            throw surviveIfFull(e);
         }
     }
 
@@ -163,35 +142,27 @@ final class SegmentWriter {
     ///
     /// @return the number of the new segment
     /// @throws IOException as for [Wal#append]
-    long rollEarly(WalClock clock) throws IOException {
-        markEnd(clock.next());
+    long rollEarly() throws IOException {
+        markEnd(segments.clock().next());
+        broken = true;
         try {
-            roll(clock.next(), GroupHeader.BYTES);
-        } catch (WalFullException e) {
-            throw e;
+            roll(segments.clock().next(), GroupHeader.BYTES);
         } catch (IOException e) {
-            if (DiskError.isFull(e)) {
-                throw abandon(e);
-            }
-            broken = true;
-            throw e;
+            throw surviveIfFull(e);
         }
+        broken = false;
         return current().number();
     }
 
     private void roll(WalClock.Stamp stamp, long groupBytes) throws IOException {
         Spares.Spare spare = spares.take(segmentBytesFor(groupBytes));
-        DiskFile full = file;
-        if (full != null) {
-            file = null;
-            full.close();
-        }
+        closeFile();
         Segment last = open;
         openSegment(spare, stamp);
         if (last != null) {
             LOG.log(Level.FINE, "segment closed: file={0} end={1}", new Object[] {last.path(), last.end()});
         }
-        keeperWakeup.wake();
+        segments.keeperWakeup.wake();
     }
 
     /// Makes the spare the open segment: writes and forces its first block, renames it, and forces the new name.
@@ -238,6 +209,15 @@ final class SegmentWriter {
         segments.moveDurable(first);
     }
 
+    /// Keeps the writer usable if it has only lacked room.
+    ///
+    /// @return what the caller throws
+    private IOException surviveIfFull(IOException cause) throws IOException {
+        IOException failure = cause instanceof WalFullException || !DiskError.isFull(cause) ? cause : abandon(cause);
+        broken = !(failure instanceof WalFullException);
+        return failure;
+    }
+
     /// Gives up the open segment after the disk was full during a write. The next segment's header says where the last
     /// whole group ended, so the bytes behind it are never read.
     private WalFullException abandon(IOException cause) throws IOException {
@@ -246,17 +226,10 @@ final class SegmentWriter {
         });
         nextFirst = forced;
         room.setInOpenSegment(0);
-        DiskFile full = file;
-        file = null;
-        if (full != null) {
-            try {
-                disown(full, forced - current().first());
-                full.close();
-            } catch (IOException e) {
-                broken = true;
-                throw e;
-            }
+        if (file != null) {
+            disown(file, forced - current().first());
         }
+        closeFile();
         return new WalFullException("the volume of " + config.directory() + " is full", cause);
     }
 
@@ -280,7 +253,8 @@ final class SegmentWriter {
     /// @param bytes of the group with its padding
     private void writeBatches(WalClock.Stamp stamp, List<Wal.Entry> entries, long bytes) throws IOException {
         ByteBuffer inTail = segments.tail().reserve(current().number(), nextFirst - current().first(), bytes);
-        next.layOut(nextFirst, stamp, entries, inTail);
+        next.begin(nextFirst, stamp, inTail);
+        entries.forEach(next::add);
         long laidOut = GroupHeader.aligned(next.bytes());
         Invariant.check(laidOut == bytes, "a group has %d bytes, but room was made for %d", laidOut, bytes);
         writeGroup(GroupHeader.Kind.DATA);
@@ -304,13 +278,10 @@ final class SegmentWriter {
     void force() throws IOException {
         checkWhole();
         DiskFile at = Objects.requireNonNull(file);
-        try {
-            if (config.syncOnWrite()) {
-                at.force();
-            }
-        } catch (IOException | RuntimeException | Error e) {
+        if (config.syncOnWrite()) {
             broken = true;
-            throw e;
+            at.force();
+            broken = false;
         }
         forced = nextFirst;
         current().moveEnd(forced);
@@ -328,13 +299,10 @@ final class SegmentWriter {
         if (hasEndMark || file == null) {
             return;
         }
-        try {
-            next.begin(nextFirst, stamp);
-            writeGroup(GroupHeader.Kind.END_MARK);
-        } catch (IOException | RuntimeException | Error e) {
-            broken = true;
-            throw e;
-        }
+        broken = true;
+        next.begin(nextFirst, stamp, null);
+        writeGroup(GroupHeader.Kind.END_MARK);
+        broken = false;
         force();
         hasEndMark = true;
     }
@@ -350,14 +318,16 @@ final class SegmentWriter {
     }
 
     /// Writes an end mark if the WAL can still be written, and closes the file.
-    void close(WalClock clock) throws IOException {
+    void close() throws IOException {
         if (!broken && file != null) {
-            markEnd(clock.next());
+            markEnd(segments.clock().next());
         }
-        DiskFile at = file;
-        file = null;
-        if (at != null) {
-            at.close();
+        closeFile();
+    }
+
+    private void closeFile() throws IOException {
+        try (DiskFile _ = file) {
+            file = null;
         }
     }
 }

@@ -3,6 +3,7 @@ package io.openwit.wal;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Erased;
 import io.openwit.base.model.Invariant;
+import io.openwit.base.model.Wakeup;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.ConcurrentNavigableMap;
@@ -16,6 +17,10 @@ final class Segments {
     private final Disk disk;
     private final Quarantine quarantine;
     private final TailCache tail;
+    private final WalClock clock;
+
+    /// Signalled when a segment was closed, and when a follower has stored a new position.
+    final Wakeup keeperWakeup = new Wakeup();
     private final ConcurrentNavigableMap<Long, Segment> byNumber = new ConcurrentSkipListMap<>();
     private final List<Follower> followers = new CopyOnWriteArrayList<>();
     private volatile long durable;
@@ -25,11 +30,12 @@ final class Segments {
 
     private volatile Erased erased = Erased.NOTHING;
 
-    Segments(WalConfig config, Disk disk, Quarantine quarantine, TailCache tail) {
+    Segments(WalConfig config, Disk disk, Quarantine quarantine, TailCache tail, WalClock clock) {
         this.config = config;
         this.disk = disk;
         this.quarantine = quarantine;
         this.tail = tail;
+        this.clock = clock;
     }
 
     Erased erased() {
@@ -55,6 +61,10 @@ final class Segments {
     /// The open followers. Only [Followers] adds to them.
     List<Follower> followers() {
         return followers;
+    }
+
+    WalClock clock() {
+        return clock;
     }
 
     TailCache tail() {

@@ -5,8 +5,9 @@ import io.openwit.base.disk.DiskError;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -31,8 +32,7 @@ final class Spares {
     private final WalConfig config;
     private final Telemetry telemetry;
     private final AtomicLong usedBytes = new AtomicLong();
-    private final ArrayDeque<Spare> ready = new ArrayDeque<>();
-    private volatile int count;
+    private final Queue<Spare> ready = new LinkedBlockingQueue<>();
 
     /// New files since the last segment was recycled.
     private int madeInRow;
@@ -57,7 +57,7 @@ final class Spares {
                 Path path = config.directory().resolve(name);
                 if (ready.size() < MAX_SPARES && disk.size(path) == config.segmentBytes()) {
                     nextNumber = Math.max(nextNumber, Long.parseLong(file.group(1)) + 1);
-                    add(new Spare(path, true, config.segmentBytes()));
+                    ready.add(new Spare(path, true, config.segmentBytes()));
                     usedBytes.addAndGet(config.segmentBytes());
                 } else {
                     disk.delete(path);
@@ -77,13 +77,9 @@ final class Spares {
         return usedBytes.get();
     }
 
-    private void add(Spare spare) {
-        ready.add(spare);
-        count = ready.size();
-    }
-
+    /// Takes no lock.
     int count() {
-        return count;
+        return ready.size();
     }
 
     /// Whether one more file fits into `processing.wal.max_bytes` and leaves the reserve on the volume free.
@@ -99,7 +95,7 @@ final class Spares {
         if (!ready.isEmpty() || !mayMakeOne()) {
             return false;
         }
-        add(make(config.segmentBytes()));
+        ready.add(make(config.segmentBytes()));
         return true;
     }
 
@@ -145,7 +141,6 @@ final class Spares {
             usedBytes.addAndGet(-spare.bytes());
             spare = ready.poll();
         }
-        count = ready.size();
         return spare;
     }
 
@@ -192,7 +187,7 @@ final class Spares {
             // Force the new name before the header is overwritten. Otherwise a crash could bring back the old name with
             // new content.
             disk.syncDirectory(config.directory());
-            add(new Spare(path, true, bytes));
+            ready.add(new Spare(path, true, bytes));
         } else {
             disk.delete(file);
             disk.syncDirectory(config.directory());
@@ -207,7 +202,6 @@ final class Spares {
             if (spare.reused()) {
                 disk.delete(spare.path());
                 ready.remove(spare);
-                count = ready.size();
                 usedBytes.addAndGet(-spare.bytes());
             }
         }

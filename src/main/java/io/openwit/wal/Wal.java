@@ -11,7 +11,6 @@ import io.openwit.base.model.Erased;
 import io.openwit.base.model.Invariant;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.model.WalStart;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.Closeable;
@@ -40,7 +39,7 @@ public final class Wal implements AutoCloseable {
     static final String LOCK = "LOCK";
 
     private final Closeable lock;
-    private final SegmentWriter.Start start;
+    private final StartName start;
     private final Segments segments;
     private final Spares spares;
     private final Room room;
@@ -130,42 +129,42 @@ public final class Wal implements AutoCloseable {
             throws IOException {
         this.lock = lock;
         TailCache tail = new TailCache(config.tailBytes(), config.segmentBytes(), telemetry.metrics());
-        segments = new Segments(config, disk, new Quarantine(disk, config.directory(), telemetry), tail);
+        Quarantine quarantine = new Quarantine(disk, config.directory(), telemetry);
         spares = new Spares(disk, config, telemetry);
-        Recovery.Found found = new Recovery(disk, config, segments.quarantine(), telemetry).run();
-        for (Segment segment : found.segments().values()) {
+        Recovery found = new Recovery(disk, config, quarantine, telemetry);
+        found.run();
+        clock = new WalClock(clocks, telemetry.alarms(), found.lastStamp);
+        segments = new Segments(config, disk, quarantine, tail, clock);
+        for (Segment segment : found.segments.values()) {
             segments.add(segment);
             if (segment.hasRows()) {
                 spares.adopt(segment);
             }
         }
         room = new Room(segments, spares, new FreeSpace(disk, config.directory(), clocks));
-        clock = new WalClock(clocks, telemetry.alarms(), found.lastStamp());
         int incarnation = random.nextInt();
         // The original of a backup may have been started again, and outputs may know its epochs. No start has had an
         // epoch above the seconds since 1970.
         Path restored = config.directory().resolve(WalCut.RESTORED);
         long ofOriginal = disk.exists(restored) ? clocks.wallNanos() / 1_000_000_000L : 0;
-        long epoch = 1 + Math.max(Math.max(found.lastEpoch(), ofOriginal), epochFloor.getAsLong());
-        Wakeup keeperWakeup = new Wakeup();
-        followers = new Followers(segments, room, clock, keeperWakeup, telemetry);
+        long epoch = 1 + Math.max(Math.max(found.lastEpoch, ofOriginal), epochFloor.getAsLong());
+        followers = new Followers(segments, room, telemetry);
         // Positions are never used twice, even if the WAL has lost its end and a follower had read further.
-        long first = GroupHeader.aligned(Math.max(found.end(), followers.farthest(found.end())));
-        start = new SegmentWriter.Start(incarnation, epoch, found.lastNumber() + 1, first, found.end(),
-                found.lastCrc());
-        writer = new SegmentWriter(segments, spares, room, keeperWakeup, random, telemetry, start);
-        writer.begin(clock.next(), found.doubtful());
+        long first = GroupHeader.aligned(Math.max(found.end, followers.farthest(found.end)));
+        start = new StartName(epoch, incarnation);
+        writer = new SegmentWriter(segments, spares, room, random, telemetry, start);
+        writer.begin(found, first);
         if (ofOriginal > 0) {
             disk.delete(restored);
         }
-        keeper = new Keeper(segments, spares, room, clock, clocks, telemetry, keeperWakeup);
+        keeper = new Keeper(segments, spares, room, clocks, telemetry);
         LOG.log(
                 Level.INFO,
                 "WAL opened: directory={0} epoch={1} segments={2} first={3} durable={4} copied={5}",
                 new Object[] {
                     config.directory(), epoch, segments.oldestFirst().size(), segments.oldest(false),
                     segments.durable(),
-                    found.doubtful().size()
+                    found.doubtful.size()
                 });
     }
 
@@ -334,7 +333,7 @@ public final class Wal implements AutoCloseable {
     /// @return the number of the new segment
     /// @throws IOException as for [#append]
     public long rollForErasure() throws IOException {
-        long opened = writer.rollEarly(clock);
+        long opened = writer.rollEarly();
         spares.reuseFrom(opened);
         followers.wake();
         return opened;
@@ -380,7 +379,7 @@ public final class Wal implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try (lock) {
-            writer.close(clock);
+            writer.close();
             followers.close();
         }
     }

@@ -39,16 +39,4 @@ public record WalConfig(
             throw new IllegalArgumentException("reserve_bytes is negative: " + reserveBytes);
         }
     }
-
-    /// Without a tail.
-    public WalConfig(
-            Path directory,
-            NodeId node,
-            long segmentBytes,
-            long maxBytes,
-            long reserveBytes,
-            boolean syncOnWrite,
-            Duration headsAge) {
-        this(directory, node, segmentBytes, maxBytes, reserveBytes, syncOnWrite, headsAge, 0);
-    }
 }

@@ -37,15 +37,10 @@ final class WalFiles {
     /// The node in the first intact header; empty if there is none.
     Optional<NodeId> owner() throws IOException {
         for (String name : disk.list(directory)) {
-            if (!NAME.matcher(name).matches()) {
-                continue;
-            }
-            Path path = directory.resolve(name);
-            try (DiskFile file = disk.openForReading(path)) {
-                SegmentHeader header = SegmentHeader.read(file, path.toString());
-                if (header != null) {
-                    return Optional.of(header.node());
-                }
+            SegmentHeader header =
+                    NAME.matcher(name).matches() ? SegmentHeader.read(disk, directory.resolve(name)) : null;
+            if (header != null) {
+                return Optional.of(header.node());
             }
         }
         return Optional.empty();

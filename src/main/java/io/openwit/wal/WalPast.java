@@ -16,7 +16,6 @@ import java.util.function.BiConsumer;
 public final class WalPast {
     private final Segments segments;
     private final Disk disk;
-    private final WalClock clock;
     private final long epoch;
 
     /// Receives the replay, on the thread that replays.
@@ -36,7 +35,6 @@ public final class WalPast {
     public WalPast(Wal wal) {
         segments = wal.segments();
         disk = segments.disk();
-        clock = wal.clock();
         epoch = wal.epoch();
     }
 
@@ -46,7 +44,7 @@ public final class WalPast {
     /// @param framesFrom from here on every durable frame is replayed; before it, only the parts if the heads file has
     ///     them
     public void replay(long maxAgeNanos, WalPosition framesFrom, Listener listener) throws IOException {
-        long since = clock.next().logAgeNanos() - maxAgeNanos;
+        long since = segments.clock().next().logAgeNanos() - maxAgeNanos;
         long start = segments.durable();
         for (Segment segment : segments.youngestFirst()) {
             start = segment.first();

@@ -16,6 +16,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -164,7 +165,7 @@ public final class WalVerifier {
         FirstBatch first = new FirstBatch(from);
         BatchWalk walk = new BatchWalk(from.bytes(), Long.MAX_VALUE, first);
         visitSegments(segmentsFrom(from.bytes()), files.heads(), first::damaged, walk);
-        return first.position();
+        return first.position;
     }
 
     /// Whether a later start has written the bytes before a position that `start` had reached. The WAL of `start` was
@@ -236,7 +237,7 @@ public final class WalVerifier {
     ///
     /// @throws IOException as [#read]
     public void readBacklog(WalPosition from, BatchReader reader) throws IOException {
-        lost.findBeforeFirst(from.bytes(), reader::damaged);
+        lost.findBeforeFirst(OptionalLong.of(from.bytes()), reader::damaged);
         BatchWalk walk = new BatchWalk(from.bytes(), Long.MAX_VALUE, reader);
         TreeMap<Long, String> segments = segmentsFrom(from.bytes());
         List<SegmentReport> read = visitSegments(segments, files.heads(), reader::damaged, walk);
@@ -277,7 +278,7 @@ public final class WalVerifier {
         for (Map.Entry<Long, String> at : heads.entrySet()) {
             visit(at.getKey(), at.getValue(), null, heads, damages::add, reporting).ifPresent(reports::add);
         }
-        lost.findBeforeFirst(damages::add);
+        lost.findBeforeFirst(OptionalLong.empty(), damages::add);
         reports.addAll(visitSegments(files.segments(), heads, damages::add, reporting));
         reports.sort(Comparator.comparing(SegmentReport::file));
         long last = reports.stream().mapToLong(SegmentReport::number).max().orElse(0);
@@ -349,10 +350,6 @@ public final class WalVerifier {
 
         FirstBatch(WalPosition from) {
             this.from = from;
-        }
-
-        Optional<WalPosition> position() {
-            return position;
         }
 
         @Override

@@ -75,7 +75,7 @@ class WalDumpTest {
     private void open(Path data) throws IOException {
         WalConfig config = new WalConfig(
                 data.resolve("wal"), new NodeId("n1"), SEGMENT_BYTES, 8 * SEGMENT_BYTES, 0, true,
-                Duration.ofSeconds(300));
+                Duration.ofSeconds(300), 0);
         wal = Wal.open(
                 config, new FileDisk(), clocks, random, new Telemetry(clocks, OpenTelemetry.noop()), () -> 0);
         opened.add(wal);

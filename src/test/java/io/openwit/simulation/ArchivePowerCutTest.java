@@ -142,7 +142,7 @@ class ArchivePowerCutTest {
 
     private Wal wal(SimulatedDisk on, SimulatedClocks by, Telemetry telemetry) throws IOException {
         WalConfig config = new WalConfig(
-                Setup.WAL, Setup.NODE, 1 << 20, 64 << 20, 0, true, Duration.ofHours(100));
+                Setup.WAL, Setup.NODE, 1 << 20, 64 << 20, 0, true, Duration.ofHours(100), 0);
         return Wal.open(config, on, by, new Random(images), telemetry, () -> 0);
     }
 

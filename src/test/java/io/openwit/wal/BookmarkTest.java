@@ -42,7 +42,8 @@ class BookmarkTest {
     /// Writes groups, and returns a follower that has read them into [#frames].
     private Follower readAll(int groups, int batchesPerGroup) throws IOException {
         WalConfig config =
-                new WalConfig(dir, new NodeId("n1"), SEGMENT_BYTES, 8 * SEGMENT_BYTES, 0, true, Duration.ofMinutes(5));
+                new WalConfig(
+                        dir, new NodeId("n1"), SEGMENT_BYTES, 8 * SEGMENT_BYTES, 0, true, Duration.ofMinutes(5), 0);
         Wal wal = Wal.open(config, disk, clocks, new Random(42), telemetry, () -> 0);
         Follower follower = wal.follower("handoff", true);
         for (int group = 0; group < groups; group++) {

@@ -99,7 +99,7 @@ class DamagedWalTest {
     private void open(long seed) throws IOException {
         telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         WalConfig config = new WalConfig(
-                dir, new NodeId("n1"), SEGMENT_BYTES, 64 * SEGMENT_BYTES, 0, true, Duration.ofSeconds(300));
+                dir, new NodeId("n1"), SEGMENT_BYTES, 64 * SEGMENT_BYTES, 0, true, Duration.ofSeconds(300), 0);
         wal = open(config, new LostSectors(disk, dir, clocks), seed);
     }
 

@@ -50,7 +50,7 @@ class HeadsDraftTest {
 
     private void open() throws IOException {
         WalConfig config = new WalConfig(
-                dir, new NodeId("n1"), SEGMENT_BYTES, 64 * SEGMENT_BYTES, 0, true, Duration.ofSeconds(300));
+                dir, new NodeId("n1"), SEGMENT_BYTES, 64 * SEGMENT_BYTES, 0, true, Duration.ofSeconds(300), 0);
         wal = Wal.open(config, disk, clocks, new Random(42), telemetry, () -> 0);
     }
 

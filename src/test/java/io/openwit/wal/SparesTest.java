@@ -45,7 +45,7 @@ class SparesTest {
     void whileNothingIsRecycledFilesAreOnlyAllocated() throws IOException {
         ManualClocks clocks = new ManualClocks();
         WalConfig config = new WalConfig(
-                directory, new NodeId("n1"), SEGMENT_BYTES, 64L * SEGMENT_BYTES, 0, true, Duration.ofHours(1));
+                directory, new NodeId("n1"), SEGMENT_BYTES, 64L * SEGMENT_BYTES, 0, true, Duration.ofHours(1), 0);
         Spares spares = new Spares(disk, config, new Telemetry(clocks, OpenTelemetry.noop()));
 
         for (int i = 0; i < 4; i++) {

@@ -69,7 +69,7 @@ class WalFormatTest {
     private void write() throws IOException {
         ManualClocks clocks = new ManualClocks();
         WalConfig config =
-                new WalConfig(dir, new NodeId("n1"), 64 << 10, 128 << 10, 0, true, Duration.ofSeconds(300));
+                new WalConfig(dir, new NodeId("n1"), 64 << 10, 128 << 10, 0, true, Duration.ofSeconds(300), 0);
         Wal wal = Wal.open(
                 config, new FileDisk(), clocks, new Random(1), new Telemetry(clocks, OpenTelemetry.noop()), () -> 0);
         Follower handoff = wal.follower("handoff", true);

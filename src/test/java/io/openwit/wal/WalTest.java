@@ -50,7 +50,7 @@ class WalTest {
     }
 
     private WalConfig config() {
-        return new WalConfig(dir, NODE, SEGMENT_BYTES, 8 * SEGMENT_BYTES, 0, true, Duration.ofSeconds(300));
+        return new WalConfig(dir, NODE, SEGMENT_BYTES, 8 * SEGMENT_BYTES, 0, true, Duration.ofSeconds(300), 0);
     }
 
     private Wal open() throws IOException {
@@ -1072,7 +1072,7 @@ class WalTest {
 
     @Test
     void aFullLogRefusesAndGoesOnWhenAFollowerHasPassed() throws IOException {
-        open(new WalConfig(dir, NODE, SEGMENT_BYTES, 3 * SEGMENT_BYTES, 0, true, Duration.ofSeconds(300)));
+        open(new WalConfig(dir, NODE, SEGMENT_BYTES, 3 * SEGMENT_BYTES, 0, true, Duration.ofSeconds(300), 0));
         Follower handoff = wal.follower("handoff", true);
         int rows = 0;
         while (wal.room().whyNone(60_000) == null) {
@@ -1096,7 +1096,7 @@ class WalTest {
     /// The limit is no multiple of the segments, so a part of it can never be used.
     @Test
     void theUsedShareFollowsTheSlowestFollowerAndIsNearlyWholeBeforeTheWalRefuses() throws IOException {
-        open(new WalConfig(dir, NODE, SEGMENT_BYTES, 5 * SEGMENT_BYTES - 4096, 0, true, Duration.ofSeconds(300)));
+        open(new WalConfig(dir, NODE, SEGMENT_BYTES, 5 * SEGMENT_BYTES - 4096, 0, true, Duration.ofSeconds(300), 0));
         Follower handoff = wal.follower("handoff", true);
         Follower archive = wal.follower("archive", true);
         List<Double> shares = new ArrayList<>();
@@ -1121,7 +1121,7 @@ class WalTest {
     @Test
     void theUsedShareRisesAsOtherFilesFillTheVolume() throws IOException {
         long reserve = 100 * SEGMENT_BYTES;
-        open(new WalConfig(dir, NODE, SEGMENT_BYTES, 8 * SEGMENT_BYTES, reserve, true, Duration.ofSeconds(300)));
+        open(new WalConfig(dir, NODE, SEGMENT_BYTES, 8 * SEGMENT_BYTES, reserve, true, Duration.ofSeconds(300), 0));
 
         assertThat(IntStream.of(4, 2, 1, 0, -1).mapToObj(segments -> {
             disk.usableBytes(reserve + segments * SEGMENT_BYTES);
@@ -1133,7 +1133,7 @@ class WalTest {
     @Test
     void theCapacityIsTheLimitUnlessTheVolumeHasLessRoom() throws IOException {
         long reserve = 100 * SEGMENT_BYTES;
-        open(new WalConfig(dir, NODE, SEGMENT_BYTES, 50 * SEGMENT_BYTES, reserve, true, Duration.ofMinutes(5)));
+        open(new WalConfig(dir, NODE, SEGMENT_BYTES, 50 * SEGMENT_BYTES, reserve, true, Duration.ofMinutes(5), 0));
 
         List<Long> segments = IntStream.of(90, 10, 0, -1).mapToObj(free -> {
             disk.usableBytes(reserve + free * SEGMENT_BYTES);
@@ -1167,7 +1167,7 @@ class WalTest {
 
     @Test
     void aVolumeBelowItsReserveRefuses() throws IOException {
-        open(new WalConfig(dir, NODE, SEGMENT_BYTES, 8 * SEGMENT_BYTES, 1 << 20, true, Duration.ofSeconds(300)));
+        open(new WalConfig(dir, NODE, SEGMENT_BYTES, 8 * SEGMENT_BYTES, 1 << 20, true, Duration.ofSeconds(300), 0));
         assertThat(wal.room().whyNone(100)).isNull();
 
         disk.usableBytes((1 << 20) - 1);
@@ -1225,7 +1225,7 @@ class WalTest {
     void aDirectoryOfAnotherNodeIsRefused() throws IOException {
         open().close();
         WalConfig other = new WalConfig(
-                dir, new NodeId("n2"), SEGMENT_BYTES, 8 * SEGMENT_BYTES, 0, true, Duration.ofSeconds(300));
+                dir, new NodeId("n2"), SEGMENT_BYTES, 8 * SEGMENT_BYTES, 0, true, Duration.ofSeconds(300), 0);
 
         assertThatThrownBy(() -> open(other))
                 .isInstanceOf(ForeignWalException.class)

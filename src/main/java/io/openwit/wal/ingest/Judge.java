@@ -54,6 +54,7 @@ final class Judge implements AutoCloseable {
     private long salt;
 
     /// Keeps the compiler from removing the reads of [#touch].
+    @SuppressWarnings("UnusedVariable")
     private int touched;
 
     /// The mask of the batch that is being judged, reused for all batches. It is all zeros between them, and grows.
@@ -319,11 +320,6 @@ final class Judge implements AutoCloseable {
             alarmed = false;
             telemetry.alarms().clear(Alarm.DEDUP_WINDOW_FULL);
         }
-    }
-
-    /// The sum of what [#touch] has read. It has no meaning.
-    int touched() {
-        return touched;
     }
 
     @Override

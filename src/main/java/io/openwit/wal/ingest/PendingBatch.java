@@ -124,20 +124,14 @@ final class PendingBatch {
     /// everything else that this class does for a small batch.
     Outcome await() {
         boolean interrupted = false;
-        try {
-            while (true) {
-                Outcome answer = outcome;
-                if (answer != null) {
-                    wakeNext();
-                    return answer;
-                }
-                LockSupport.park(this);
-                interrupted |= Thread.interrupted();
-            }
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
+        while (outcome == null) {
+            LockSupport.park(this);
+            interrupted |= Thread.interrupted();
         }
+        wakeNext();
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        return requireNonNull(outcome);
     }
 }

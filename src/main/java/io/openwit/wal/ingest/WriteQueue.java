@@ -9,7 +9,6 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jctools.queues.MessagePassingQueue;
 import org.jctools.queues.atomic.MpscAtomicArrayQueue;
 
@@ -30,11 +29,8 @@ final class WriteQueue {
     /// Batches from any thread, on their way into [#waiting].
     private final MessagePassingQueue<PendingBatch> arrived = new MpscAtomicArrayQueue<>(MAX_QUEUED);
 
-    /// Guarded by [#taking].
+    /// Guarded by this object, which also gives [#arrived] one consumer at a time.
     private final FairQueue<PendingBatch> waiting = new FairQueue<>();
-
-    /// Held while batches are taken out of [#arrived], which allows one consumer at a time.
-    private final ReentrantLock taking = new ReentrantLock();
 
     /// How the waiting batches divide the room of the queue.
     private final FairShares shares;
@@ -87,26 +83,21 @@ final class WriteQueue {
     /// [#answered] when it has answered them.
     ///
     /// @param erased batches of a tenant that is paused are throttled instead
-    void take(Group group, Erased erased) {
-        taking.lock();
-        try {
-            sortArrived();
-            for (PendingBatch batch = waiting.peek();
-                    batch != null && group.hasRoomFor(batch);
-                    batch = waiting.peek()) {
-                waiting.poll();
-                shares.give(batch.tenant(), batch.bytes());
-                // The writer's thread decides this, so that no batch passes between the pause and the cut.
-                if (erased.isPaused(batch.tenant())) {
-                    bytes.addAndGet(-batch.bytes());
-                    batch.answer(new Outcome.Throttled(
-                            false, RETRY_AFTER_PAUSE, "the earlier rows of " + batch.tenant() + " are being erased"));
-                } else {
-                    group.add(batch);
-                }
+    synchronized void take(Group group, Erased erased) {
+        sortArrived();
+        for (PendingBatch batch = waiting.peek();
+                batch != null && group.hasRoomFor(batch);
+                batch = waiting.peek()) {
+            waiting.poll();
+            shares.give(batch.tenant(), batch.bytes());
+            // The writer's thread decides this, so that no batch passes between the pause and the cut.
+            if (erased.isPaused(batch.tenant())) {
+                bytes.addAndGet(-batch.bytes());
+                batch.answer(new Outcome.Throttled(
+                        false, RETRY_AFTER_PAUSE, "the earlier rows of " + batch.tenant() + " are being erased"));
+            } else {
+                group.add(batch);
             }
-        } finally {
-            taking.unlock();
         }
     }
 
@@ -134,28 +125,19 @@ final class WriteQueue {
     /// Throttles batches that have waited for [#MAX_WAIT_NANOS], which happens when a slow disk holds up the writer.
     ///
     /// @return whether there were any
-    boolean expire() {
-        taking.lock();
-        try {
-            sortArrived();
-            long now = clocks.monotonicNanos();
-            int before = waiting.size();
-            waiting.removeIf(batch -> {
-                if (!isExpired(batch, now)) {
-                    return false;
-                }
-                shares.give(batch.tenant(), batch.bytes());
-                Duration delay = rate.timeFor(bytes.getAndAdd(-batch.bytes()));
-                batch.answer(new Outcome.Throttled(false, delay, "the WAL writer is far behind"));
-                return true;
-            });
-            return waiting.size() < before;
-        } finally {
-            taking.unlock();
-        }
-    }
-
-    private static boolean isExpired(PendingBatch batch, long now) {
-        return now - batch.offeredNanos() >= MAX_WAIT_NANOS;
+    synchronized boolean expire() {
+        sortArrived();
+        long now = clocks.monotonicNanos();
+        int before = waiting.size();
+        waiting.removeIf(batch -> {
+            if (now - batch.offeredNanos() < MAX_WAIT_NANOS) {
+                return false;
+            }
+            shares.give(batch.tenant(), batch.bytes());
+            Duration delay = rate.timeFor(bytes.getAndAdd(-batch.bytes()));
+            batch.answer(new Outcome.Throttled(false, delay, "the WAL writer is far behind"));
+            return true;
+        });
+        return waiting.size() < before;
     }
 }

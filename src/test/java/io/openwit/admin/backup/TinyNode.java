@@ -71,7 +71,7 @@ final class TinyNode implements AutoCloseable {
         Restore.prepare(disk, data);
         storage = new SteppedStore(disk, RunningStorage.eager(data.resolve("storage")), clocks, seed);
         WalConfig config = new WalConfig(
-                data.resolve("wal"), new NodeId("n1"), SEGMENT_BYTES, 64 << 20, 0, true, Duration.ofSeconds(60));
+                data.resolve("wal"), new NodeId("n1"), SEGMENT_BYTES, 64 << 20, 0, true, Duration.ofSeconds(60), 0);
         wal = Wal.open(config, disk, clocks, random, storage.telemetry, () -> 0);
         handoff = wal.follower("handoff", true);
         metastore = wal.follower("metastore", false);

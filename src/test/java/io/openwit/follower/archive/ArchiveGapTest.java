@@ -392,7 +392,7 @@ class ArchiveGapTest {
 
     private Wal wal() throws IOException {
         WalConfig config = new WalConfig(
-                data.resolve("wal"), new NodeId("n1"), SEGMENT, MAX_LOG, reserveBytes, true, Duration.ofHours(1));
+                data.resolve("wal"), new NodeId("n1"), SEGMENT, MAX_LOG, reserveBytes, true, Duration.ofHours(1), 0);
         return Wal.open(config, disk, clocks, random, telemetry, () -> 0);
     }
 

@@ -46,7 +46,7 @@ class FollowerBacklogsTest {
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         metrics = telemetry.metrics();
         WalConfig config = new WalConfig(
-                directory, new NodeId("n1"), SEGMENT_BYTES, 16 * SEGMENT_BYTES, 0, true, Duration.ofSeconds(300));
+                directory, new NodeId("n1"), SEGMENT_BYTES, 16 * SEGMENT_BYTES, 0, true, Duration.ofSeconds(300), 0);
         wal = Wal.open(config, disk, clocks, random, telemetry, () -> 0);
         handoff = wal.follower("handoff", true);
         metastore = wal.follower("metastore", false);

@@ -76,7 +76,8 @@ class TailPageTest {
     @BeforeEach
     void open() throws Exception {
         WalConfig config =
-                new WalConfig(dir, new NodeId("n1"), SEGMENT_BYTES, 64 * SEGMENT_BYTES, 0, true, Duration.ofMinutes(5));
+                new WalConfig(
+                        dir, new NodeId("n1"), SEGMENT_BYTES, 64 * SEGMENT_BYTES, 0, true, Duration.ofMinutes(5), 0);
         wal = Wal.open(config, disk, clocks, random, telemetry, () -> 0);
         page = new TailPage(wal, KEY, clocks, 2);
     }
