@@ -253,7 +253,7 @@ class ErasureCrashTest {
             WalEraser walEraser = new WalEraser(ingest.node(), writer, Optional.empty());
             erasures.cutAt(walEraser);
             erasures.add(walEraser);
-            erasures.add(ArchiveEraser.of(disk, ARCHIVE, archive, archiving));
+            erasures.add(new ArchiveEraser(disk, ARCHIVE, archive::erase, Optional.of(archiving), Optional.empty()));
             erasures.add(new BatchLetterEraser(disk, List.of(batches), List.of(), erasures, () -> {}));
             erasures.add(new InputLetterEraser(List.of(new LetterQueue(input, clocks, telemetry))));
             erasures.add(new OfStore(storage.store, lander, keeper));

@@ -118,7 +118,6 @@ public final class Archive implements Stepper, AutoCloseable {
     private @Nullable BatchId sureLast;
     private WalPosition readTo;
     private WalPosition advanced;
-    private boolean uncommitted;
     private long uncommittedBytes;
     private long bytesSinceRetention;
 
@@ -148,7 +147,7 @@ public final class Archive implements Stepper, AutoCloseable {
         this.telemetry = telemetry;
         retention = new ArchiveRetention(config, disk, telemetry.alarms());
         compaction = new ArchiveCompaction(config, disk, telemetry, this::damaged);
-        compacting = Job.inRounds(Duration.ZERO, clocks, this::compact).retrying(COMPACTION_RETRY).alarm(
+        compacting = Job.inRounds(Duration.ZERO, clocks, compaction::step).retrying(COMPACTION_RETRY).alarm(
                 telemetry.alarms(), Alarm.ARCHIVE_COMPACTION_FAILING, "", 1, e -> config.dir() + ": " + e.getMessage()
                         + "; the small files of past days are kept, and compaction is retried");
         gaps = new ArchiveGaps(config.dir(), disk, telemetry.alarms());
@@ -205,7 +204,7 @@ public final class Archive implements Stepper, AutoCloseable {
             }
             // Checked after the work, and also during a pause, because the WAL continues to grow. Unforced batches are
             // committed first.
-            if (leaving == null ? !uncommitted && isGapDue() : due) {
+            if (leaving == null ? uncommittedBatches.isEmpty() && isGapDue() : due) {
                 leaveGap();
                 worked = true;
             }
@@ -229,11 +228,11 @@ public final class Archive implements Stepper, AutoCloseable {
             recover();
         }
         // Runs only after a commit, so that the archive makes progress even with a very small size limit.
-        if (!uncommitted && isRetentionDue()) {
+        if (uncommittedBatches.isEmpty() && isRetentionDue()) {
             retain();
         }
         int followed = stall.isFull() ? 0 : follow(now);
-        if (uncommitted && isCommitDue(now)) {
+        if (!uncommittedBatches.isEmpty() && isCommitDue(now)) {
             commit();
             long done = clocks.monotonicNanos();
             nextCommitNanos = done + COMMIT_PAUSE * (done - now);
@@ -290,20 +289,11 @@ public final class Archive implements Stepper, AutoCloseable {
         days.forEach(beforeDeletion);
     }
 
-    private boolean compact() throws IOException {
-        try {
-            return compaction.step();
-        } catch (IOException e) {
-            compaction.abandon();
-            throw e;
-        }
-    }
-
     @Override
     public void awaitWork(long maxNanos) {
         long now = clocks.monotonicNanos();
         long wait = maxNanos;
-        if (uncommitted) {
+        if (!uncommittedBatches.isEmpty()) {
             wait = Math.min(wait, Math.max(0, Math.max(commitAtNanos - now, nextCommitNanos - now)));
         }
         if (stall.pauseNanos(now) > 0) {
@@ -324,11 +314,11 @@ public final class Archive implements Stepper, AutoCloseable {
     @Override
     public void close() throws IOException {
         try {
-            if (uncommitted) {
+            if (!uncommittedBatches.isEmpty()) {
                 commit();
             }
         } finally {
-            closeFiles();
+            forget();
             compaction.abandon();
         }
     }
@@ -393,12 +383,7 @@ public final class Archive implements Stepper, AutoCloseable {
     private void notePastDays() throws IOException {
         if (!pastDaysNoted) {
             LocalDate today = day == null ? dateOf(follower.nowNanos()) : day.date();
-            for (String name : disk.list(config.dir())) {
-                LocalDate date = DayFiles.dateOf(name);
-                if (date != null && date.isBefore(today)) {
-                    compaction.dayOver(date);
-                }
-            }
+            DayFiles.days(disk, config.dir()).stream().filter(today::isAfter).forEach(compaction::dayOver);
             pastDaysNoted = true;
         }
     }
@@ -458,8 +443,7 @@ public final class Archive implements Stepper, AutoCloseable {
             }
             uncommittedBatches.add(new Arrived(frame.id(), frame.arrivalNanos()));
             readTo = frame.end();
-            if (!uncommitted) {
-                uncommitted = true;
+            if (uncommittedBatches.size() == 1) {
                 commitAtNanos = now + COMMIT_NANOS;
             }
         }
@@ -547,7 +531,6 @@ public final class Archive implements Stepper, AutoCloseable {
         }
         follower.commit();
         archivedBytes = follower.durable().bytes();
-        uncommitted = false;
         uncommittedBytes = 0;
         uncommittedBatches.forEach(batch -> telemetry.followed(NAME, batch.id, batch.arrivalNanos));
         uncommittedBatches.clear();
@@ -561,20 +544,11 @@ public final class Archive implements Stepper, AutoCloseable {
 
     /// Closes the files and discards unforced data, which is read from the WAL again.
     private void forget() {
-        closeFiles();
-        uncommitted = false;
         uncommittedBytes = 0;
         uncommittedBatches.clear();
-    }
-
-    private void closeFiles() {
-        ArchiveDay open = day;
-        PositionFile file = state;
-        day = null;
-        state = null;
-        try (open;
-                file) {
-            // The try statement only closes the files.
+        try (ArchiveDay _ = day; PositionFile _ = state) {
+            day = null;
+            state = null;
         } catch (IOException e) {
             LOG.warning("archive files cannot be closed cleanly: dir=" + config.dir() + " reason=" + e.getMessage());
         }

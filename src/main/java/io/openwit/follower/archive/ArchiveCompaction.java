@@ -28,15 +28,13 @@ import org.jspecify.annotations.Nullable;
 /// unknown merged file, and a crash after it leaves obsolete small files. Both are deleted when the day is checked at
 /// the next start. So each batch counts exactly once at any time.
 ///
-/// Owned by the archive's thread. After an [IOException] call [#abandon]; the day is then checked again.
-final class ArchiveCompaction implements Closeable {
+/// Owned by the archive's thread. After an [IOException] the day is checked again.
+final class ArchiveCompaction {
     private static final Logger LOG = Logger.getLogger(ArchiveCompaction.class.getName());
     private static final int PIECE_BYTES = 4 << 20;
 
     /// Bytes copied between two forces, so that no single force takes long.
     private static final long FORCE_BYTES = 64L << 20;
-
-    private static final String DRAFT_SUFFIX = ".tmp";
 
     private final ArchiveConfig config;
     private final Disk disk;
@@ -63,8 +61,6 @@ final class ArchiveCompaction implements Closeable {
         final DiskFile out;
         final ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
         int source;
-        @Nullable
-        DiskFile in;
         long at;
         long length;
         long forced;
@@ -76,7 +72,7 @@ final class ArchiveCompaction implements Closeable {
             folder = DayFiles.folderOf(dayDir(), first.key);
             StreamName firstName = requireNonNull(StreamName.parse(first.name));
             name = StreamName.merged(firstName.first(), number);
-            draft = folder.resolve(name.text() + DRAFT_SUFFIX);
+            draft = folder.resolve(name.text() + Disk.DRAFT_SUFFIX);
             out = disk.create(draft);
         }
 
@@ -86,17 +82,12 @@ final class ArchiveCompaction implements Closeable {
                 return false;
             }
             DayCatalogue.Listed from = sources.get(source);
-            DiskFile open = in;
-            if (open == null) {
-                open = disk.openForReading(folder.resolve(from.name));
-                in = open;
-                // The schema message is copied only from the first source.
-                at = source == 0 ? 0 : from.schemaBytes;
-            }
             long left = from.contentEnd() - at;
             piece.clear().limit((int) Math.min(PIECE_BYTES, left));
-            if (open.read(piece, at) < piece.limit()) {
-                throw new IOException(folder.resolve(from.name) + " ends before " + from.contentEnd());
+            try (DiskFile in = disk.openForReading(folder.resolve(from.name))) {
+                if (in.read(piece, at) < piece.limit()) {
+                    throw new IOException(folder.resolve(from.name) + " ends before " + from.contentEnd());
+                }
             }
             piece.flip();
             int bytes = piece.remaining();
@@ -107,19 +98,16 @@ final class ArchiveCompaction implements Closeable {
                 out.force();
                 forced = length;
             }
-            if (at == from.contentEnd()) {
-                in = null;
-                open.close();
-                source++;
+            if (at == from.contentEnd() && ++source < sources.size()) {
+                // The schema message is copied only from the first source.
+                at = sources.get(source).schemaBytes;
             }
             return true;
         }
 
         @Override
         public void close() throws IOException {
-            try (out; DiskFile _ = in) {
-                in = null;
-            }
+            out.close();
         }
     }
 
@@ -148,6 +136,15 @@ final class ArchiveCompaction implements Closeable {
     ///
     /// @return whether there was work to do
     boolean step() throws IOException {
+        try {
+            return advance();
+        } catch (IOException e) {
+            abandon();
+            throw e;
+        }
+    }
+
+    private boolean advance() throws IOException {
         Merging open = merging;
         if (open != null) {
             if (!open.copyPiece()) {
@@ -185,19 +182,10 @@ final class ArchiveCompaction implements Closeable {
         }
         looking = null;
         merges.clear();
-        try {
-            close();
+        try (Merging _ = merging) {
+            merging = null;
         } catch (IOException e) {
             LOG.warning("archive file cannot be closed cleanly: reason=" + e.getMessage());
-        }
-    }
-
-    @Override
-    public void close() throws IOException {
-        Merging open = merging;
-        merging = null;
-        if (open != null) {
-            open.close();
         }
     }
 
@@ -225,7 +213,7 @@ final class ArchiveCompaction implements Closeable {
             for (String name : disk.list(folder)) {
                 StreamName stream = StreamName.parse(name);
                 boolean unknown = stream != null && stream.merged() && !catalogue.knows(dir, folder.resolve(name));
-                if (unknown && !UnlistedBytes.isNoted(disk, folder.resolve(name)) || name.endsWith(DRAFT_SUFFIX)) {
+                if (unknown && !UnlistedBytes.isNoted(disk, folder.resolve(name)) || name.endsWith(Disk.DRAFT_SUFFIX)) {
                     remove(folder.resolve(name));
                 }
             }
@@ -317,7 +305,8 @@ final class ArchiveCompaction implements Closeable {
         done.out.write(new ByteBuffer[] {ByteBuffer.wrap(ArchiveDay.END_MARK)}, 1, done.length);
         done.length += ArchiveDay.END_MARK.length;
         done.out.force();
-        close();
+        merging = null;
+        done.close();
         disk.rename(done.draft, done.folder.resolve(done.name.text()));
         disk.syncDirectory(done.folder);
         DayCatalogue.Listed first = done.sources.getFirst();

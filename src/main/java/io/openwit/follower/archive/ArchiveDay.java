@@ -11,7 +11,6 @@ import io.openwit.base.model.BatchId;
 import io.openwit.follower.archive.ArchiveStream.Key;
 import io.openwit.follower.archive.CatalogueEntry.Begun;
 import io.openwit.follower.archive.CatalogueEntry.Ended;
-import io.openwit.follower.archive.CatalogueEntry.LeftOut;
 import io.openwit.wal.Frame;
 import io.openwit.wire.columnar.Schemas;
 import java.io.Closeable;
@@ -191,11 +190,6 @@ final class ArchiveDay implements Closeable {
         return length;
     }
 
-    /// Records a gap in the catalogue before the next batch.
-    void leaveOut(ArchiveGap gap) {
-        add(new LeftOut(gap));
-    }
-
     /// Writes the end mark of every stream, because the day is over.
     void end() throws IOException {
         for (ArchiveStream stream : List.copyOf(streams.values())) {
@@ -369,14 +363,13 @@ final class ArchiveDay implements Closeable {
 
     private void closeHandle(ArchiveStream stream) throws IOException {
         opened.remove(stream);
-        DiskFile handle = stream.handle;
-        stream.handle = null;
-        if (handle != null) {
-            handle.close();
+        try (DiskFile _ = stream.handle) {
+            stream.handle = null;
         }
     }
 
-    private void add(CatalogueEntry entry) {
+    /// Adds an entry to the catalogue before the next batch.
+    void add(CatalogueEntry entry) {
         if (entries.remaining() < CatalogueFormat.MAX_ENTRY_BYTES) {
             ByteBuffer larger = ByteBuffer.allocate(entries.capacity() * 2);
             entries = larger.put(entries.flip());

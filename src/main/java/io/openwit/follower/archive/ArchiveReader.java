@@ -88,14 +88,7 @@ public final class ArchiveReader {
 
     /// The days in the archive, oldest first.
     public List<LocalDate> days() throws IOException {
-        List<LocalDate> days = new ArrayList<>();
-        for (String name : disk.list(dir)) {
-            LocalDate date = DayFiles.dateOf(name);
-            if (date != null) {
-                days.add(date);
-            }
-        }
-        return days;
+        return DayFiles.days(disk, dir);
     }
 
     /// The size of all files in the archive. Reads no catalogue.

@@ -1,7 +1,6 @@
 package io.openwit.follower.archive;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.DiskFile;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import java.io.IOException;
@@ -83,11 +82,8 @@ final class ArchiveRetention {
 
     private List<LocalDate> excess(LocalDate today, boolean byAge) throws IOException {
         TreeMap<LocalDate, Long> days = new TreeMap<>();
-        for (String name : disk.list(config.dir())) {
-            LocalDate date = DayFiles.dateOf(name);
-            if (date != null) {
-                days.put(date, bytesOf(config.dir(), name));
-            }
+        for (LocalDate date : DayFiles.days(disk, config.dir())) {
+            days.put(date, bytesOf(config.dir(), DayFiles.folderOf(date)));
         }
         long total = days.values().stream().mapToLong(Long::longValue).sum();
         List<LocalDate> excess = new ArrayList<>();
@@ -128,9 +124,7 @@ final class ArchiveRetention {
                     sum += bytesOf(path, below);
                 }
             } else {
-                try (DiskFile file = disk.openForReading(path)) {
-                    sum = file.size();
-                }
+                sum = disk.size(path);
             }
         } catch (IOException | InvalidPathException e) {
             // The path is invalid if this process cannot encode the file's name.

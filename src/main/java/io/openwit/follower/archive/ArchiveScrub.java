@@ -146,7 +146,8 @@ public final class ArchiveScrub implements PacedScrub.Check {
                 damaged(stream, 0, UnlistedBytes.damageOf(stream).what(), "replace the file by its copy from a backup"
                         + " or move it away, then delete " + judged.catalogue() + " and restart the node");
             }
-            catalogue.files().forEach(file -> streams.add(new StreamCheck(disk, judged.dir(), file)));
+            catalogue.files().forEach(file -> streams.add(
+                    new StreamCheck(disk, file.path(judged.dir()), file.key.signal(), 0, file.length)));
             isListed = true;
             return 0;
         }

@@ -86,7 +86,7 @@ public final class ArchiveVerifier {
     }
 
     private void verify(ArchivedFile file, ArchivedStream stream) throws IOException {
-        long size = stream.size();
+        long size = stream.file().size();
         byte[] schema = Schemas.schemaMessage(file.signal());
         if (file.schemaBytes() != schema.length
                 || !stream.bytes(0, schema.length).equals(ByteBuffer.wrap(schema))) {

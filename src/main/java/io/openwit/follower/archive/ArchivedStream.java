@@ -10,28 +10,13 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /// A file of the archive, opened for reading. Owned by one thread.
-final class ArchivedStream implements Closeable {
+record ArchivedStream(DiskFile file) implements Closeable {
     /// Maximum length of a batch. A greater length means damage.
     static final long MAX_BATCH_BYTES = 512L << 20;
-
-    private final DiskFile file;
 
     /// @throws java.nio.file.NoSuchFileException the file does not exist
     static ArchivedStream open(Disk disk, Path path) throws IOException {
         return new ArchivedStream(disk.openForReading(path));
-    }
-
-    private ArchivedStream(DiskFile file) {
-        this.file = file;
-    }
-
-    long size() throws IOException {
-        return file.size();
-    }
-
-    /// As [DiskFile#read].
-    int read(ByteBuffer into, long offset) throws IOException {
-        return file.read(into, offset);
     }
 
     /// Reads bytes from `offset` into a new buffer; fewer if the file ends before.

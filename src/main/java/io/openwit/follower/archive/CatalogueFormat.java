@@ -14,8 +14,8 @@ import io.openwit.follower.archive.CatalogueEntry.LeftOut;
 import io.openwit.follower.archive.CatalogueEntry.Merged;
 import io.openwit.follower.archive.CatalogueEntry.TenantErased;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// The binary format of a day's catalogue, `archive/day=YYYY-MM-DD/batches.catalogue`. Little-endian.
@@ -50,6 +50,12 @@ final class CatalogueFormat {
     private static final byte ERASED = 6;
 
     private CatalogueFormat() {}
+
+    static ByteBuffer encode(CatalogueEntry entry) {
+        ByteBuffer out = ByteBuffer.allocate(MAX_ENTRY_BYTES);
+        write(entry, out);
+        return out.flip();
+    }
 
     /// @param out must have room for [#MAX_ENTRY_BYTES]
     static void write(CatalogueEntry entry, ByteBuffer out) {
@@ -115,11 +121,7 @@ final class CatalogueFormat {
                         TenantId tenant = tenant(in);
                         String name = text(in);
                         long bytes = in.getLong();
-                        int count = in.get() & 0xff;
-                        List<Integer> sources = new ArrayList<>(count);
-                        for (int i = 0; i < count; i++) {
-                            sources.add(in.getInt());
-                        }
+                        List<Integer> sources = IntStream.range(0, in.get() & 0xff).mapToObj(_ -> in.getInt()).toList();
                         yield new Merged(file, tenant, signal, name, schemaBytes, bytes, sources);
                     }
                     case ARCHIVED -> {

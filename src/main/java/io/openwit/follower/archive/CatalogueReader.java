@@ -42,17 +42,14 @@ final class CatalogueReader {
             piece.clear().limit((int) Math.min(PIECE_BYTES, end - at));
             file.read(piece, at);
             piece.flip();
-            CatalogueEntry entry = CatalogueFormat.read(piece);
-            if (entry == null) {
-                return at;
+            long pieceAt = at;
+            for (var entry = CatalogueFormat.read(piece); entry != null; entry = CatalogueFormat.read(piece)) {
+                entries.accept(entry, at);
+                at = pieceAt + piece.position();
             }
-            int start = 0;
-            while (entry != null) {
-                entries.accept(entry, at + start);
-                start = piece.position();
-                entry = CatalogueFormat.read(piece);
+            if (at == pieceAt) {
+                break;
             }
-            at += piece.position();
         }
         return at;
     }

@@ -2,6 +2,7 @@ package io.openwit.follower.archive;
 
 import static java.util.Objects.requireNonNull;
 
+import io.openwit.base.disk.BlockAppender;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.BatchId;
@@ -32,17 +33,20 @@ final class CatalogueRebuild {
         Path draft = dir.resolve(CatalogueFormat.NAME + ".tmp");
         DayScan scan;
         try (DiskFile file = disk.create(draft)) {
-            Writer writer = new Writer(file);
-            scan = new DayScan(disk, dir, _ -> true, last, writer::add, found -> damage.accept(
-                    found.file() + " is damaged at " + found.offset() + ": " + found.what()));
+            BlockAppender writer = new BlockAppender(file, 0);
+            writer.append(new ByteBuffer[] {ByteBuffer.wrap(CatalogueFormat.MAGIC)}, 1);
+            scan = new DayScan(
+                    disk, dir, _ -> true, last,
+                    entry -> writer.append(new ByteBuffer[] {CatalogueFormat.encode(entry)}, 1),
+                    found -> damage.accept(found.file() + " is damaged at " + found.offset() + ": " + found.what()));
             scan.run();
             writer.flush();
             file.force();
         }
-        for (Map.Entry<Path, Long> cut : scan.cuts().entrySet()) {
+        for (Map.Entry<Path, Long> cut : scan.cuts.entrySet()) {
             try (DiskFile stream = disk.open(cut.getKey())) {
-                LOG.info("archive file truncated to its forced length: file=" + cut.getKey() + " from=" + stream.size()
-                        + " to=" + cut.getValue());
+                LOG.info("archive file truncated to its forced length: file=" + cut.getKey() + " from="
+                        + stream.size() + " to=" + cut.getValue());
                 stream.truncate(cut.getValue());
                 stream.force();
             }
@@ -54,7 +58,7 @@ final class CatalogueRebuild {
                 file.force();
             }
         }
-        UnlistedBytes.note(disk, dir, scan.unlisted());
+        UnlistedBytes.note(disk, dir, scan.unlisted);
         if (disk.exists(path)) {
             int number = 1;
             while (disk.exists(dir.resolve(CatalogueFormat.NAME + ".damaged-" + number))) {
@@ -64,37 +68,10 @@ final class CatalogueRebuild {
         }
         disk.rename(draft, path);
         disk.syncDirectory(dir);
-        for (Path stream : scan.redundant()) {
+        for (Path stream : scan.redundant) {
             LOG.info("deleting archive file whose batches are all in a merged file: file=" + stream);
             disk.delete(stream);
             disk.syncDirectory(requireNonNull(stream.getParent()));
-        }
-    }
-
-    /// Appends entries to a file through a buffer.
-    private static final class Writer {
-        private final DiskFile file;
-        private final ByteBuffer buffer = ByteBuffer.allocate(64 << 10);
-        private long length;
-
-        Writer(DiskFile file) {
-            this.file = file;
-            buffer.put(CatalogueFormat.MAGIC);
-        }
-
-        void add(CatalogueEntry entry) throws IOException {
-            if (buffer.remaining() < CatalogueFormat.MAX_ENTRY_BYTES) {
-                flush();
-            }
-            CatalogueFormat.write(entry, buffer);
-        }
-
-        void flush() throws IOException {
-            buffer.flip();
-            int bytes = buffer.remaining();
-            file.write(new ByteBuffer[] {buffer}, 1, length);
-            length += bytes;
-            buffer.clear();
         }
     }
 }

@@ -157,10 +157,8 @@ final class DayCatalogue {
                 if (length == null && !merged.contains(path) && (name == null || !name.merged())) {
                     return false;
                 }
-                try (DiskFile file = disk.openForReading(path)) {
-                    if (length != null && file.size() != length) {
-                        return false;
-                    }
+                if (length != null && disk.size(path) != length) {
+                    return false;
                 }
             }
             return lengths.isEmpty();

@@ -12,6 +12,7 @@ import java.time.DateTimeException;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// The paths of a day's files: `day=2026-11-24/tenant=acme/signal=logs/n1-5e0f93aa-3-8192.arrows`.
@@ -34,6 +35,11 @@ final class DayFiles {
         } catch (DateTimeException _) {
             return null;
         }
+    }
+
+    /// The days of an archive, oldest first.
+    static List<LocalDate> days(Disk disk, Path archive) throws IOException {
+        return disk.list(archive).stream().map(DayFiles::dateOf).filter(Objects::nonNull).toList();
     }
 
     /// The directory name of a day.
@@ -62,13 +68,16 @@ final class DayFiles {
 
     /// All streams of a day.
     static List<Path> streams(Disk disk, Path day) throws IOException {
+        return streams(disk, day, "");
+    }
+
+    /// The streams of a day for which a file with this further suffix exists.
+    static List<Path> streams(Disk disk, Path day, String suffix) throws IOException {
         List<Path> streams = new ArrayList<>();
         for (Path folder : folders(disk, day)) {
-            for (String name : disk.list(folder)) {
-                if (name.endsWith(STREAM_SUFFIX)) {
-                    streams.add(folder.resolve(name));
-                }
-            }
+            disk.list(folder).stream()
+                    .filter(name -> name.endsWith(STREAM_SUFFIX + suffix))
+                    .forEach(name -> streams.add(folder.resolve(name.substring(0, name.length() - suffix.length()))));
         }
         return streams;
     }
@@ -87,12 +96,6 @@ final class DayFiles {
     }
 
     private static List<Path> below(Disk disk, Path parent, String prefix) throws IOException {
-        List<Path> folders = new ArrayList<>();
-        for (String name : disk.list(parent)) {
-            if (name.startsWith(prefix)) {
-                folders.add(parent.resolve(name));
-            }
-        }
-        return folders;
+        return disk.list(parent).stream().filter(name -> name.startsWith(prefix)).map(parent::resolve).toList();
     }
 }

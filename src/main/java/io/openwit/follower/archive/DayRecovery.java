@@ -65,12 +65,10 @@ final class DayRecovery {
     /// @return the length of the catalogue
     long recover(long sureBytes) throws IOException {
         long catalogueBytes = learn(sureBytes);
+        catalogue.truncate(catalogueBytes);
         if (catalogueBytes == 0) {
-            catalogue.truncate(0);
             catalogue.write(new ByteBuffer[] {ByteBuffer.wrap(CatalogueFormat.MAGIC)}, 1, 0);
             catalogueBytes = CatalogueFormat.MAGIC.length;
-        } else {
-            catalogue.truncate(catalogueBytes);
         }
         catalogue.force();
         disk.syncDirectory(dir);

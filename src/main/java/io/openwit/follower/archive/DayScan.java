@@ -1,14 +1,10 @@
 package io.openwit.follower.archive;
 
-import static java.util.Objects.requireNonNull;
-
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.TenantId;
 import io.openwit.follower.archive.ArchiveStream.Key;
-import io.openwit.follower.archive.CatalogueEntry.Archived;
 import io.openwit.follower.archive.CatalogueEntry.Begun;
 import io.openwit.follower.archive.CatalogueEntry.Ended;
 import io.openwit.follower.handoff.BatchIds;
@@ -39,10 +35,16 @@ final class DayScan {
     private final @Nullable BatchId last;
     private final Entries entries;
     private final Consumer<ArchiveDamage> damages;
-    private final List<Path> redundant = new ArrayList<>();
-    private final Map<Path, Long> cuts = new HashMap<>();
-    private final Map<Path, ArchiveDamage> unlisted = new HashMap<>();
     private int files;
+
+    /// Streams whose batches are all in a merged file too. An interrupted compaction left them behind.
+    final List<Path> redundant = new ArrayList<>();
+
+    /// Streams that contain batches which will be read from the WAL again, with the length of the part before them.
+    final Map<Path, Long> cuts = new HashMap<>();
+
+    /// Streams whose rest has no entries, with the damage that hides it.
+    final Map<Path, ArchiveDamage> unlisted = new HashMap<>();
 
     interface Entries {
         void accept(CatalogueEntry entry) throws IOException;
@@ -67,21 +69,6 @@ final class DayScan {
         this.damages = ArchiveDamage.once(damages);
     }
 
-    /// Streams whose batches are all in a merged file too. An interrupted compaction left them behind.
-    List<Path> redundant() {
-        return redundant;
-    }
-
-    /// Streams that contain batches which will be read from the WAL again, with the length of the part before them.
-    Map<Path, Long> cuts() {
-        return cuts;
-    }
-
-    /// Streams whose rest has no entries, with the damage that hides it.
-    Map<Path, ArchiveDamage> unlisted() {
-        return unlisted;
-    }
-
     void run() throws IOException {
         for (Path folder : DayFiles.folders(disk, dir)) {
             Key key;
@@ -93,14 +80,14 @@ final class DayScan {
                 continue;
             }
             if (wanted.test(key)) {
-                scan(folder, key.tenant(), key.signal());
+                scan(folder, key);
             }
         }
     }
 
     /// Scans the merged files first. Their batch ids are kept if an interrupted compaction may have left some of their
     /// sources.
-    private void scan(Path folder, TenantId tenant, Signal signal) throws IOException {
+    private void scan(Path folder, Key key) throws IOException {
         List<StreamName> names = new ArrayList<>();
         for (String name : disk.list(folder)) {
             StreamName parsed = StreamName.parse(name);
@@ -115,53 +102,40 @@ final class DayScan {
         for (StreamName name : names) {
             Path path = folder.resolve(name.text());
             try (ArchivedStream stream = ArchivedStream.open(disk, path)) {
-                if (covered.contains(name.first()) && isCovered(path, stream, tenant, signal, covered)) {
+                if (covered.contains(name.first()) && scan(path, stream, key, _ -> {}, covered::contains)) {
                     redundant.add(path);
                     continue;
                 }
                 BatchIds here = new BatchIds();
-                boolean ended = scan(path, stream, tenant, signal, entry -> {
-                    if (entry instanceof Archived batch) {
-                        here.add(batch.id());
-                    }
-                    entries.accept(entry);
-                });
-                if (ended && name.merged()) {
+                Predicate<BatchId> noting = id -> {
+                    here.add(id);
+                    return true;
+                };
+                if (scan(path, stream, key, entries, noting) && name.merged()) {
                     covered.addAll(here);
                 }
             }
         }
     }
 
-    /// Whether a stream is complete, and all of its batches are among these.
-    private boolean isCovered(Path path, ArchivedStream stream, TenantId tenant, Signal signal, BatchIds covered)
+    /// @return whether the stream is complete, has its end mark, and all its batches pass the test
+    private boolean scan(Path path, ArchivedStream stream, Key key, Entries into, Predicate<BatchId> test)
             throws IOException {
-        BatchIds others = new BatchIds();
-        boolean ended = scan(path, stream, tenant, signal, entry -> {
-            if (entry instanceof Archived batch && !covered.contains(batch.id())) {
-                others.add(batch.id());
-            }
-        });
-        return ended && others.size() == 0;
-    }
-
-    /// @return whether the stream is complete and has its end mark
-    private boolean scan(
-            Path path, ArchivedStream stream, TenantId tenant, Signal signal, Entries into)
-            throws IOException {
+        Signal signal = key.signal();
         byte[] schema = Schemas.schemaMessage(signal);
-        long size = stream.size();
+        long size = stream.file().size();
         if (!stream.bytes(0, schema.length).equals(ByteBuffer.wrap(schema))) {
             giveUp(new ArchiveDamage(path, 0, -1, "the file does not begin with the schema " + signal.schema()));
             return false;
         }
         int file = files++;
-        into.accept(new Begun(file, tenant, signal, requireNonNull(path.getFileName()).toString(), schema.length));
+        into.accept(new Begun(file, key.tenant(), signal, String.valueOf(path.getFileName()), schema.length));
         ByteBuffer endMark = ByteBuffer.wrap(ArchiveDay.END_MARK);
         boolean marked = size >= schema.length + ArchiveDay.END_MARK.length
                 && stream.bytes(size - ArchiveDay.END_MARK.length, ArchiveDay.END_MARK.length).equals(endMark);
         long end = marked ? size - ArchiveDay.END_MARK.length : size;
         long at = schema.length;
+        boolean havePassed = true;
         while (at < end) {
             BatchNote.Found found;
             try {
@@ -177,7 +151,7 @@ final class DayScan {
                 return false;
             }
             BatchNote note = found.note();
-            if (comesAgain(note.id())) {
+            if (last != null && last.node().equals(note.id().node()) && note.id().compareTo(last) > 0) {
                 cuts.put(path, at);
                 return false;
             }
@@ -195,21 +169,17 @@ final class DayScan {
             }
             // A damaged batch inside a file also gets an entry, so that a verification reports it.
             into.accept(found.entry(file, at));
+            havePassed &= test.test(note.id());
             at += length;
         }
         if (marked) {
             into.accept(new Ended(file, size));
         }
-        return marked;
+        return marked && havePassed;
     }
 
     private void giveUp(ArchiveDamage damage) {
         unlisted.put(damage.file(), damage);
         damages.accept(damage);
-    }
-
-    private boolean comesAgain(BatchId id) {
-        BatchId before = last;
-        return before != null && before.node().equals(id.node()) && id.compareTo(before) > 0;
     }
 }

@@ -1,6 +1,7 @@
 package io.openwit.follower.archive;
 
 import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
 import io.openwit.follower.archive.DayTail.Located;
 import java.io.IOException;
 import java.io.InputStream;
@@ -32,7 +33,8 @@ final class LocatedBytes extends InputStream {
         }
         Located batch = batches.get(index);
         int count = (int) Math.min(length, batch.entry().length() - at);
-        if (streams.of(batch.file()).read(ByteBuffer.wrap(into, offset, count), batch.offset() + at) < count) {
+        DiskFile file = streams.of(batch.file()).file();
+        if (file.read(ByteBuffer.wrap(into, offset, count), batch.offset() + at) < count) {
             throw new IOException(batch.file() + " ends within batch " + batch.entry().id());
         }
         at += count;

@@ -40,10 +40,8 @@ final class PastCatalogue {
 
     /// Appends an entry to an intact catalogue, and forces it.
     static void append(Disk disk, Path dir, CatalogueEntry entry) throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate(CatalogueFormat.MAX_ENTRY_BYTES);
-        CatalogueFormat.write(entry, bytes);
         try (DiskFile catalogue = disk.open(dir.resolve(CatalogueFormat.NAME))) {
-            catalogue.write(new ByteBuffer[] {bytes.flip()}, 1, catalogue.size());
+            catalogue.write(new ByteBuffer[] {CatalogueFormat.encode(entry)}, 1, catalogue.size());
             catalogue.force();
         }
     }

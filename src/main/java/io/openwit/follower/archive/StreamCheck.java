@@ -24,11 +24,6 @@ final class StreamCheck {
     private long at;
     private boolean isDone;
 
-    /// @param dir the day's directory
-    StreamCheck(Disk disk, Path dir, DayCatalogue.Listed file) {
-        this(disk, file.path(dir), file.key.signal(), 0, file.length);
-    }
-
     /// @param from 0, or where a batch or the stream ends
     /// @param length where the last batch ends, or the end mark if the stream has one
     StreamCheck(Disk disk, Path path, Signal signal, long from, long length) {
@@ -67,7 +62,7 @@ final class StreamCheck {
             isDone = at >= lastMarkAt;
             if (isDone && at < length) {
                 expect(stream, ArchiveDay.END_MARK, "the end mark");
-                if (stream.size() > at) {
+                if (stream.file().size() > at) {
                     throw new MalformedBatchException("bytes follow the end mark");
                 }
             }

@@ -6,7 +6,6 @@ import io.openwit.base.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -41,13 +40,7 @@ final class UnlistedBytes {
 
     /// The streams of a day that have a note.
     static List<Path> noted(Disk disk, Path dir) throws IOException {
-        List<Path> noted = new ArrayList<>();
-        for (Path folder : DayFiles.folders(disk, dir)) {
-            disk.list(folder).stream()
-                    .filter(name -> name.endsWith(DayFiles.STREAM_SUFFIX + SUFFIX))
-                    .forEach(name -> noted.add(folder.resolve(name.substring(0, name.length() - SUFFIX.length()))));
-        }
-        return noted;
+        return DayFiles.streams(disk, dir, SUFFIX);
     }
 
     /// The damage of a stream that has a note.

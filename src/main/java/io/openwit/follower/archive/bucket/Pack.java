@@ -174,10 +174,8 @@ final class Pack implements Closeable {
 
     @Override
     public void close() throws IOException {
-        InputStream open = in;
-        in = null;
-        if (open != null) {
-            open.close();
+        try (InputStream _ = in) {
+            in = null;
         }
     }
 }

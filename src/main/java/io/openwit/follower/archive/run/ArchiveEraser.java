@@ -6,9 +6,6 @@ import io.openwit.base.erase.Erasure;
 import io.openwit.base.erase.Place;
 import io.openwit.base.model.Errands;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.telemetry.Alarm;
-import io.openwit.base.telemetry.Alarms;
-import io.openwit.follower.archive.Archive;
 import io.openwit.follower.archive.ArchivedTenant;
 import io.openwit.follower.archive.bucket.BucketErasure;
 import io.openwit.follower.archive.bucket.Shipper;
@@ -32,22 +29,6 @@ public record ArchiveEraser(
     /// Calls [ArchivedTenant#erase].
     public interface Writer {
         void erase(ArchivedTenant files, String day) throws IOException;
-    }
-
-    /// @param thread runs tasks between the steps of the archive
-    public static ArchiveEraser of(Disk disk, Path directory, Archive archive, Errands thread) {
-        return new ArchiveEraser(disk, directory, archive::erase, Optional.of(thread), Optional.empty());
-    }
-
-    /// For a node with `archive.enabled: false`.
-    public static ArchiveEraser ofUnused(Disk disk, Path directory, Alarms alarms) {
-        Writer writer = (files, day) -> files.erase(day, what -> alarms.raise(Alarm.ARCHIVE_DAMAGED, what));
-        return new ArchiveEraser(disk, directory, writer, Optional.empty(), Optional.empty());
-    }
-
-    /// Returns an eraser that also erases what the shipper has put into the bucket.
-    public ArchiveEraser with(Shipper shipper) {
-        return new ArchiveEraser(disk, directory, writer, thread, Optional.of(shipper));
     }
 
     @Override

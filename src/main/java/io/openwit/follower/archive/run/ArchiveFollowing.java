@@ -30,6 +30,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.logging.Logger;
 
 /// The archive of this ingest node: its follower, its scrub, its index in Postgres, and its copy in a bucket.
@@ -65,7 +66,10 @@ public final class ArchiveFollowing implements Following {
         return new Following() {
             @Override
             public Optional<Eraser> eraser() {
-                return Optional.of(ArchiveEraser.ofUnused(disk, directory(wiring), wiring.telemetry().alarms()));
+                Consumer<String> damage = what -> wiring.telemetry().alarms().raise(Alarm.ARCHIVE_DAMAGED, what);
+                return Optional.of(new ArchiveEraser(
+                        disk, directory(wiring), (files, day) -> files.erase(day, damage), Optional.empty(),
+                        Optional.empty()));
             }
         };
     }
@@ -129,8 +133,7 @@ public final class ArchiveFollowing implements Following {
 
     @Override
     public Optional<Eraser> eraser() {
-        ArchiveEraser eraser = ArchiveEraser.of(disk, directory, archive, archiving);
-        return Optional.of(shipper.map(eraser::with).orElse(eraser));
+        return Optional.of(new ArchiveEraser(disk, directory, archive::erase, Optional.of(archiving), shipper));
     }
 
     @Override
