@@ -19,8 +19,10 @@ import java.util.function.Predicate;
 /// The batches of one start for one recipient, without their duplicates. The objects are only read. Owned by one
 /// thread.
 final class CopyReplay implements BatchSource {
-    /// After this many bytes, the replay waits for all answers. A failure repeats only the batches since then.
+    /// After this many bytes or objects, the replay waits for all answers. A failure repeats only the batches since
+    /// then.
     private static final long ROUND_BYTES = 8 << 20;
+    private static final int ROUND_OBJECTS = 64;
 
     /// The most objects that are downloaded at the same time.
     private static final int READ_AHEAD = 4;
@@ -84,7 +86,7 @@ final class CopyReplay implements BatchSource {
                 resend.damaged(start.place().object(number) + " is damaged: " + damage);
             }
             passed = isUnbroken ? expected : passed;
-            if (isUnbroken && (roundBytes == 0 || roundBytes >= ROUND_BYTES)) {
+            if (isUnbroken && (roundBytes == 0 || roundBytes >= ROUND_BYTES || number % ROUND_OBJECTS == 0)) {
                 resend.awaitAnswers();
                 roundBytes = 0;
                 rounds.ended(passed);

@@ -10,6 +10,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -53,6 +55,20 @@ class CopyRecoveryTest {
         assertThat(world.storage.taken).isEqualTo(landed);
         assertThat(world.storage.rows()).containsExactly("a", "b", "c");
         assertThat(landed.getLast().origin()).contains(new Origin(TestBatches.origin(2), 1));
+    }
+
+    @Test
+    void manySmallObjectsAreRecoveredAlthoughDownloadsFailNowAndThen() throws IOException {
+        List<String> rows = IntStream.range(0, 500).mapToObj(Integer::toString).toList();
+        rows.forEach(world::accept);
+        world.loseDisk();
+        AtomicInteger calls = new AtomicInteger();
+        world.bucket.fate = () -> calls.incrementAndGet() % 300 == 0 ? TestBucket.Fate.FAILS : TestBucket.Fate.DONE;
+
+        world.run(Duration.ofMinutes(5));
+
+        assertThat(world.recovery.isDone()).as("is done").isTrue();
+        assertThat(world.storage.rows()).containsAll(rows);
     }
 
     @Test
