@@ -5,6 +5,7 @@ import io.openwit.wal.WalVerifier.StoredBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -64,12 +65,10 @@ final class BatchWalk implements WalVerifier.Visit, SegmentVerifier.Visitor {
     }
 
     private StoredBatch batch(GroupHeader group, FrameHead head) {
-        if (header == null) {
-            throw new IllegalStateException("no segment is being read");
-        }
+        SegmentHeader file = Objects.requireNonNull(header);
         return new StoredBatch(
-                head.id(header.node()), head.header(), Segment.fileName(header.number()),
-                head.position() - header.first(), head.position(), head.original(), group.arrival(),
+                head.id(file.node()), head.header(), Segment.fileName(file.number()),
+                head.position() - file.first(), head.position(), head.original(), group.arrival(),
                 head.duplicates(), head.mask());
     }
 

@@ -178,7 +178,8 @@ public final class Followers implements Iterable<Follower> {
     /// The part of the WAL that a released follower with rows will not receive when it is opened again; empty if no
     /// batch stands there.
     public Optional<Missed> missed(String name) throws IOException {
-        long first = stored(name).filter(Followers::isReleased).map(PositionFile.Value::position).orElse(Long.MAX_VALUE);
+        long first =
+                stored(name).filter(Followers::isReleased).map(PositionFile.Value::position).orElse(Long.MAX_VALUE);
         long end = segments.oldest(true);
         if (first >= end || isEmpty(first, end)) {
             return Optional.empty();

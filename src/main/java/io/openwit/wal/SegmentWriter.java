@@ -47,6 +47,7 @@ final class SegmentWriter {
 
     private int previousCrc;
     private boolean hasEndMark;
+
     /// Set while the disk is changed, so that any failure leaves it set.
     private boolean broken;
 

@@ -21,6 +21,7 @@ final class Segments {
 
     /// Signalled when a segment was closed, and when a follower has stored a new position.
     final Wakeup keeperWakeup = new Wakeup();
+
     private final ConcurrentNavigableMap<Long, Segment> byNumber = new ConcurrentSkipListMap<>();
     private final List<Follower> followers = new CopyOnWriteArrayList<>();
     private volatile long durable;

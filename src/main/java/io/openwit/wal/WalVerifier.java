@@ -227,8 +227,7 @@ public final class WalVerifier {
     /// @throws IOException as [#list], or from the reader
     public Optional<WalPosition> read(WalPosition from, WalPosition to, BatchReader reader) throws IOException {
         BatchWalk walk = new BatchWalk(from.bytes(), to.bytes(), reader);
-        TreeMap<Long, String> segments = files.segments();
-        visitSegments(segments, files.heads(), reader::damaged, walk);
+        visitSegments(files.segments(), files.heads(), reader::damaged, walk);
         return walk.oldest();
     }
 

@@ -88,10 +88,6 @@ public record CopiedStart(CopyPlace place, NavigableMap<Long, Long> ranges, Navi
                 .sum();
     }
 
-    boolean hasObjectsBefore(long number) {
-        return !ranges.isEmpty() && ranges.firstKey() < number;
-    }
-
     /// The first object from a number on; [#end] if there is none.
     long next(long number) {
         Map.Entry<Long, Long> range = ranges.floorEntry(number);

@@ -173,7 +173,7 @@ public final class CopySweeper implements Stepper {
         List<CopiedStart> others = starts.stream().filter(start -> !start.place().equals(place)).toList();
         reportVanished(own, storedEnd, others);
         boolean hasOthers = others.stream().anyMatch(start -> start.objects() > 0);
-        goneEnd = hasOthers ? 0 : own.hasObjectsBefore(storedEnd) ? own.next(0) : storedEnd;
+        goneEnd = hasOthers ? 0 : own.objects() > 0 ? Math.min(own.next(0), storedEnd) : storedEnd;
         Optional<List<CopiedStart>> earlier = roll.endedOf(others);
         earlier.ifPresent(recovery::found);
         deleteBefore(own, floor);

@@ -55,15 +55,9 @@ final class Group {
                 judge.touch(batches.get(i).batch().header());
             }
             for (int i = from; i < to; i++) {
-                entries.add(entry(batches.get(i), judge));
+                entries.add(judge.judge(batches.get(i).batch()));
             }
         }
-    }
-
-    private static Wal.Entry entry(PendingBatch pending, Judge judge) {
-        Judge.Verdict verdict = judge.judge(pending.batch().header(), pending.batch().storedElsewhere());
-        return new Wal.Entry(
-                pending.batch().header(), verdict.mask(), verdict.duplicates(), pending.batch().rows());
     }
 
     /// In WAL order.

@@ -1,5 +1,6 @@
 package io.openwit.wal.ingest;
 
+import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Invariant;
 import io.openwit.base.model.RowMask;
@@ -59,13 +60,6 @@ final class Judge implements AutoCloseable {
 
     /// The mask of the batch that is being judged, reused for all batches. It is all zeros between them, and grows.
     private long[] drafted = new long[16];
-
-    /// The duplicates of a batch.
-    ///
-    /// @param mask one bit for each row, lowest first; empty if there is no duplicate
-    record Verdict(long[] mask, int duplicates) {
-        static final Verdict ALL_NEW = new Verdict(NONE, 0);
-    }
 
     /// A state of both windows, for [#withdraw].
     record Mark(long rows, long parts) {}
@@ -183,10 +177,11 @@ final class Judge implements AutoCloseable {
 
     /// Judges a batch and adds its new fingerprints to the windows. Call [#touch] before.
     ///
-    /// @param elsewhere the rows that other nodes have recognised
-    Verdict judge(BatchHeader header, RowMask elsewhere) {
+    /// @return the batch with its duplicates
+    Wal.Entry judge(Batch batch) {
+        BatchHeader header = batch.header();
         if (!config.dedups(header.tenant())) {
-            return Verdict.ALL_NEW;
+            return new Wal.Entry(header, NONE, 0, batch.rows());
         }
         salt = saltOf(header);
         int words = (header.rows() + 63) >>> 6;
@@ -205,7 +200,7 @@ final class Judge implements AutoCloseable {
                 }
                 duplicates += to - from;
             } else {
-                duplicates += judgeRows(header, from, to, elsewhere, mask);
+                duplicates += judgeRows(header, from, to, batch.storedElsewhere(), mask);
             }
             from = to;
         }
@@ -213,12 +208,9 @@ final class Judge implements AutoCloseable {
         long added = rows.mark() - known;
         long kept = header.rows() - duplicates;
         Invariant.check(added <= kept, "the window got %d fingerprints for %d new rows", added, kept);
-        if (duplicates == 0) {
-            return Verdict.ALL_NEW;
-        }
-        Verdict verdict = new Verdict(Arrays.copyOf(mask, words), duplicates);
-        Arrays.fill(mask, 0, words, 0);
-        return verdict;
+        long[] verdict = duplicates == 0 ? NONE : Arrays.copyOf(mask, words);
+        Arrays.fill(mask, 0, verdict.length, 0);
+        return new Wal.Entry(header, verdict, duplicates, batch.rows());
     }
 
     private int judgeRows(BatchHeader header, int from, int to, RowMask elsewhere, long[] mask) {
