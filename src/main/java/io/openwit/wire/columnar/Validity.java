@@ -57,7 +57,7 @@ final class Validity {
     void truncate(int from, int count) {
         if (nulls != 0) {
             for (int i = from; i < count; i++) {
-                nulls -= isMissingBit(i);
+                nulls -= isMissing(i) ? 1 : 0;
             }
             if ((from & 7) != 0) {
                 bits[from >>> 3] &= (byte) ((1 << (from & 7)) - 1);
@@ -73,10 +73,6 @@ final class Validity {
     void layOut(int count, Sealer out) {
         out.node(count, nulls);
         out.buffer(bits, 0, nulls == 0 ? 0 : (count + 7) >>> 3);
-    }
-
-    private int isMissingBit(int index) {
-        return (bits[index >>> 3] >>> (index & 7) & 1) ^ 1;
     }
 
     /// Sets the bits from `index` on. Bits after them in the array may be left over from removed values.

@@ -96,12 +96,9 @@ final class KeyChecks {
                 .filter(entry -> entry.getValue().required() && !present.contains(entry.getKey()))
                 .sorted(Map.Entry.comparingByKey())
                 .findFirst()
-                .map(entry -> missing(entry.getKey(), KeyRule.letter(entry.getValue())))
+                .map(entry -> "attribute " + shown(entry.getKey()) + ": expected "
+                        + TypeNames.of(KeyRule.letter(entry.getValue())) + ", found none")
                 .orElse("");
-    }
-
-    private static String missing(String key, byte letter) {
-        return "attribute " + shown(key) + ": expected " + TypeNames.of(letter) + ", found none";
     }
 
     private String unknown(RowSchema schema) {

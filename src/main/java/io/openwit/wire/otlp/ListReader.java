@@ -43,10 +43,8 @@ final class ListReader {
     /// First entries of the lists that are being grouped.
     private int[] entriesFrom = new int[AttributeLists.FIRST_CAPACITY];
 
-    /// Scratch arrays for lists whose keys are not known.
+    /// The keys of a list whose keys are not known.
     private final KeyOrder order = new KeyOrder(64);
-
-    private long[] keySlices = new long[64];
 
     /// @param maxEntries most attributes that are stored of a list
     ListReader(
@@ -239,16 +237,14 @@ final class ListReader {
         table.members[table.membersEnd++] = list;
         AlikeLists group = table.open(table.membersEnd - 1, count);
         int at = group.valuesAt;
-        if (keySlices.length < count) {
-            keySlices = new long[Math.max(count, 2 * keySlices.length)];
-        }
+        order.clear();
         int mendsBefore = row.takeMends();
         int keyBytes = 0;
         for (int i = 0; i < count; i++) {
             values.openEntry(entries.slice(first + i), 1);
             byte letter = values.letter;
             long content = values.content;
-            keySlices[i] = values.key;
+            order.add(values.key);
             keyBytes += Slice.length(values.key);
             if (AnyValues.isNested(letter)) {
                 Secrets secrets = rules.secrets();
@@ -277,10 +273,6 @@ final class ListReader {
                 && (!candidate.names().hasTwins() || candidate.names().fit(equality(list)))) {
             return candidate;
         }
-        order.clear();
-        for (int i = 0; i < count; i++) {
-            order.add(keySlices[i]);
-        }
         byte[] bytes = wire.bytes();
         boolean repeats = order.sort(bytes);
         KeyNames names = KeyNames.of(order, bytes, repeats, unstorable, maxEntries, rules, equality(list));
@@ -297,7 +289,7 @@ final class ListReader {
             return false;
         }
         for (int i = 0; i < count; i++) {
-            if (!list.has(i, wire.bytes(), Slice.at(keySlices[i]), Slice.length(keySlices[i]))) {
+            if (!list.has(i, wire.bytes(), Slice.at(order.key(i)), Slice.length(order.key(i)))) {
                 return false;
             }
         }

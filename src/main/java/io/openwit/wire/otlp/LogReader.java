@@ -36,7 +36,7 @@ final class LogReader extends RowReader {
     private final long[] observed = new long[OpenRows.ROWS];
 
     /// The time for records without one; 0 if there is none.
-    private long recordNanos;
+    long recordNanos;
 
     private final int[] severity = new int[OpenRows.ROWS];
     private final long[] severityText = new long[OpenRows.ROWS];
@@ -71,10 +71,6 @@ final class LogReader extends RowReader {
 
     LogReader(RowState row, OpenRows rows) {
         super(row, rows, row.limits.rowAttributes());
-    }
-
-    void recordTime(long nanos) {
-        recordNanos = nanos;
     }
 
     @Override

@@ -87,7 +87,7 @@ public final class OtlpReader {
 
     /// Sets whether times are judged by their distance from the arrival. The default is true.
     public void judgeTimes(boolean judged) {
-        row.judgeTimes(judged);
+        row.timesJudged = judged;
     }
 
     /// Sets the tenant whose retention applies to the next requests.
@@ -104,14 +104,14 @@ public final class OtlpReader {
     /// Sets [io.openwit.base.model.Clocks#jumpNanos]. A time is accepted if it is in range by the clock before or after the
     /// jump.
     public void clockJump(long nanos) {
-        row.clockJump(nanos);
+        row.jumpNanos = nanos;
     }
 
     /// Sets the time for log records that have none, unless it is out of range. It is no part of their fingerprints.
     ///
     /// @param nanos since 1970; 0, the default, leaves them without a time
     public void recordTime(long nanos) {
-        logs.recordTime(nanos);
+        logs.recordNanos = nanos;
     }
 
     /// Sets the operator's rules for the next requests.

@@ -31,8 +31,6 @@ final class RedactedCopy {
 
     private final RedactedValues values;
     private final KeyOrder keys = new KeyOrder(64);
-    private KeyRules ofRows = KeyRules.NONE;
-    private KeyRules ofOthers = KeyRules.NONE;
 
     /// @param limits of the reader, because they determine the text that is hashed
     RedactedCopy(ReaderLimits limits) {
@@ -48,18 +46,16 @@ final class RedactedCopy {
     void rules(RowRules next, boolean keepsHashes) {
         row.rules.set(next);
         row.hashedValues.hashes.keepHashes(keepsHashes);
-        ofRows = row.rules.ofRows();
-        ofOthers = row.rules.ofOthers();
     }
 
     /// Whether the copy differs from the request.
     boolean isNeeded() {
-        return ofRows.removesValues();
+        return row.rules.ofRows().removesValues();
     }
 
     /// Copies a field with a row. The schema applies only to the attributes of the row itself.
     void row(MessageType type, int from, int end, ByteSink out) throws MalformedRequestException {
-        field(type, from, end, ofRows, out);
+        field(type, from, end, row.rules.ofRows(), out);
     }
 
     /// Copies a field of a resource, scope or metric.
@@ -68,7 +64,7 @@ final class RedactedCopy {
     /// @param from where the field begins
     /// @param end where it ends
     void field(MessageType type, int from, int end, ByteSink out) throws MalformedRequestException {
-        field(type, from, end, ofOthers, out);
+        field(type, from, end, row.rules.ofOthers(), out);
     }
 
     /// Copies a line that is not valid JSON. The secrets are removed as far as their keys can be recognised.
@@ -103,7 +99,7 @@ final class RedactedCopy {
         }
         long content = wire.slice(Wire.behind(head), end);
         if (message == OtlpMessages.KEY_VALUE) {
-            attribute(tag, from, end, content, verdicts(List.of(content), ofOthers)[0], out);
+            attribute(tag, from, end, content, verdicts(List.of(content), row.rules.ofOthers())[0], out);
         } else if (message == OtlpMessages.ANY_VALUE && ofBody != null) {
             row.values.open(content, 1);
             values.value(tag, ofBody, 1, out);
@@ -140,7 +136,7 @@ final class RedactedCopy {
                 attribute(Wire.tag(head), at, next, entries.get(entry), verdicts[entry], out);
                 entry++;
             } else {
-                field(type, at, next, ofOthers, out);
+                field(type, at, next, row.rules.ofOthers(), out);
             }
             at = next;
         }

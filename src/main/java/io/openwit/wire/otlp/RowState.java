@@ -49,9 +49,9 @@ final class RowState {
     static final long YEAR_ONE = -6_795_364_578_871_345_152L;
 
     long arrivalNanos;
-    private long jumpNanos;
+    long jumpNanos;
     final ArrayLimits arrayLimits = new ArrayLimits();
-    private boolean timesJudged = true;
+    boolean timesJudged = true;
 
     /// The earliest time that a row may have, 0 or later, and the distance from it to the latest one.
     private long earliest;
@@ -100,19 +100,11 @@ final class RowState {
         return before;
     }
 
-    void judgeTimes(boolean judged) {
-        timesJudged = judged;
-    }
-
     void tenant(TenantId next) {
         if (!next.equals(tenant)) {
             tenant = next;
             olderThanRetention = null;
         }
-    }
-
-    void clockJump(long nanos) {
-        jumpNanos = nanos;
     }
 
     /// Begins a request.

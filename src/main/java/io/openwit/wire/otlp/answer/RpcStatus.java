@@ -19,9 +19,7 @@ public record RpcStatus(Code code, String message, Optional<Duration> retryAfter
 
     public RpcStatus {
         retryAfter = retryAfter.map(delay -> delay.compareTo(MAX_RETRY_DELAY) > 0 ? MAX_RETRY_DELAY : delay);
-        if (message.length() > MAX_MESSAGE_CHARS) {
-            message = ShortText.of(message, MAX_MESSAGE_CHARS);
-        }
+        message = ShortText.of(message, MAX_MESSAGE_CHARS);
     }
 
     /// Creates the status of a permanent refusal.

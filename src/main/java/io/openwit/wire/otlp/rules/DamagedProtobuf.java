@@ -3,6 +3,7 @@ package io.openwit.wire.otlp.rules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.wire.otlp.rules.Secrets.Verdict;
+import io.openwit.wire.otlp.wire.Tags.KeyValueTag;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -14,8 +15,6 @@ import java.util.Deque;
 /// 0x0A │ length of the key, in one byte │ key │ 0x12 │ length of the value │ value
 /// ```
 public final class DamagedProtobuf {
-    private static final int KEY = 0x0A;
-    private static final int VALUE = 0x12;
     private static final int MAX_LENGTH_BYTES = 5;
 
     /// Keys in deeper values are matched without the keys between.
@@ -36,7 +35,8 @@ public final class DamagedProtobuf {
         for (int at = 0; at < bytes.length - 1; at = Math.max(at + 1, copied)) {
             int keyLength = bytes[at + 1];
             int value = at + 2 + keyLength;
-            if (bytes[at] != KEY || keyLength <= 0 || value >= bytes.length || bytes[value] != VALUE) {
+            boolean hasKey = bytes[at] == KeyValueTag.KEY && keyLength > 0 && value < bytes.length;
+            if (!hasKey || bytes[value] != KeyValueTag.VALUE) {
                 continue;
             }
             while (owners.getLast().end <= at) {

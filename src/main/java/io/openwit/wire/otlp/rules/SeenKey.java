@@ -31,14 +31,10 @@ public final class SeenKey {
         return first.compareAndSet(0, letter) ? letter : (byte) first.get();
     }
 
-    private static int place(byte letter) {
-        return letter == 's' ? 0 : letter == 'i' ? 1 : LETTERS.indexOf(letter);
-    }
-
     public void add(byte letter, long values) {
         if (letter != 'n') {
             first(letter);
-            counts.addAndGet(place(letter), values);
+            counts.addAndGet(LETTERS.indexOf(letter), values);
         }
     }
 

@@ -1,6 +1,5 @@
 package io.openwit.wire.otlp.rules;
 
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -64,9 +63,7 @@ public final class SeenKeys {
 
     /// All keys, sorted by name.
     public List<SeenKey> keys() {
-        List<SeenKey> sorted = new ArrayList<>(keys.values());
-        sorted.sort(Comparator.comparing(SeenKey::name));
-        return sorted;
+        return keys.values().stream().sorted(Comparator.comparing(SeenKey::name)).toList();
     }
 
     /// Whether every key has been counted. False if keys are missing because of a limit.
