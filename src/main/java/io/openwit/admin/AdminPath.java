@@ -189,8 +189,9 @@ public enum AdminPath {
             "The size of a node's archive, which stays on the node after a drain.",
             Access.OPERATOR,
             "`node`: the name of a node with the same Postgres; the node that is asked by default.",
-            "200 with `days` and `bytes`, and for the node that is asked `outputs_with_gaps`. 400 if this node cannot"
-                    + " know that archive. 403 for a tenant's token. 503 if Postgres or the disk fails."),
+            "200 with `days` and `bytes`, and for the node that is asked `outputs_with_gaps` and `in_bucket`. 400 if"
+                    + " this node cannot know that archive. 403 for a tenant's token."
+                    + " 503 if Postgres or the disk fails."),
     DRAIN(
             "POST", "/api/cluster/drain",
             "Stops giving a node new work. Does not wait until the node is empty.",

@@ -123,18 +123,25 @@ class DrainCommand extends AdminCommand {
         if (!member.roles().contains(MemberRole.INGEST.label())) {
             return "Its dead letters stay on the node, and deleting its volume deletes them.";
         }
-        String size;
-        Optional<List<String>> withGaps = Optional.empty();
         try {
             ArchiveSizes.Size archive =
                     admin.get(ClusterCommand.PATH + "/archive?node=" + member.node(), ArchiveSizes.Size.class);
-            size = "days: " + archive.days() + ", bytes: " + archive.bytes();
-            withGaps = archive.outputsWithGaps();
+            return archiveAdvice("days: " + archive.days() + ", bytes: " + archive.bytes(), archive.inBucket())
+                    + gapAdvice(archive.outputsWithGaps());
         } catch (CommandException e) {
-            size = "`openwit archive ls` shows its size, which is not known here: " + e.getMessage();
+            String size = "`openwit archive ls` shows its size, which is not known here: " + e.getMessage();
+            return archiveAdvice(size, Optional.empty()) + gapAdvice(Optional.empty());
         }
+    }
+
+    /// @param inBucket empty if another node, or one of an older release, has answered
+    private static String archiveAdvice(String size, Optional<Boolean> inBucket) {
+        String onlyCopy = ", and the only copy from which its rows can be restored";
+        String rest = inBucket
+                .map(isThere -> isThere ? ". Its rows can still be restored from archive.url" : onlyCopy)
+                .orElse(onlyCopy + ", unless the node has archive.url");
         return "Its archive (" + size + ") and its dead letters stay on the node. Deleting its volume deletes the"
-                + " dead letters, and the only copy from which its rows can be restored." + gapAdvice(withGaps);
+                + " dead letters" + rest + ".";
     }
 
     /// Only the node itself knows the gaps of its outputs.
@@ -143,7 +150,7 @@ class DrainCommand extends AdminCommand {
             return "\nIf it has the alarm output-gap, fill the gaps before you delete the volume.";
         }
         return outputsWithGaps.get().stream()
-                .map(name -> "\nOutput " + name + " still lacks rows that only this archive has: run `openwit archive"
+                .map(name -> "\nOutput " + name + " still lacks rows that this archive has: run `openwit archive"
                         + " restore DATA_DIR --output " + name + " --config FILE --gaps` before you delete the volume.")
                 .collect(Collectors.joining());
     }

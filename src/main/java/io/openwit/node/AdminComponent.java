@@ -173,7 +173,7 @@ final class AdminComponent {
         new ClusterPage(
                 self, cluster::view, cluster::isOutOfReach, cluster.drain(), cluster.store(), cluster::wakeControl,
                 wiring.telemetry().audit()).addTo(routes());
-        routes().add(AdminPath.ARCHIVE, new ArchiveSizes(self, wiring.directory().path(), cluster.archives()));
+        routes().add(AdminPath.ARCHIVE, new ArchiveSizes(wiring, cluster.archives()));
         routes().endStart();
     }
 

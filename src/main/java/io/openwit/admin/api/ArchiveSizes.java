@@ -3,8 +3,11 @@ package io.openwit.admin.api;
 import io.openwit.admin.AdminRoute;
 import io.openwit.admin.Question;
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.NodeId;
+import io.openwit.base.process.Wiring;
 import io.openwit.follower.archive.ArchiveReader;
+import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.metastore.ArchiveExtent;
 import io.openwit.follower.metastore.ArchiveTables;
 import io.openwit.follower.output.OutputDirectory;
@@ -16,28 +19,29 @@ import java.util.function.Function;
 
 /// How much the archive of a node holds, for the admin address. Thread-safe.
 ///
-/// @param node this node
-/// @param data the data directory of this node
 /// @param others the index of another node's archive; empty if this node shares no Postgres
-public record ArchiveSizes(NodeId node, Path data, Optional<Function<NodeId, ArchiveTables>> others)
-        implements
-            AdminRoute {
+public record ArchiveSizes(Wiring wiring, Optional<Function<NodeId, ArchiveTables>> others) implements AdminRoute {
     /// @param outputsWithGaps only the node itself knows them
-    public record Size(String node, long days, long bytes, Optional<List<String>> outputsWithGaps) {}
+    /// @param inBucket whether the node has `archive.url`; only the node itself knows that
+    public record Size(
+            String node, long days, long bytes, Optional<List<String>> outputsWithGaps, Optional<Boolean> inBucket) {}
 
     @Override
     public Size answer(Question question) throws IOException {
+        NodeId node = wiring.get(NodeSettings.NODE_ID_KEY);
         NodeId chosen = ClusterPage.named(question.given("node").orElse(""), node);
         if (chosen.equals(node)) {
+            Path data = wiring.directory().path();
             ArchiveReader own = new ArchiveReader(new FileDisk(), data.resolve("archive"));
             return new Size(node.value(), own.exists() ? own.days().size() : 0, own.bytes(),
-                    Optional.of(OutputDirectory.withGaps(new FileDisk(), data)));
+                    Optional.of(OutputDirectory.withGaps(new FileDisk(), data)),
+                    Optional.of(wiring.get(ArchiveSettings.ARCHIVE_URL).isPresent()));
         }
         Optional<ArchiveExtent> extent = others
                 .orElseThrow(() -> new IllegalArgumentException(node + " knows only its own archive"))
                 .apply(chosen)
                 .extent();
         return new Size(chosen.value(), extent.map(ArchiveExtent::days).orElse(0L),
-                extent.map(ArchiveExtent::bytes).orElse(0L), Optional.empty());
+                extent.map(ArchiveExtent::bytes).orElse(0L), Optional.empty(), Optional.empty());
     }
 }
