@@ -7,7 +7,6 @@ import io.openwit.base.keys.ValueType;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.JvmFlags;
-import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.bench.BenchDirectory;
 import io.openwit.cli.bench.BenchTable;
 import io.openwit.cli.bench.Benchmark.Setup;
@@ -157,7 +156,7 @@ final class BenchCommand extends Subcommand {
 
         @Override
         public Integer call() {
-            print(new DecodeBench(new SystemClocks(), time(), this::progress).run());
+            print(new DecodeBench(time(), this::progress).run());
             return ExitCode.DONE;
         }
     }

@@ -105,11 +105,7 @@ final class DemoCommand extends Subcommand {
             settings.addAll(ShopTraffic.settings(directory));
         }
         if (broker != null) {
-            settings.addAll(List.of(
-                    "ingestion.sources.kafka.enabled=true",
-                    "ingestion.kafka.brokers=" + broker.address(),
-                    "ingestion.kafka.group_id=" + Demo.GROUP,
-                    "ingestion.kafka.topics=[{pattern: \"otlp_{signal}_{tenant}\"}]"));
+            settings.addAll(broker.asSource(Demo.GROUP, "otlp_{signal}_{tenant}"));
         }
         NodeRuntime node = new WholeNode("demo", directory, adminPort(), settings).runtime();
         try {

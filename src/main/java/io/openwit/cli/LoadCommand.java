@@ -6,7 +6,7 @@ import io.openwit.base.keys.ValueType;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
-import io.openwit.cli.bench.BenchLoad;
+import io.openwit.cli.demo.RandomLoad;
 import io.openwit.cli.load.LoadCounts;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
@@ -102,8 +102,7 @@ final class LoadCommand extends Subcommand {
     public Integer call() throws CommandException, InterruptedException {
         CountDownLatch reported = new CountDownLatch(1);
         LoadReport report;
-        try (BenchLoad load = start()) {
-            LoadRun run = load.run();
+        try (LoadRun run = start()) {
             // Ctrl-C ends the run early, but the report is printed anyway.
             Runtime.getRuntime()
                     .addShutdownHook(Thread.ofPlatform().name("load-stop").unstarted(() -> stop(run, reported)));
@@ -131,13 +130,13 @@ final class LoadCommand extends Subcommand {
         }
     }
 
-    private BenchLoad start() throws CommandException {
+    private LoadRun start() throws CommandException {
         try {
             int scheme = target.indexOf("://");
             Protocol chosen =
                     Protocol.ofScheme(protocol != null ? protocol : scheme < 0 ? "grpc" : target.substring(0, scheme));
-            LoadOptions.Builder options = LoadOptions.to(target, chosen)
-                    .signals(signals.stream().map(name -> Signal.ofLabel(name.strip())).toList())
+            LoadOptions options = LoadOptions.to(target, chosen)
+                    .signals(signals.stream().map(name -> Signal.ofLabel(name.strip())).toArray(Signal[]::new))
                     .rowsPerRequest(rowsPerRequest)
                     .connections(connections)
                     .rowsPerSecond(Rate.rowsPerSecond(rate))
@@ -147,7 +146,7 @@ final class LoadCommand extends Subcommand {
             if (token != null) {
                 options.token(token);
             }
-            return new BenchLoad(options);
+            return RandomLoad.start(options);
         } catch (IllegalArgumentException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);
         }

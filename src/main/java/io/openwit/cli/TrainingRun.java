@@ -4,11 +4,12 @@ import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.bench.AnsweringEndpoint;
-import io.openwit.cli.bench.BenchLoad;
 import io.openwit.cli.bench.WholeNode;
+import io.openwit.cli.demo.RandomLoad;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.LoadReport;
+import io.openwit.cli.load.LoadRun;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,10 +31,6 @@ final class TrainingRun {
     /// Generous, because the machine may be busy.
     private static final Duration ROUND_LIMIT = Duration.ofMinutes(5);
 
-    /// Compression would take longer than writing the rows, and is native code that needs no training.
-    private static final String OUTPUT =
-            "outputs=[{name: sink, otlp: {endpoint: 'http://127.0.0.1:%s', protocol: grpc, compression: none}}]";
-
     private static final List<TenantId> TENANTS =
             IntStream.range(0, 4).mapToObj(number -> new TenantId("tenant" + number)).toList();
 
@@ -48,7 +45,7 @@ final class TrainingRun {
             new Round(50, 60, 8, options -> options.duplicates(0.05)));
 
     /// @param requests for each door
-    private record Round(int rowsPerRequest, int requests, int connections, Consumer<LoadOptions.Builder> more) {}
+    private record Round(int rowsPerRequest, int requests, int connections, Consumer<LoadOptions> more) {}
 
     private TrainingRun() {}
 
@@ -62,8 +59,8 @@ final class TrainingRun {
         try (AnsweringEndpoint endpoint = new AnsweringEndpoint();
                 WholeNode node = node(
                         directory.resolve("flight"),
-                        "handoff.flight.endpoint=grpc://127.0.0.1:" + endpoint.port(),
-                        OUTPUT.formatted(endpoint.port()))) {
+                        AnsweringEndpoint.asStorage(endpoint.port()),
+                        AnsweringEndpoint.asOutput(endpoint.port()))) {
             train(node, TO_FLIGHT);
         }
         try (WholeNode node = node(directory.resolve("storage"), "storage_node.parquet.flush_rows=20000")) {
@@ -94,24 +91,24 @@ final class TrainingRun {
     }
 
     private static void send(WholeNode node, Round round) throws CommandException, InterruptedException {
-        try (BenchLoad http = load(node, Protocol.HTTP, round); BenchLoad grpc = load(node, Protocol.GRPC, round)) {
+        try (LoadRun http = load(node, Protocol.HTTP, round); LoadRun grpc = load(node, Protocol.GRPC, round)) {
             awaitAcknowledged(http, round);
             awaitAcknowledged(grpc, round);
         }
     }
 
-    private static BenchLoad load(WholeNode node, Protocol protocol, Round round) {
-        LoadOptions.Builder options = node.loadOver(protocol)
+    private static LoadRun load(WholeNode node, Protocol protocol, Round round) {
+        LoadOptions options = node.loadOver(protocol)
                 .rowsPerRequest(round.rowsPerRequest())
                 .maxRequests(round.requests())
                 .connections(round.connections())
                 .duration(ROUND_LIMIT);
         round.more().accept(options);
-        return new BenchLoad(options);
+        return RandomLoad.start(options);
     }
 
-    private static void awaitAcknowledged(BenchLoad load, Round round) throws CommandException, InterruptedException {
-        LoadReport report = load.finish();
+    private static void awaitAcknowledged(LoadRun load, Round round) throws CommandException, InterruptedException {
+        LoadReport report = load.awaitReport();
         long rows = report.total().rowsAcknowledged();
         LOG.info("round ended: rows=" + rows + " seconds=" + report.elapsed().toMillis() / 1e3);
         if (rows < (long) round.rowsPerRequest() * round.requests()) {

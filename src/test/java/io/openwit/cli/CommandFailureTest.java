@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpServer;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
-import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.bench.WalNode;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -53,7 +52,7 @@ final class CommandFailureTest {
 
     @Test
     void aReplayDoesNotBlameTheWalForAMissingTokenFile(@TempDir Path data) throws IOException {
-        WalNode.open(data, WalNode.Behind.STANDING, 1L << 30, false, new SystemClocks()).abandon();
+        new WalNode(data, WalNode.Behind.STANDING, 1L << 30, false).abandon();
         Path token = data.resolve("missing.token");
 
         int code = run("wal", "replay", data.toString(), "--endpoint=grpc://" + address, "--token-file=" + token);

@@ -90,8 +90,8 @@ final class Surroundings implements AutoCloseable {
     }
 
     /// Sends load over HTTP until it is stopped, even while the node is down.
-    LoadRun load(UnaryOperator<LoadOptions.Builder> how) {
-        LoadOptions.Builder options = LoadOptions.to("http://127.0.0.1:" + doorPort, LoadOptions.Protocol.HTTP)
+    LoadRun load(UnaryOperator<LoadOptions> how) {
+        LoadOptions options = LoadOptions.to("http://127.0.0.1:" + doorPort, LoadOptions.Protocol.HTTP)
                 .rowsPerRequest(50)
                 .connections(8)
                 .grace(LIMIT);

@@ -107,14 +107,10 @@ class StartWithBacklogTest {
     @Tag(Effort.NIGHTLY)
     void aNodeThatWasKilledIsReadyInTwoSecondsWithAGigabyteThatNobodyHasRead() throws Exception {
         Batch batch = BenchBatches.ofRequests(Signal.LOGS, REQUESTS, ROWS_PER_REQUEST);
-        WalNode before = WalNode.open(dir, Behind.STANDING, 4 * BACKLOG_BYTES, true, clocks);
-        Producers.Result result = new Producers(2, clocks)
-                .run(
-                        before.node(),
-                        number -> BenchBatches.anew(batch, number, TenantId.DEFAULT),
-                        LIMIT,
-                        BACKLOG_BYTES / batch.bytes());
-        assertThat(result.batches()).isEqualTo(BACKLOG_BYTES / batch.bytes());
+        WalNode before = new WalNode(dir, Behind.STANDING, 4 * BACKLOG_BYTES, true);
+        Producers.Result result =
+                before.send(2, batch, List.of(TenantId.DEFAULT), LIMIT, BACKLOG_BYTES / batch.bytes());
+        assertThat(result.accepted().count()).isEqualTo(BACKLOG_BYTES / batch.bytes());
         awaitHeads();
         before.abandon();
         long headsBytes = headsBytes();
@@ -147,7 +143,7 @@ class StartWithBacklogTest {
     private Duration start(long headsBytes) throws Exception {
         long cpu = threadCpuNanos();
         long began = clocks.monotonicNanos();
-        WalNode started = WalNode.open(dir, Behind.STANDING, 4 * BACKLOG_BYTES, true, clocks);
+        WalNode started = new WalNode(dir, Behind.STANDING, 4 * BACKLOG_BYTES, true);
         long nanos = clocks.monotonicNanos() - began;
         long cpuNanos = threadCpuNanos() - cpu;
         long read = started.disk().read.sum();

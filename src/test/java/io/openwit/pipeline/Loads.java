@@ -32,8 +32,8 @@ public final class Loads implements AutoCloseable {
     }
 
     /// Starts sending, even if the target is down, and continues until stopped.
-    public LoadRun start(LoadOptions.Builder how) {
-        LoadOptions options = how.duration(Duration.ofDays(1)).seed(random.nextLong()).build();
+    public LoadRun start(LoadOptions how) {
+        LoadOptions options = how.duration(Duration.ofDays(1)).seed(random.nextLong());
         LoadRun run = new LoadRun(options, RunningStorage.CLOCKS, lanes, random);
         runs.add(run);
         run.start();

@@ -193,7 +193,7 @@ class SoakTest {
         return Effort.isNightly() ? parts : List.of(parts.getFirst(), parts.getLast());
     }
 
-    private static LoadOptions.Builder half(NodeProcess gateway, Protocol protocol) {
+    private static LoadOptions half(NodeProcess gateway, Protocol protocol) {
         String door = protocol.label();
         return LoadOptions.to(door + "://" + gateway.door(door), protocol)
                 .rowsPerRequest(100)

@@ -71,8 +71,7 @@ class TenantsTest {
                                 .connections(32)
                                 .rowsPerSecond(ROWS_PER_SECOND)
                                 .duration(Duration.ofDays(1))
-                                .seed(seed)
-                                .build(),
+                                .seed(seed),
                         RunningStorage.CLOCKS,
                         threads,
                         new Random(seed))) {
@@ -105,7 +104,7 @@ class TenantsTest {
         return (load.progress().counts().rowsAcknowledged() - before) * 1e9 / (System.nanoTime() - began);
     }
 
-    private static LoadOptions.Builder load(RunningNode node, String tenant) {
+    private static LoadOptions load(RunningNode node, String tenant) {
         return LoadOptions.to(node.url("http", "").toString(), Protocol.HTTP)
                 .signals(Signal.LOGS)
                 .tenant(new TenantId(tenant));

@@ -12,19 +12,9 @@ import java.util.Objects;
 import java.util.Optional;
 
 /// Takes the archive as of one of its commits: the state, and of each day the catalogue and the bytes that it lists.
-final class ArchiveCopy {
+record ArchiveCopy(Disk disk, Copier copier, Path directory) {
     /// The open day counts as damaged when its files have not matched this many states.
     private static final int MAX_MISMATCHES = 3;
-
-    private final Disk disk;
-    private final Copier copier;
-    private final Path directory;
-
-    ArchiveCopy(Disk disk, Copier copier, Path directory) {
-        this.disk = disk;
-        this.copier = copier;
-        this.directory = directory;
-    }
 
     void take() throws IOException {
         if (!disk.exists(directory)) {

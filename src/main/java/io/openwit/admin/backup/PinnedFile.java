@@ -12,18 +12,8 @@ import java.nio.file.Path;
 ///
 /// The first bytes are read at once, because the node rewrites them in place: the header of a landing file, which must
 /// not claim more than [#length], and the control file of Postgres.
-final class PinnedFile implements Closeable {
+record PinnedFile(DiskFile file, ByteBuffer head, long length) implements Closeable {
     private static final int HEAD_BYTES = 512;
-
-    private final DiskFile file;
-    private final ByteBuffer head;
-    private final long length;
-
-    private PinnedFile(DiskFile file, ByteBuffer head, long length) {
-        this.file = file;
-        this.head = head;
-        this.length = length;
-    }
 
     /// @param maxLength bytes behind it are left out
     /// @throws java.nio.file.NoSuchFileException the node has deleted the file
@@ -50,10 +40,6 @@ final class PinnedFile implements Closeable {
         ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES);
         file.read(head, 0);
         return head.flip();
-    }
-
-    long length() {
-        return length;
     }
 
     /// Fills the buffer from its beginning, and flips it. It gets fewer bytes if the node has truncated the file.

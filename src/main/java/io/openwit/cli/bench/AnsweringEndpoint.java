@@ -58,6 +58,17 @@ public final class AnsweringEndpoint implements AutoCloseable {
                 .start();
     }
 
+    /// The setting with which a node hands off to the endpoint on this port.
+    public static String asStorage(int port) {
+        return "handoff.flight.endpoint=grpc://127.0.0.1:" + port;
+    }
+
+    /// The setting with which a node sends to the endpoint on this port over OTLP/gRPC, without compression.
+    public static String asOutput(int port) {
+        return "outputs=[{name: sink, otlp: {endpoint: 'http://127.0.0.1:" + port
+                + "', protocol: grpc, compression: none}}]";
+    }
+
     public int port() {
         return server.getPort();
     }

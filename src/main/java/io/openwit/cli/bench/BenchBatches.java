@@ -53,6 +53,9 @@ public final class BenchBatches {
 
     /// Decodes requests into one batch after another, on one thread.
     static final class Decoder {
+        /// Counts the attributes, as in a gateway.
+        final SeenKeys seen = new SeenKeys(new AtomicInteger(SeenKeys.MAX_KEYS));
+
         private final Signal signal;
         private final OtlpReader reader = new OtlpReader(ReaderLimits.DEFAULT, KEY);
         private final ReadResult result = new ReadResult();
@@ -60,12 +63,7 @@ public final class BenchBatches {
         private final Columns columns;
         private final PartTarget target;
 
-        Decoder(Signal signal) {
-            this(signal, RowRules.NONE, new SeenKeys(new AtomicInteger(SeenKeys.MAX_KEYS)));
-        }
-
-        /// @param seen counts the attributes, as in a gateway
-        Decoder(Signal signal, RowRules rules, SeenKeys seen) {
+        Decoder(Signal signal, RowRules rules) {
             this.signal = signal;
             reader.rules(rules, seen);
             columns = Columns.of(signal);
@@ -115,7 +113,7 @@ public final class BenchBatches {
     }
 
     public static Batch ofRequests(Signal signal, int requests, int rows) {
-        Decoder decoder = new Decoder(signal);
+        Decoder decoder = new Decoder(signal, RowRules.NONE);
         decoder.read(requests(signal, requests, rows));
         return decoder.seal();
     }

@@ -8,8 +8,6 @@ import java.util.Locale;
 /// The results of a benchmark, line by line. A result with a target shows the target beside it. Not thread-safe.
 public final class BenchTable {
     private static final int MIN_FIGURE_WIDTH = 8;
-    private static final String REACHED = "reached";
-    private static final String MISSED = "MISSED";
 
     private final String title;
     private final List<Line> lines = new ArrayList<>();
@@ -27,13 +25,20 @@ public final class BenchTable {
         return String.format(Locale.ROOT, form, values);
     }
 
-    /// Adds a result without a target: a limit of the machine, or a value to compare with.
-    void add(String what, String figure) {
+    /// Adds a result. Without a [#target] it is a limit of the machine, or a value to compare with.
+    BenchTable add(String what, String figure) {
         lines.add(new Line(what, figure, "", ""));
+        return this;
     }
 
-    void add(String what, String figure, String target, boolean reached) {
-        lines.add(new Line(what, figure, target, reached ? REACHED : MISSED));
+    BenchTable add(String what, String form, Object... values) {
+        return add(what, format(form, values));
+    }
+
+    /// Gives the last result a target.
+    void target(String target, boolean isReached) {
+        Line last = lines.removeLast();
+        lines.add(new Line(last.what, last.figure, target, isReached ? "reached" : "MISSED"));
     }
 
     public void print(PrintWriter out) {

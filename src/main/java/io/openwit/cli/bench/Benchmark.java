@@ -1,14 +1,11 @@
 package io.openwit.cli.bench;
 
-import io.openwit.base.model.Clocks;
-import io.openwit.base.process.SystemClocks;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 
 /// A benchmark that writes to a disk.
 public abstract class Benchmark {
-    final Clocks clocks = new SystemClocks();
     final Setup setup;
     final BenchDirectory directory;
     final Duration time;

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// A program that `bench peers` measures, and how it is started.
 public sealed interface Contender {
@@ -36,57 +37,24 @@ public sealed interface Contender {
         return "";
     }
 
-    /// Where OpenWit sends its rows.
-    enum Target {
-        /// The sink, over Flight.
-        FLIGHT,
-        /// The sink, as the Collector does: over OTLP/gRPC, without compression.
-        OTLP,
-        /// Its own storage.
-        STORAGE
-    }
-
     /// A standalone node with its defaults and its embedded Postgres.
     ///
     /// @param script the script `openwit`
-    record OpenWit(Path script, Target target) implements Contender {
-        private static final String FORWARDING = """
-                outputs:
-                  - name: sink
-                    otlp:
-                      endpoint: http://127.0.0.1:%d
-                      protocol: grpc
-                      compression: none
-                handoff:
-                  enabled: false
-                """;
-
+    record OpenWit(Path script, PeersPlan plan) implements Contender {
         @Override
-        public List<String> prepare(Path directory, Ports ports) throws IOException {
-            List<String> command = new ArrayList<>(List.of(
-                    script.toString(),
-                    "run",
-                    "--set=node.id=bench",
-                    "--set=node.data_dir=" + directory,
-                    "--set=ingestion.http.port=" + ports.http(),
-                    "--set=ingestion.grpc.port=" + ports.grpc(),
-                    "--set=admin.port=" + ports.admin(),
-                    "--set=ingest_node.port=0",
-                    "--set=storage_node.flight.bind_addr=127.0.0.1:0"));
-            switch (target) {
-                case FLIGHT -> command.add("--set=handoff.flight.endpoint=grpc://127.0.0.1:" + ports.sink());
-                case OTLP -> {
-                    Path file = directory.resolve("openwit.yaml");
-                    command.add("--config=" + Files.writeString(file, BenchTable.format(FORWARDING, ports.sink())));
-                }
-                case STORAGE -> {}
+        public List<String> prepare(Path directory, Ports ports) {
+            List<String> settings = new ArrayList<>(WholeNode.place("bench", directory, ports));
+            if (plan.forwards()) {
+                settings.addAll(List.of(AnsweringEndpoint.asOutput(ports.sink()), "handoff.enabled=false"));
+            } else if (!plan.stores()) {
+                settings.add(AnsweringEndpoint.asStorage(ports.sink()));
             }
-            return command;
+            return Stream.concat(Stream.of(script.toString(), "run"), settings.stream().map("--set="::concat)).toList();
         }
 
         @Override
         public Optional<RowCounter> storedRows(Ports ports) {
-            return target == Target.STORAGE
+            return plan.stores()
                     ? Optional.of(new RowCounter(ports.admin(), "openwit_storage_rows_total"))
                     : Optional.empty();
         }

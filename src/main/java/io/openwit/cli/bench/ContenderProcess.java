@@ -87,8 +87,8 @@ final class ContenderProcess implements AutoCloseable {
         }
     }
 
-    /// Begins the options of a [BenchLoad] to the HTTP or gRPC door.
-    LoadOptions.Builder loadOver(Protocol protocol) {
+    /// Begins the options of a load to the HTTP or gRPC door.
+    LoadOptions loadOver(Protocol protocol) {
         return LoadOptions.to("127.0.0.1:" + port(protocol) + contender.pathPrefix(), protocol);
     }
 

@@ -2,8 +2,6 @@ package io.openwit.cli.bench;
 
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.FileDisk;
-import io.openwit.base.model.Clocks;
-import io.openwit.cli.load.Latency;
 import io.openwit.cli.load.LatencyHistogram;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -21,28 +19,15 @@ final class DiskLimit implements AutoCloseable {
     /// part.
     static final int PAGE_BYTES = 4096;
 
-    private final Clocks clocks;
     private final Path path;
     private final DiskFile file;
     private final ByteBuffer noise = ByteBuffer.allocateDirect(MAX_BLOCK_BYTES);
     private long at;
 
-    /// @param force latency of forcing one block
-    record Result(int blockBytes, long blocks, long nanos, Latency force) {
-        double bytesPerSecond() {
-            return blocks * (double) blockBytes * 1e9 / nanos;
-        }
-
-        double forcesPerSecond() {
-            return blocks * 1e9 / nanos;
-        }
-    }
-
     /// Writes the whole file once, and forces it. [#close] removes it.
-    DiskLimit(Path path, Clocks clocks) throws IOException {
+    DiskLimit(Path path) throws IOException {
         this.path = path;
         file = new FileDisk().create(path);
-        this.clocks = clocks;
         byte[] bytes = new byte[MAX_BLOCK_BYTES];
         new SplittableRandom(1).nextBytes(bytes);
         noise.put(bytes).flip();
@@ -53,21 +38,22 @@ final class DiskLimit implements AutoCloseable {
     }
 
     /// @param blockBytes at most [#MAX_BLOCK_BYTES]
-    Result measure(int blockBytes, Duration time) throws IOException {
+    /// @return with the latency of forcing one block
+    Throughput measure(int blockBytes, Duration time) throws IOException {
         LatencyHistogram forces = new LatencyHistogram();
         long blocks = 0;
-        long began = clocks.monotonicNanos();
+        long began = System.nanoTime();
         long now = began;
         while (now - began < time.toNanos()) {
             write(blockBytes, at);
             at = at + 2L * blockBytes > FILE_BYTES ? 0 : at + blockBytes;
-            long forcing = clocks.monotonicNanos();
+            long forcing = System.nanoTime();
             file.force();
-            now = clocks.monotonicNanos();
+            now = System.nanoTime();
             forces.record(now - forcing);
             blocks++;
         }
-        return new Result(blockBytes, blocks, now - began, forces.snapshot());
+        return new Throughput(blocks, blocks * blockBytes, now - began, forces.snapshot());
     }
 
     private void write(int bytes, long to) throws IOException {

@@ -10,8 +10,10 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.telemetry.JvmReadings;
 import io.openwit.cli.demo.BrokerProcess;
+import io.openwit.cli.demo.RandomLoad;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
+import io.openwit.cli.load.LoadRun;
 import io.openwit.node.KafkaComponent;
 import io.openwit.node.NodeRuntime;
 import java.io.IOException;
@@ -118,25 +120,23 @@ public final class KafkaBench extends Benchmark {
                 "a node that sends to an endpoint that only answers; logs, %,d per request", ROWS_PER_REQUEST));
         double http = requireNonNull(costs.get(Door.HTTP)).rowsPerCpuSecond();
         costs.forEach((door, cost) -> {
-            table.add(door.label, format("%,.0f rows/s", cost.rows * 1e9 / cost.nanos));
+            table.add(door.label, "%,.0f rows/s", cost.rows * 1e9 / cost.nanos);
             String cpu = format(
-                    "%,.0f rows per CPU second, %.2f µs a"
-                            + " row",
+                    "%,.0f rows per CPU second, %.2f µs a row",
                     cost.rowsPerCpuSecond(), cost.cpuNanos / 1e3 / cost.rows);
             long bytes = cost.bytes / cost.rows;
             if (door == Door.HTTP) {
                 table.add("  CPU of the node", cpu);
-                table.add("  allocated on its heap", format("%d B a row", bytes));
+                table.add("  allocated on its heap", "%d B a row", bytes);
                 return;
             }
             double share = cost.rowsPerCpuSecond() / http;
-            table.add("  CPU of the node", cpu + format(", %.0f %% of HTTP's", share * 100),
-                    format("%.0f %%", SHARE_OF_HTTP * 100), share >= SHARE_OF_HTTP);
-            String heap = format("%d B a row, %d of them by the door", bytes, cost.doorBytes / cost.rows);
+            table.add("  CPU of the node", cpu + format(", %.0f %% of HTTP's", share * 100))
+                    .target(format("%.0f %%", SHARE_OF_HTTP * 100), share >= SHARE_OF_HTTP);
+            table.add("  allocated on its heap", "%d B a row, %d of them by the door",
+                    bytes, cost.doorBytes / cost.rows);
             if (door == Door.LIBRDKAFKA) {
-                table.add("  allocated on its heap", heap, BYTES_A_ROW + " B", bytes <= BYTES_A_ROW);
-            } else {
-                table.add("  allocated on its heap", heap);
+                table.target(BYTES_A_ROW + " B", bytes <= BYTES_A_ROW);
             }
         });
         return table;
@@ -145,16 +145,11 @@ public final class KafkaBench extends Benchmark {
     private Reading measure(Door door, int round, BrokerProcess broker, AnsweringEndpoint storage)
             throws CommandException, ConfigException, IOException, InterruptedException {
         String name = door.name().toLowerCase(Locale.ROOT) + "-" + round;
-        List<String> settings = new ArrayList<>();
-        settings.add("handoff.flight.endpoint=grpc://127.0.0.1:" + storage.port());
+        List<String> settings = new ArrayList<>(List.of(AnsweringEndpoint.asStorage(storage.port())));
         if (door != Door.HTTP) {
             fill(broker, new TenantId(name));
-            settings.addAll(List.of(
-                    "ingestion.sources.kafka.enabled=true",
-                    "ingestion.kafka.brokers=" + broker.address(),
-                    "ingestion.kafka.client=" + door.name().toLowerCase(Locale.ROOT),
-                    "ingestion.kafka.group_id=" + name,
-                    "ingestion.kafka.topics=[{pattern: \"otlp_{signal}_" + name + "\"}]"));
+            settings.addAll(broker.asSource(name, "otlp_{signal}_" + name));
+            settings.add("ingestion.kafka.client=" + door.name().toLowerCase(Locale.ROOT));
         }
         try (WholeNode node = new WholeNode(directory.resolve(name), settings)) {
             node.start();
@@ -179,15 +174,15 @@ public final class KafkaBench extends Benchmark {
 
     private static void fill(BrokerProcess broker, TenantId tenant) throws IOException, InterruptedException {
         broker.create("otlp_logs_" + tenant, PARTITIONS);
-        LoadOptions.Builder options = LoadOptions.to(broker.address(), Protocol.KAFKA)
+        LoadOptions options = LoadOptions.to(broker.address(), Protocol.KAFKA)
                 .signals(Signal.LOGS)
                 .tenant(tenant)
                 .rowsPerRequest(ROWS_PER_REQUEST)
                 .connections(CONNECTIONS)
                 .maxRequests(ROWS_IN_TOPIC / ROWS_PER_REQUEST)
                 .duration(LIMIT);
-        try (BenchLoad load = new BenchLoad(options)) {
-            load.run().await(LIMIT);
+        try (LoadRun load = RandomLoad.start(options)) {
+            load.await(LIMIT);
         }
     }
 

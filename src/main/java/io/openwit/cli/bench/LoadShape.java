@@ -39,7 +39,7 @@ public enum LoadShape {
         return caption;
     }
 
-    LoadOptions.Builder applyTo(LoadOptions.Builder options) {
+    LoadOptions applyTo(LoadOptions options) {
         options.rowsPerRequest(rowsPerRequest).connections(connections);
         return switch (this) {
             case COLD, LARGE, SDK, TINY -> options;

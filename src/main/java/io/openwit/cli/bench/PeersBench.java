@@ -50,7 +50,7 @@ public final class PeersBench extends Benchmark {
 
     public PeersReport run() throws CommandException, IOException, InterruptedException {
         directory.require(BYTES_PER_SECOND * plan.shapes().size() * plan.warm().plus(plan.time()).toSeconds());
-        Entry openWit = new Entry(new Contender.OpenWit(script, plan.target()));
+        Entry openWit = new Entry(new Contender.OpenWit(script, plan));
         Optional<Entry> peer = plan.peer().map(Entry::new);
         List<Entry> entries = Stream.concat(peer.stream(), Stream.of(openWit)).toList();
         try (AnsweringEndpoint sink = new AnsweringEndpoint()) {

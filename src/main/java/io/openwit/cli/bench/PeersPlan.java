@@ -1,5 +1,7 @@
 package io.openwit.cli.bench;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import io.openwit.base.model.Signal;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import java.time.Duration;
@@ -28,23 +30,15 @@ public record PeersPlan(
     /// @throws IllegalArgumentException the values do not fit; the message is for the user of the command
     public PeersPlan {
         shapes = shapes.stream().distinct().sorted().toList();
-        if (shapes.isEmpty()) {
-            throw new IllegalArgumentException("--shapes must name a shape");
-        }
-        if (protocol == Protocol.KAFKA) {
-            throw new IllegalArgumentException("--protocol must be http or grpc");
-        }
-        if (rounds < 1 || rounds > MAX_ROUNDS) {
-            throw new IllegalArgumentException("--rounds must be 1 to " + MAX_ROUNDS + ", not " + rounds);
-        }
-        if (warm.isNegative() || warm.toSeconds() > MAX_WARM_SECONDS) {
-            throw new IllegalArgumentException("--warm must be 0 to " + MAX_WARM_SECONDS + ", not " + warm.toSeconds());
-        }
-        if (stores(peer) && (protocol != Protocol.HTTP || signal != Signal.LOGS)) {
-            throw new IllegalArgumentException("VictoriaLogs takes only logs, and only over HTTP");
-        }
-        if (stores(peer) && forwards) {
-            throw new IllegalArgumentException("--forward does not go with VictoriaLogs, which stores the rows");
+        checkArgument(!shapes.isEmpty(), "--shapes must name a shape");
+        checkArgument(protocol != Protocol.KAFKA, "--protocol must be http or grpc");
+        checkArgument(rounds >= 1 && rounds <= MAX_ROUNDS, "--rounds must be 1 to %s, not %s", MAX_ROUNDS, rounds);
+        checkArgument(!warm.isNegative() && warm.toSeconds() <= MAX_WARM_SECONDS,
+                "--warm must be 0 to %s, not %s", MAX_WARM_SECONDS, warm.toSeconds());
+        if (stores(peer)) {
+            checkArgument(protocol == Protocol.HTTP && signal == Signal.LOGS,
+                    "VictoriaLogs takes only logs, and only over HTTP");
+            checkArgument(!forwards, "--forward does not go with VictoriaLogs, which stores the rows");
         }
     }
 
@@ -55,13 +49,6 @@ public record PeersPlan(
 
     private static boolean stores(Optional<Contender> peer) {
         return peer.filter(Contender.VictoriaLogs.class::isInstance).isPresent();
-    }
-
-    Contender.Target target() {
-        if (stores()) {
-            return Contender.Target.STORAGE;
-        }
-        return forwards ? Contender.Target.OTLP : Contender.Target.FLIGHT;
     }
 
     List<LoadShape> shapesOf(Contender contender) {

@@ -13,7 +13,9 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
 /// The result of `bench peers`, as a table and as a chart.
-public final class PeersReport {
+///
+/// @param conditions a few words on the load and the machine
+public record PeersReport(String conditions, PeerFigures openWit, Optional<PeerFigures> peer) {
     private static final List<Figure> FIGURES = List.of(
             new Figure("CPU time for a row, µs", Sample::cpuMicros, true),
             new Figure("rows/s", Sample::rowsPerSecond, false),
@@ -21,18 +23,7 @@ public final class PeersReport {
             new Figure("p99, ms", Sample::p99Millis, false),
             new Figure("peak resident memory since the start, MiB", Sample::residentMib, false));
 
-    private final String conditions;
-    private final PeerFigures openWit;
-    private final Optional<PeerFigures> peer;
-
     private record Figure(String title, ToDoubleFunction<Sample> value, boolean includesPostgres) {}
-
-    /// @param conditions a few words on the load and the machine
-    PeersReport(String conditions, PeerFigures openWit, Optional<PeerFigures> peer) {
-        this.conditions = conditions;
-        this.openWit = openWit;
-        this.peer = peer;
-    }
 
     /// A line with the conditions, and a table in Markdown. The ratio is OpenWit's figure divided by the peer's.
     public String markdown() {

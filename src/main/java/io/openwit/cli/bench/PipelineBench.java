@@ -5,14 +5,17 @@ import static io.openwit.cli.bench.BenchTable.format;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
+import io.openwit.cli.demo.RandomLoad;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.LoadReport;
+import io.openwit.cli.load.LoadRun;
 import io.openwit.storage.config.StorageSettings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /// The benchmark of `bench pipeline`: a whole node, first with as much load as it takes, and then with a load that it
@@ -61,18 +64,11 @@ public final class PipelineBench extends Benchmark implements AutoCloseable {
             Duration behind = node.awaitFollowers();
             double rows = report.total().rowsAcknowledged();
             String name = "OTLP/" + (protocol == Protocol.HTTP ? "HTTP" : "gRPC");
-            table.add(name, format("%,.0f rows/s, each forced before its answer", report.rowsPerSecond()));
-            table.add(
-                    "  p50, p99",
-                    format(
-                            "%.1f ms, %.1f ms",
-                            report.latency().p50Nanos() / 1e6, report.latency().p99Nanos() / 1e6));
-            table.add(
-                    "  CPU of node and load during the load",
-                    format("%.2f s per million rows", report.cpu().toNanos() / 1e3 / Math.max(1, rows)));
-            table.add(
-                    "  time until storage and archive caught up",
-                    format("%.1f s", behind.toMillis() / 1e3));
+            table.add(name, "%,.0f rows/s, each forced before its answer", report.rowsPerSecond());
+            table.add("  p50, p99", "%.1f ms, %.1f ms", report.latency().p50Millis(), report.latency().p99Millis());
+            table.add("  CPU of node and load during the load", "%.2f s per million rows",
+                    report.cpu().toNanos() / 1e3 / Math.max(1, rows));
+            table.add("  time until storage and archive caught up", "%.1f s", behind.toMillis() / 1e3);
             if (!report.lastTrouble().isEmpty()) {
                 table.add("  refused during the load", report.lastTrouble());
             }
@@ -92,7 +88,7 @@ public final class PipelineBench extends Benchmark implements AutoCloseable {
             return sustain(length, steady);
         }
         String admin = "http://" + node.runtime().doors().get("admin");
-        try (RepeatedQuery queries = RepeatedQuery.start(admin, QUERY, queryInterval.get())) {
+        try (RepeatedQuery queries = new RepeatedQuery(admin, QUERY, queryInterval.get())) {
             BenchTable table = sustain(length, steady);
             queries.addTo(table);
             return table;
@@ -101,43 +97,49 @@ public final class PipelineBench extends Benchmark implements AutoCloseable {
 
     private BenchTable sustain(Duration length, SteadyLoad steady) throws IOException, InterruptedException {
         // The load lasts longer than the measurement, which ends it.
-        LoadOptions.Builder options =
+        LoadOptions options =
                 steady.applyTo(node.loadOver(Protocol.HTTP)).signals(Signal.LOGS).duration(length.multipliedBy(2));
         long began = System.nanoTime();
-        try (BenchLoad load = new BenchLoad(options, Executors.newCachedThreadPool())) {
+        try (ExecutorService threads = Executors.newCachedThreadPool();
+                LoadRun load = RandomLoad.start(options, threads)) {
             Duration settling = length.dividedBy(SETTLING_PART);
             await(load, steady, settling.compareTo(MAX_SETTLING) < 0 ? settling : MAX_SETTLING);
-            Readings readings = new Readings(NodeReading.of(node.runtime(), Signal.LOGS));
+            Readings readings = new Readings();
+            readings.add(System.nanoTime() / 1e9, this::read);
             boolean hasRoom = true;
             while (hasRoom && System.nanoTime() - began < length.toNanos()) {
                 await(load, steady, PAUSE);
-                readings.add(NodeReading.of(node.runtime(), Signal.LOGS));
+                readings.add(System.nanoTime() / 1e9, this::read);
                 hasRoom = directory.room() > 0;
             }
-            return new SustainedTable(steady, readings, load.run().report(), hasRoom).table();
+            return new SustainedTable(steady, readings, load.report(), hasRoom).table();
         }
     }
 
+    private double read(NodeFigure figure) {
+        return figure.of(node.runtime());
+    }
+
     /// Waits. If storage sets the pace, the load pauses meanwhile whenever storage is behind.
-    private void await(BenchLoad load, SteadyLoad steady, Duration pause) throws InterruptedException {
+    private void await(LoadRun load, SteadyLoad steady, Duration pause) throws InterruptedException {
         long maxBacklogRows = (long) MAX_FILES_BEHIND * node.config().get(StorageSettings.STORAGE_FLUSH_ROWS);
         long began = System.nanoTime();
         while (System.nanoTime() - began < pause.toNanos()) {
             if (steady.hasNoRate()) {
-                load.run().hold(NodeReading.backlogRows(node.runtime(), Signal.LOGS) > maxBacklogRows);
+                load.hold(read(NodeFigure.ACKNOWLEDGED_ROWS) - read(NodeFigure.PARQUET_ROWS) > maxBacklogRows);
             }
             Thread.sleep(LOOK_MILLIS);
         }
     }
 
     private LoadReport load(Protocol protocol) throws InterruptedException {
-        LoadOptions.Builder options = node.loadOver(protocol)
+        LoadOptions options = node.loadOver(protocol)
                 .signals(Signal.LOGS)
                 .rowsPerRequest(ROWS_PER_REQUEST)
                 .connections(CONNECTIONS)
                 .duration(time);
-        try (BenchLoad load = new BenchLoad(options)) {
-            return load.finish();
+        try (LoadRun load = RandomLoad.start(options)) {
+            return load.awaitReport();
         }
     }
 

@@ -2,9 +2,8 @@ package io.openwit.cli.bench;
 
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchConsumer;
-import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Outcome;
-import io.openwit.cli.load.Latency;
+import io.openwit.base.process.CommandException;
 import io.openwit.cli.load.LatencyHistogram;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
@@ -22,31 +21,26 @@ public final class Producers {
     private static final Duration REFUSED_PAUSE = Duration.ofMillis(5);
     private static final Duration END_LIMIT = Duration.ofMinutes(1);
 
-    private final int count;
-    private final Clocks clocks;
-
     /// @param refused answers other than *Accepted*; a throttled batch is sent again
     /// @param firstRefusal empty if there was none
-    public record Result(long batches, long bytes, long refused, String firstRefusal, long nanos, Latency latency) {
-        double bytesPerSecond() {
-            return bytes * 1e9 / nanos;
-        }
-
-        double batchesPerSecond() {
-            return batches * 1e9 / nanos;
+    public record Result(Throughput accepted, long refused, String firstRefusal) {
+        /// @throws CommandException so many batches were refused that the figures say nothing
+        Throughput checked() throws CommandException {
+            if (accepted.count() == 0 || refused > accepted.count()) {
+                throw CommandException.failed("the WAL refused " + refused + " batches and accepted "
+                        + accepted.count() + ": " + firstRefusal);
+            }
+            return accepted;
         }
     }
 
-    public Producers(int count, Clocks clocks) {
-        this.count = count;
-        this.clocks = clocks;
-    }
+    private Producers() {}
 
     /// Sends until the time is up or all batches are sent, and returns when all are answered.
     ///
     /// @param batches returns the batch with a number, from 0; called by many threads at once
     /// @param maxBatches the number of batches to send
-    public Result run(BatchConsumer node, LongFunction<Batch> batches, Duration time, long maxBatches)
+    static Result run(int count, BatchConsumer node, LongFunction<Batch> batches, Duration time, long maxBatches)
             throws InterruptedException {
         LatencyHistogram latencies = new LatencyHistogram();
         AtomicLong next = new AtomicLong();
@@ -54,31 +48,31 @@ public final class Producers {
         LongAdder bytes = new LongAdder();
         LongAdder refused = new LongAdder();
         AtomicReference<String> firstRefusal = new AtomicReference<>("");
-        long began = clocks.monotonicNanos();
+        long began = System.nanoTime();
+        long end = began + time.toNanos();
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
         try {
             for (int i = 0; i < count; i++) {
                 threads.execute(() -> {
-                    long now = clocks.monotonicNanos();
-                    while (now - began < time.toNanos()) {
+                    long now = System.nanoTime();
+                    while (now - end < 0) {
                         long number = next.getAndIncrement();
                         if (number >= maxBatches) {
                             return;
                         }
                         Batch batch = batches.apply(number);
-                        long sending = clocks.monotonicNanos();
+                        long sending = System.nanoTime();
                         Outcome outcome = node.consume(batch);
                         while (!(outcome instanceof Outcome.Accepted)) {
                             refused.increment();
                             firstRefusal.compareAndSet("", outcome.toString());
-                            if (!(outcome instanceof Outcome.Throttled)
-                                    || clocks.monotonicNanos() - began >= time.toNanos()) {
+                            if (!(outcome instanceof Outcome.Throttled) || System.nanoTime() - end >= 0) {
                                 return;
                             }
                             LockSupport.parkNanos(REFUSED_PAUSE.toNanos());
                             outcome = node.consume(batch);
                         }
-                        now = clocks.monotonicNanos();
+                        now = System.nanoTime();
                         latencies.record(now - sending);
                         sent.increment();
                         bytes.add(batch.bytes());
@@ -92,7 +86,7 @@ public final class Producers {
         } finally {
             threads.shutdownNow();
         }
-        long nanos = clocks.monotonicNanos() - began;
-        return new Result(sent.sum(), bytes.sum(), refused.sum(), firstRefusal.toString(), nanos, latencies.snapshot());
+        Throughput accepted = new Throughput(sent.sum(), bytes.sum(), System.nanoTime() - began, latencies.snapshot());
+        return new Result(accepted, refused.sum(), firstRefusal.toString());
     }
 }

@@ -1,8 +1,10 @@
 package io.openwit.cli.bench;
 
+import com.google.common.math.PairedStatsAccumulator;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.ToLongFunction;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /// The readings of one node in the order of their times. Not thread-safe.
 ///
@@ -11,51 +13,39 @@ import java.util.function.ToLongFunction;
 /// The slope of a difference is the difference of the slopes, so the backlog grows by exactly what arrives and is not
 /// stored.
 final class Readings {
-    private final List<NodeReading> all = new ArrayList<>();
+    private final List<Reading> all = new ArrayList<>();
 
-    Readings(NodeReading first) {
-        all.add(first);
+    private record Reading(double seconds, List<Double> figures) {
+        double of(NodeFigure figure) {
+            return figures.get(figure.ordinal());
+        }
     }
 
-    void add(NodeReading reading) {
-        all.add(reading);
+    void add(double seconds, Function<NodeFigure, Double> reader) {
+        all.add(new Reading(seconds, Stream.of(NodeFigure.values()).map(reader).toList()));
     }
 
-    NodeReading last() {
-        return all.getLast();
+    double last(NodeFigure figure) {
+        return all.getLast().of(figure);
     }
 
     double seconds() {
-        return (last().nanos() - all.getFirst().nanos()) / 1e9;
+        return all.getLast().seconds - all.getFirst().seconds;
     }
 
-    /// By how much a number grew per second; 0 if there is only one reading.
-    double perSecond(ToLongFunction<NodeReading> number) {
-        NodeReading first = all.getFirst();
-        double times = 0;
-        double values = 0;
-        for (NodeReading reading : all) {
-            times += (reading.nanos() - first.nanos()) / 1e9;
-            values += number.applyAsLong(reading) - number.applyAsLong(first);
-        }
-        double meanTime = times / all.size();
-        double meanValue = values / all.size();
-        double both = 0;
-        double squares = 0;
-        for (NodeReading reading : all) {
-            double time = (reading.nanos() - first.nanos()) / 1e9 - meanTime;
-            both += time * (number.applyAsLong(reading) - number.applyAsLong(first) - meanValue);
-            squares += time * time;
-        }
-        return squares == 0 ? 0 : both / squares;
+    /// By how much a figure grew per second; 0 if there is only one reading.
+    double perSecond(NodeFigure figure) {
+        PairedStatsAccumulator points = new PairedStatsAccumulator();
+        all.forEach(reading -> points.add(reading.seconds, reading.of(figure)));
+        return all.size() == 1 ? 0 : points.leastSquaresFit().slope();
     }
 
-    /// By how much a number grew from the first reading to the last.
-    long growth(ToLongFunction<NodeReading> number) {
-        return number.applyAsLong(last()) - number.applyAsLong(all.getFirst());
+    /// By how much the sum of these figures grew from the first reading to the last.
+    double growth(NodeFigure... figures) {
+        return Stream.of(figures).mapToDouble(figure -> last(figure) - all.getFirst().of(figure)).sum();
     }
 
-    long most(ToLongFunction<NodeReading> number) {
-        return all.stream().mapToLong(number).max().orElse(0);
+    double most(NodeFigure figure) {
+        return all.stream().mapToDouble(reading -> reading.of(figure)).max().orElse(0);
     }
 }

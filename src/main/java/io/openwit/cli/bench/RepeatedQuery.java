@@ -1,7 +1,5 @@
 package io.openwit.cli.bench;
 
-import static java.lang.String.format;
-
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.client.AdminClient;
 import java.io.OutputStream;
@@ -17,26 +15,20 @@ import java.util.concurrent.TimeUnit;
 
 /// Asks a node the same query again and again, as a dashboard does. A query begins only when the one before has ended.
 final class RepeatedQuery implements AutoCloseable {
-    private final String url;
     private final String sql;
-    private final Duration interval;
     private final CountDownLatch stop = new CountDownLatch(1);
-    private final FutureTask<List<Long>> nanos = new FutureTask<>(this::ask);
+    private final FutureTask<List<Long>> nanos;
 
-    private RepeatedQuery(String url, String sql, Duration interval) {
-        this.url = url;
-        this.sql = sql;
-        this.interval = interval;
-    }
-
+    /// Begins at once.
+    ///
     /// @param url of the admin port
-    static RepeatedQuery start(String url, String sql, Duration interval) {
-        RepeatedQuery query = new RepeatedQuery(url, sql, interval);
-        Thread.ofVirtual().name("repeated-query").start(query.nanos);
-        return query;
+    RepeatedQuery(String url, String sql, Duration interval) {
+        this.sql = sql;
+        nanos = new FutureTask<>(() -> ask(url, interval));
+        Thread.ofVirtual().name("repeated-query").start(nanos);
     }
 
-    private List<Long> ask() throws CommandException, InterruptedException {
+    private List<Long> ask(String url, Duration interval) throws CommandException, InterruptedException {
         List<Long> times = new ArrayList<>();
         try (AdminClient admin = new AdminClient(url, Optional.empty(), Optional.empty())) {
             do {
@@ -54,10 +46,8 @@ final class RepeatedQuery implements AutoCloseable {
         try {
             List<Long> times = nanos.get();
             Collections.sort(times);
-            table.add("queries", format("%,d: %s", times.size(), sql));
-            table.add(
-                    "  p50, longest",
-                    format("%,.0f ms, %,.0f ms", times.get(times.size() / 2) / 1e6, times.getLast() / 1e6));
+            table.add("queries", "%,d: %s", times.size(), sql);
+            table.add("  p50, longest", "%,.0f ms, %,.0f ms", times.get(times.size() / 2) / 1e6, times.getLast() / 1e6);
         } catch (ExecutionException e) {
             table.add("a query failed", String.valueOf(e.getMessage()));
         }

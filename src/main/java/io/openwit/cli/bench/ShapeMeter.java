@@ -6,8 +6,10 @@ import io.openwit.base.process.CommandException;
 import io.openwit.cli.bench.Contender.RowCounter;
 import io.openwit.cli.bench.ContenderProcess.CpuTime;
 import io.openwit.cli.bench.PeerFigures.Sample;
+import io.openwit.cli.demo.RandomLoad;
 import io.openwit.cli.load.LoadCounts;
 import io.openwit.cli.load.LoadReport;
+import io.openwit.cli.load.LoadRun;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Proxy;
@@ -64,18 +66,18 @@ final class ShapeMeter {
                 (after.nanos() - before.nanos()) / 1e3 / rows,
                 (after.postgresNanos() - before.postgresNanos()) / 1e3 / rows,
                 rows * 1e9 / untilArrival.toNanos(),
-                report.latency().p50Nanos() / 1e6,
-                report.latency().p99Nanos() / 1e6,
+                report.latency().p50Millis(),
+                report.latency().p99Millis(),
                 process.peakResidentBytes() / (double) (1 << 20));
     }
 
     private LoadReport send(LoadShape shape, Duration time) throws CommandException, IOException, InterruptedException {
-        try (BenchLoad load = new BenchLoad(
+        try (LoadRun load = RandomLoad.start(
                 shape.applyTo(process.loadOver(plan.protocolOf(shape))).signals(plan.signal()).duration(time))) {
-            while (!load.run().await(LOOK)) {
+            while (!load.await(LOOK)) {
                 process.requireAlive();
             }
-            LoadReport report = load.run().report();
+            LoadReport report = load.report();
             LoadCounts counts = report.total();
             if (counts.rowsAcknowledged() == 0 || counts.rowsAcknowledged() < counts.rowsSent()) {
                 throw process.failure(format("acknowledged only %,d of %,d rows of the shape %s: %s",

@@ -50,41 +50,32 @@ final class StartTimes extends Benchmark {
         }
         Start scan = start(path);
         String fits = bytes < wantedBytes ? ", all that fits" : "";
-        table.add(
-                "start with a backlog of " + size + fits + ", killed before",
-                text(killed),
-                "<= 2 s",
-                killed.seconds <= MAX_START_SECONDS);
-        table.add("  once more", text(again), "<= 2 s", again.seconds <= MAX_START_SECONDS);
+        table.add("start with a backlog of " + size + fits + ", killed before", text(killed))
+                .target("<= 2 s", killed.seconds <= MAX_START_SECONDS);
+        table.add("  once more", text(again)).target("<= 2 s", again.seconds <= MAX_START_SECONDS);
         double perSecond = logBytes / scan.seconds;
-        table.add(
-                "  heads files lost, a full scan",
-                text(scan) + format(", %.1f GB of WAL a second", perSecond / 1e9),
-                ">= 2 GB/s",
-                perSecond >= MIN_SCAN_BYTES_PER_SECOND);
+        table.add("  heads files lost, a full scan", text(scan) + format(", %.1f GB of WAL a second", perSecond / 1e9))
+                .target(">= 2 GB/s", perSecond >= MIN_SCAN_BYTES_PER_SECOND);
         progress("every checksum of the backlog");
-        long began = clocks.monotonicNanos();
+        long began = System.nanoTime();
         boolean whole = new WalVerifier(new FileDisk(), path).verify().whole();
-        double seconds = (clocks.monotonicNanos() - began) / 1e9;
-        table.add(
-                "  wal verify, every byte",
-                format("%.1f GB/s%s", logBytes / seconds / 1e9, whole ? "" : ", DAMAGED"));
+        double seconds = (System.nanoTime() - began) / 1e9;
+        table.add("  wal verify, every byte", "%.1f GB/s%s", logBytes / seconds / 1e9, whole ? "" : ", DAMAGED");
         BenchDirectory.remove(path);
     }
 
     private void build(Path path, long bytes) throws IOException, InterruptedException, CommandException {
         Batch batch = BenchBatches.ofRequests(Signal.LOGS, REQUESTS_PER_BATCH, ROWS_PER_REQUEST);
-        WalNode node = WalNode.open(path, Behind.STANDING, bytes + SCAN_SPARE_BYTES, true, clocks);
-        Producers.Result result = node.send(PRODUCERS, batch, ONE_TENANT, BUILD_LIMIT, bytes / batch.bytes());
-        WalBench.checkAnswered(result);
+        WalNode node = new WalNode(path, Behind.STANDING, bytes + SCAN_SPARE_BYTES, true);
+        node.send(PRODUCERS, batch, ONE_TENANT, BUILD_LIMIT, bytes / batch.bytes()).checked();
         node.abandon();
     }
 
     /// Opens the node, and leaves it as a killed process does.
     private Start start(Path path) throws IOException {
-        long began = clocks.monotonicNanos();
-        WalNode node = WalNode.open(path, Behind.STANDING, Long.MAX_VALUE, true, clocks);
-        double seconds = (clocks.monotonicNanos() - began) / 1e9;
+        long began = System.nanoTime();
+        WalNode node = new WalNode(path, Behind.STANDING, Long.MAX_VALUE, true);
+        double seconds = (System.nanoTime() - began) / 1e9;
         long read = node.disk().read.sum();
         node.abandon();
         return new Start(seconds, read);

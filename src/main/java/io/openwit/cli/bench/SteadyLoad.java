@@ -32,7 +32,7 @@ public record SteadyLoad(double rowsPerSecond, int tenants) {
     }
 
     /// Sets the options that depend on the rate and the tenants.
-    LoadOptions.Builder applyTo(LoadOptions.Builder options) {
+    LoadOptions applyTo(LoadOptions options) {
         int rows = hasNoRate()
                 ? MAX_ROWS_PER_REQUEST
                 : Math.clamp((long) rowsPerSecond / tenants, 1, MAX_ROWS_PER_REQUEST);

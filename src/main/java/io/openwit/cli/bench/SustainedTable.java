@@ -5,7 +5,6 @@ import static io.openwit.cli.bench.BenchTable.format;
 import io.openwit.cli.load.LoadCounts;
 import io.openwit.cli.load.LoadReport;
 import java.util.List;
-import java.util.function.ToLongFunction;
 
 /// Makes the table of [PipelineBench#sustain].
 ///
@@ -29,49 +28,42 @@ record SustainedTable(SteadyLoad steady, Readings readings, LoadReport load, boo
         if (!hadRoom) {
             table.add("ended early", "the volume is full: choose another one with --dir");
         }
-        long rows = readings.growth(NodeReading::acknowledgedRows);
+        double rows = readings.growth(NodeFigure.ACKNOWLEDGED_ROWS);
         table.add("CPU of node and load",
-                rows == 0 ? "no rows" : format("%.2f µs per row", readings.growth(NodeReading::cpuNanos) / 1e3 / rows));
+                rows == 0 ? "no rows" : format("%.2f µs per row", readings.growth(NodeFigure.CPU_NANOS) / 1e3 / rows));
         bytes(table);
         bounds(table);
         return table;
     }
 
     private void rates(BenchTable table) {
-        double acknowledged = readings.perSecond(NodeReading::acknowledgedRows);
-        double stored = readings.perSecond(NodeReading::parquetRows);
-        double growth = readings.perSecond(NodeReading::backlogRows);
+        double acknowledged = readings.perSecond(NodeFigure.ACKNOWLEDGED_ROWS);
+        double stored = readings.perSecond(NodeFigure.PARQUET_ROWS);
+        double growth = acknowledged - stored;
         double target = steady.hasNoRate() ? TARGET_ROWS_PER_SECOND : steady.rowsPerSecond();
-        NodeReading last = readings.last();
-        table.add(
-                "acknowledged",
-                format("%,.0f rows/s", acknowledged),
-                format("%,.0f rows/s", target),
-                acknowledged >= target * (1 - TOLERANCE));
-        table.add(
-                "  p50, p99",
-                format("%.1f ms, %.1f ms", load.latency().p50Nanos() / 1e6, load.latency().p99Nanos() / 1e6));
-        table.add("written to Parquet files", format("%,.0f rows/s", stored));
-        table.add(
-                "backlog: acknowledged, but not in Parquet files",
-                format("%+,.0f rows/s", growth),
-                "flat",
-                growth <= acknowledged * TOLERANCE);
+        double rows = readings.last(NodeFigure.ACKNOWLEDGED_ROWS);
+        double backlog = rows - readings.last(NodeFigure.PARQUET_ROWS);
+        table.add("acknowledged", "%,.0f rows/s", acknowledged)
+                .target(format("%,.0f rows/s", target), acknowledged >= target * (1 - TOLERANCE));
+        table.add("  p50, p99", "%.1f ms, %.1f ms", load.latency().p50Millis(), load.latency().p99Millis());
+        table.add("written to Parquet files", "%,.0f rows/s", stored);
+        table.add("backlog: acknowledged, but not in Parquet files", "%+,.0f rows/s", growth)
+                .target("flat", growth <= acknowledged * TOLERANCE);
         table.add(
                 "  at the end",
-                format("%,d rows", last.backlogRows())
-                        + (stored > 0 ? format(", %.1f s of work for storage", last.backlogRows() / stored) : ""));
-        table.add(
-                "  of these only in the WAL",
-                format("%,d rows", Math.max(0, last.acknowledgedRows() - last.landedRows())));
-        table.add("  bytes of the WAL that a follower still needs", format("%,.0f MB", last.walLagBytes() / 1e6));
+                format("%,.0f rows", backlog)
+                        + (stored > 0 ? format(", %.1f s of work for storage", backlog / stored) : ""));
+        table.add("  of these only in the WAL", "%,.0f rows",
+                Math.max(0, rows - readings.last(NodeFigure.LANDED_ROWS)));
+        table.add("  bytes of the WAL that a follower still needs", "%,.0f MB",
+                readings.last(NodeFigure.WAL_LAG_BYTES) / 1e6);
     }
 
     private void refusals(BenchTable table) {
         LoadCounts counts = load.total();
         long refused = counts.requestsRefused() + counts.requestsThrottled();
         if (refused > 0) {
-            table.add("requests that the node refused", format("%,d", refused));
+            table.add("requests that the node refused", "%,d", refused);
         }
         for (String why : List.of(load.firstRefusal(), load.lastTrouble())) {
             if (!why.isEmpty()) {
@@ -81,50 +73,41 @@ record SustainedTable(SteadyLoad steady, Readings readings, LoadReport load, boo
     }
 
     private void bytes(BenchTable table) {
-        double landing = perByte(NodeReading::landingBytes, NodeReading::landedRows);
-        double parquet = perByte(NodeReading::parquetBytes, NodeReading::parquetRows);
-        double merged = perByte(NodeReading::mergedBytes, NodeReading::parquetRows);
+        double landing = perByte(NodeFigure.LANDING_BYTES, NodeFigure.LANDED_ROWS);
+        double parquet = perByte(NodeFigure.PARQUET_BYTES, NodeFigure.PARQUET_ROWS);
+        double merged = perByte(NodeFigure.MERGED_BYTES, NodeFigure.PARQUET_ROWS);
         double storage = landing + parquet + merged;
         if (Double.isFinite(storage)) {
-            table.add(
-                    "storage writes per byte of OTLP",
-                    format("%.2f bytes", storage),
-                    format("%.1f", TARGET_STORAGE_BYTES_PER_BYTE),
-                    storage <= TARGET_STORAGE_BYTES_PER_BYTE);
-            table.add(
-                    "  landing files, Parquet files, merged files",
-                    format("%.2f, %.2f, %.2f", landing, parquet, merged));
+            table.add("storage writes per byte of OTLP", "%.2f bytes", storage)
+                    .target(format("%.1f", TARGET_STORAGE_BYTES_PER_BYTE), storage <= TARGET_STORAGE_BYTES_PER_BYTE);
+            table.add("  landing files, Parquet files, merged files", "%.2f, %.2f, %.2f", landing, parquet, merged);
         } else {
             table.add("storage writes per byte of OTLP", "no Parquet file was finished: measure for longer");
         }
         table.add(
                 "WAL, its preparation, and archive per byte of OTLP",
-                readings.growth(NodeReading::acknowledgedRows) == 0
+                readings.growth(NodeFigure.ACKNOWLEDGED_ROWS) == 0
                         ? "no rows"
                         : format(
                                 "%.2f, %.2f, %.2f",
-                                perByte(NodeReading::walBytes, NodeReading::acknowledgedRows),
-                                perByte(NodeReading::zeroBytes, NodeReading::acknowledgedRows),
-                                perByte(NodeReading::archiveBytes, NodeReading::acknowledgedRows)));
-        table.add(
-                "written to disks, as Linux and as the metrics count",
-                format(
-                        "%,.0f MB, %,.0f MB",
-                        readings.growth(NodeReading::writtenBytes) / 1e6,
-                        readings.growth(NodeReading::countedBytes) / 1e6));
+                                perByte(NodeFigure.WAL_BYTES, NodeFigure.ACKNOWLEDGED_ROWS),
+                                perByte(NodeFigure.ZERO_BYTES, NodeFigure.ACKNOWLEDGED_ROWS),
+                                perByte(NodeFigure.ARCHIVE_BYTES, NodeFigure.ACKNOWLEDGED_ROWS)));
+        double counted = readings.growth(NodeFigure.LANDING_BYTES, NodeFigure.PARQUET_BYTES, NodeFigure.MERGED_BYTES,
+                NodeFigure.WAL_BYTES, NodeFigure.ZERO_BYTES, NodeFigure.ARCHIVE_BYTES);
+        table.add("written to disks, as Linux and as the metrics count", "%,.0f MB, %,.0f MB",
+                readings.growth(NodeFigure.WRITTEN_BYTES) / 1e6, counted / 1e6);
     }
 
     private void bounds(BenchTable table) {
-        table.add("memory of the process, at most", format("%,d MiB", readings.most(NodeReading::residentBytes) >> 20));
-        table.add("open files and sockets, at most", format("%,d", readings.most(NodeReading::openFiles)));
-        table.add("Parquet files, at most", format("%,d", readings.most(NodeReading::parquetFiles)));
-        table.add(
-                "time from a landing file to Parquet, at most",
-                format("%.1f s", readings.most(NodeReading::pendingMillis) / 1e3));
+        table.add("memory of the process, at most", "%,d MiB", (long) readings.most(NodeFigure.RESIDENT_BYTES) >> 20);
+        table.add("open files and sockets, at most", "%,.0f", readings.most(NodeFigure.OPEN_FILES));
+        table.add("Parquet files, at most", "%,.0f", readings.most(NodeFigure.PARQUET_FILES));
+        table.add("time from a landing file to Parquet, at most", "%.1f s", readings.most(NodeFigure.PENDING_SECONDS));
     }
 
     /// Bytes that were written for each byte of OTLP, of the rows that came as far as the bytes.
-    private double perByte(ToLongFunction<NodeReading> written, ToLongFunction<NodeReading> rows) {
+    private double perByte(NodeFigure written, NodeFigure rows) {
         double bytesPerRow = load.total().bytesAcknowledged() / (double) load.total().rowsAcknowledged();
         return readings.growth(written) / (bytesPerRow * readings.growth(rows));
     }

@@ -5,10 +5,12 @@ import static io.openwit.cli.bench.BenchTable.format;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
+import io.openwit.cli.demo.RandomLoad;
 import io.openwit.cli.load.Latency;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.LoadReport;
+import io.openwit.cli.load.LoadRun;
 import io.openwit.gateway.access.Token;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
@@ -90,35 +93,25 @@ public final class TenantsBench extends Benchmark implements AutoCloseable {
         addKept(table, "  acknowledged rate that is left",
                 flooded.steady.rowsPerSecond() / alone.steady.rowsPerSecond());
         addKept(table, "  stored rate that is left", flooded.storedPerSecond / alone.storedPerSecond);
-        table.add(
-                "  rate of the other tenant",
-                format("%,.0f rows/s", flooded.floodRowsPerSecond));
+        table.add("  rate of the other tenant", "%,.0f rows/s", flooded.floodRowsPerSecond);
         return table;
     }
 
     private static void addKept(BenchTable table, String what, double kept) {
-        table.add(
-                what,
-                format("%.1f %%", 100 * kept),
-                format("%.0f %%", 100 * (1 - MAX_LOSS)),
-                kept >= 1 - MAX_LOSS);
+        table.add(what, "%.1f %%", 100 * kept).target(format("%.0f %%", 100 * (1 - MAX_LOSS)), kept >= 1 - MAX_LOSS);
     }
 
     private static void add(BenchTable table, String when, Result result) {
-        table.add(when, format("%,.0f rows/s", result.steady.rowsPerSecond()));
+        table.add(when, "%,.0f rows/s", result.steady.rowsPerSecond());
         Latency latency = result.steady.latency();
-        table.add(
-                "  until acknowledged, p50, p99",
-                format("%,.0f ms, %,.0f ms", latency.p50Nanos() / 1e6, latency.p99Nanos() / 1e6));
-        table.add(
-                "  until in SQL, p50, p99",
-                format(
-                        "%,d ms, %,d ms", quantile(result.untilStored, 0.5), quantile(result.untilStored, 0.99)));
+        table.add("  until acknowledged, p50, p99", "%,.0f ms, %,.0f ms", latency.p50Millis(), latency.p99Millis());
+        table.add("  until in SQL, p50, p99", "%,d ms, %,d ms",
+                quantile(result.untilStored, 0.5), quantile(result.untilStored, 0.99));
     }
 
     private Result measure(boolean withFlood) throws CommandException, IOException, InterruptedException {
         Process flood = withFlood ? flood() : null;
-        LoadOptions.Builder options = node.loadOver(Protocol.GRPC)
+        LoadOptions options = node.loadOver(Protocol.GRPC)
                 .signals(STEADY_SIGNAL)
                 .token(STEADY)
                 .rowsPerRequest(STEADY_ROWS_PER_REQUEST)
@@ -128,12 +121,13 @@ public final class TenantsBench extends Benchmark implements AutoCloseable {
         long rows = node.runtime().acceptedRows(Signal.LOGS);
         long stored = node.runtime().storedRows(STEADY_SIGNAL);
         long began = System.nanoTime();
-        try (BenchLoad load = new BenchLoad(options, Executors.newCachedThreadPool())) {
+        try (ExecutorService threads = Executors.newCachedThreadPool();
+                LoadRun load = RandomLoad.start(options, threads)) {
             List<Long> untilStored = watch();
             double seconds = (System.nanoTime() - began) / 1e9;
             double floodRowsPerSecond = (node.runtime().acceptedRows(Signal.LOGS) - rows) / seconds;
             double storedPerSecond = (node.runtime().storedRows(STEADY_SIGNAL) - stored) / seconds;
-            return new Result(load.finish(), storedPerSecond, untilStored, floodRowsPerSecond);
+            return new Result(load.awaitReport(), storedPerSecond, untilStored, floodRowsPerSecond);
         } finally {
             if (flood != null) {
                 flood.destroyForcibly().waitFor();

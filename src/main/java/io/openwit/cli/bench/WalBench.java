@@ -12,7 +12,9 @@ import io.openwit.cli.bench.WalNode.Behind;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 
 /// The benchmark of `bench wal`: the speed of the WAL in this directory, and the speed of its disk at the same time.
@@ -32,10 +34,8 @@ public final class WalBench extends Benchmark {
 
     private static final Duration FOLLOWER_LIMIT = Duration.ofMinutes(2);
 
-    private final List<Allocation> allocations = new ArrayList<>();
-
-    /// Heap allocations of the WAL writer's thread.
-    private record Allocation(String what, double bytesPerBatch) {}
+    /// Bytes that the WAL writer's thread has allocated for a batch, by the kind of batch.
+    private final Map<String, Double> allocations = new LinkedHashMap<>();
 
     public WalBench(Setup setup) {
         super(setup);
@@ -51,13 +51,8 @@ public final class WalBench extends Benchmark {
         if (backlogBytes > 0) {
             new StartTimes(setup).run(table, backlogBytes);
         }
-        for (Allocation allocation : allocations) {
-            table.add(
-                    "heap allocated per appended batch, " + allocation.what,
-                    format("%,.0f B", allocation.bytesPerBatch),
-                    "<= 1,024 B",
-                    allocation.bytesPerBatch <= MAX_ALLOCATED_BYTES);
-        }
+        allocations.forEach((what, bytes) -> table.add("heap allocated per appended batch, " + what, "%,.0f B", bytes)
+                .target("<= 1,024 B", bytes <= MAX_ALLOCATED_BYTES));
         return table;
     }
 
@@ -67,41 +62,37 @@ public final class WalBench extends Benchmark {
         directory.require(4 * GIB);
         Batch small = BenchBatches.ofNoise(SMALL_BATCH_ROWS, SMALL_BATCH_BYTES);
         int groupBytes;
-        try (WalNode node = WalNode.open(directory.resolve("small"), Behind.PASSING, 3 * GIB, true, clocks)) {
+        try (WalNode node = new WalNode(directory.resolve("small"), Behind.PASSING, 3 * GIB, true)) {
             // The warm-up is longer than elsewhere. Otherwise the CPU time of the compiler would count as that of the
             // answers.
             node.send(PRODUCERS, small, ONE_TENANT, time.multipliedBy(3), 1L << 24);
             long allocated = LinuxProcess.allocatedBy(WalNode.WRITER);
             long forces = node.disk().appends.sum();
             long cpu = (long) JvmReadings.cpuNanos();
-            Producers.Result result = node.send(PRODUCERS, small, ONE_TENANT, time.multipliedBy(2), Long.MAX_VALUE);
+            Throughput result = node.send(PRODUCERS, small, ONE_TENANT, time.multipliedBy(2), Long.MAX_VALUE).checked();
             long cpuUsed = (long) JvmReadings.cpuNanos() - cpu;
-            checkAnswered(result);
             noteAllocation("2 rows", allocated, result);
             long groups = node.disk().appends.sum() - forces;
             groupBytes = (int) Math.min(DiskLimit.MAX_BLOCK_BYTES, result.bytes() / groups) & -DiskLimit.PAGE_BYTES;
             double forcesPerSecond = groups * 1e9 / result.nanos();
-            table.add(
-                    PRODUCERS + " producers of 1 KiB",
-                    format("%,.0f acknowledgements/s in %,.0f groups/s", result.batchesPerSecond(), forcesPerSecond),
-                    ">= 300,000/s",
-                    result.batchesPerSecond() >= 300_000);
-            double p50 = result.latency().p50Nanos() / 1e6;
-            double p99 = result.latency().p99Nanos() / 1e6;
-            table.add("  p50", format("%.2f ms", p50), "<= 1 ms", p50 <= 1);
-            table.add("  p99", format("%.2f ms", p99), "<= 10 ms", p99 <= 10);
-            table.add(
-                    "  CPU of this process, producers included",
-                    format("%.1f us per acknowledgement", (cpuUsed / 1e3) / result.batches()));
+            table.add(PRODUCERS + " producers of 1 KiB", "%,.0f acknowledgements/s in %,.0f groups/s",
+                    result.perSecond(), forcesPerSecond)
+                    .target(">= 300,000/s", result.perSecond() >= 300_000);
+            double p50 = result.latency().p50Millis();
+            double p99 = result.latency().p99Millis();
+            table.add("  p50", "%.2f ms", p50).target("<= 1 ms", p50 <= 1);
+            table.add("  p99", "%.2f ms", p99).target("<= 10 ms", p99 <= 10);
+            table.add("  CPU of this process, producers included", "%.1f us per acknowledgement",
+                    (cpuUsed / 1e3) / result.count());
         }
         // An answer waits for the rest of the previous group, and for its own group.
-        try (DiskLimit limit = new DiskLimit(directory.resolve("limit"), clocks)) {
-            DiskLimit.Result disk = limit.measure(groupBytes, time);
-            table.add(
-                    "  the disk by itself, with blocks of such a group's bytes",
-                    format(
-                            "%,.0f forces/s of %,d KiB, p50 %.2f ms",
-                            disk.forcesPerSecond(), groupBytes >> 10, disk.force().p50Nanos() / 1e6));
+        try (DiskLimit limit = new DiskLimit(directory.resolve("limit"))) {
+            Throughput disk = limit.measure(groupBytes, time);
+            table.add("  the disk by itself, with blocks of such a group's bytes",
+                    "%,.0f forces/s of %,d KiB, p50 %.2f ms",
+                    disk.perSecond(),
+                    groupBytes >> 10,
+                    disk.latency().p50Millis());
         }
     }
 
@@ -112,27 +103,21 @@ public final class WalBench extends Benchmark {
         Batch ten = BenchBatches.ofRequests(Signal.LOGS, 1, TENANT_ROWS);
         List<TenantId> names =
                 IntStream.range(0, TENANTS).mapToObj(i -> new TenantId(format("tenant-%03d", i))).toList();
-        try (WalNode node = WalNode.open(directory.resolve("tenants"), Behind.ARCHIVING, 3 * GIB, true, clocks)) {
+        try (WalNode node = new WalNode(directory.resolve("tenants"), Behind.ARCHIVING, 3 * GIB, true)) {
             node.send(PRODUCERS, ten, names, time, TENANTS * 10L);
             node.awaitFollower(FOLLOWER_LIMIT);
             long allocated = LinuxProcess.allocatedBy(WalNode.WRITER);
             long batches = 20_000 * Math.max(1, time.toSeconds());
-            long began = clocks.monotonicNanos();
-            Producers.Result result = node.send(PRODUCERS, ten, names, FOLLOWER_LIMIT, batches);
-            checkAnswered(result);
+            long began = System.nanoTime();
+            Throughput result = node.send(PRODUCERS, ten, names, FOLLOWER_LIMIT, batches).checked();
             noteAllocation(TENANT_ROWS + " rows, " + TENANTS + " tenants", allocated, result);
             boolean archived = node.awaitFollower(FOLLOWER_LIMIT);
-            double archivedPerSecond = archived ? batches * 1e9 / (clocks.monotonicNanos() - began) : 0;
-            table.add(
-                    format("%d-row requests of %,d tenants, appended", TENANT_ROWS, TENANTS),
-                    format("%,.0f batches/s", result.batchesPerSecond()),
-                    ">= 5,000/s",
-                    result.batchesPerSecond() >= 5_000);
-            table.add(
-                    "  archived too, and forced",
-                    format("%,.0f batches/s", archivedPerSecond),
-                    ">= 5,000/s",
-                    archivedPerSecond >= 5_000);
+            double archivedPerSecond = archived ? batches * 1e9 / (System.nanoTime() - began) : 0;
+            table.add(format("%d-row requests of %,d tenants, appended", TENANT_ROWS, TENANTS), "%,.0f batches/s",
+                    result.perSecond())
+                    .target(">= 5,000/s", result.perSecond() >= 5_000);
+            table.add("  archived too, and forced", "%,.0f batches/s", archivedPerSecond)
+                    .target(">= 5,000/s", archivedPerSecond >= 5_000);
         }
     }
 
@@ -147,10 +132,9 @@ public final class WalBench extends Benchmark {
             progress("both WALs, " + signal.label());
             Batch batch = BenchBatches.ofRequests(signal, REQUESTS_PER_BATCH, BATCH_ROWS / REQUESTS_PER_BATCH);
             long batches = OTLP_BYTES / batch.header().sourceBytes();
-            try (WalNode node = WalNode.open(directory.resolve("both"), Behind.ARCHIVING, 5 * GIB, true, clocks)) {
+            try (WalNode node = new WalNode(directory.resolve("both"), Behind.ARCHIVING, 5 * GIB, true)) {
                 long allocated = LinuxProcess.allocatedBy(WalNode.WRITER);
-                Producers.Result result = node.send(2, batch, ONE_TENANT, FOLLOWER_LIMIT, batches);
-                checkAnswered(result);
+                Throughput result = node.send(2, batch, ONE_TENANT, FOLLOWER_LIMIT, batches).checked();
                 if (signal == Signal.LOGS) {
                     noteAllocation(format("%,d rows", BATCH_ROWS), allocated, result);
                 }
@@ -158,7 +142,7 @@ public final class WalBench extends Benchmark {
                     throw CommandException.failed("the archive did not reach the end of the WAL within "
                             + FOLLOWER_LIMIT.toSeconds() + " s");
                 }
-                double received = (double) result.batches() * batch.header().sourceBytes();
+                double received = (double) result.count() * batch.header().sourceBytes();
                 MeteredDisk disk = node.disk();
                 double written = disk.appended.sum() + disk.beside.sum();
                 prewritten += disk.prewritten.sum();
@@ -168,23 +152,13 @@ public final class WalBench extends Benchmark {
             }
         }
         double share = sumWritten / sumReceived;
-        table.add(
-                "bytes to the disk for both WALs per byte of OTLP",
-                format("%.2f (%s)", share, String.join(", ", perSignal)),
-                "<= 0.6",
-                share <= 0.6);
-        table.add("  first pre-writing, not included", format("%.2f", prewritten / sumReceived));
+        table.add("bytes to the disk for both WALs per byte of OTLP", "%.2f (%s)", share, String.join(", ", perSignal))
+                .target("<= 0.6", share <= 0.6);
+        table.add("  first pre-writing, not included", "%.2f", prewritten / sumReceived);
     }
 
-    private void noteAllocation(String what, long before, Producers.Result result) {
+    private void noteAllocation(String what, long before, Throughput result) {
         double bytes = LinuxProcess.allocatedBy(WalNode.WRITER) - before;
-        allocations.add(new Allocation(what, bytes / result.batches()));
-    }
-
-    static void checkAnswered(Producers.Result result) throws CommandException {
-        if (result.batches() == 0 || !result.firstRefusal().isEmpty() && result.refused() > result.batches()) {
-            throw CommandException.failed("the WAL refused " + result.refused() + " batches and accepted "
-                    + result.batches() + ": " + result.firstRefusal());
-        }
+        allocations.put(what, bytes / result.count());
     }
 }

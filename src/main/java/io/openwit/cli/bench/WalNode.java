@@ -1,13 +1,14 @@
 package io.openwit.cli.bench;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.job.Job;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.Loops;
+import io.openwit.base.process.SystemClocks;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.archive.Archive;
 import io.openwit.follower.archive.ArchiveConfig;
@@ -18,13 +19,11 @@ import io.openwit.wal.ingest.IngestConfig;
 import io.openwit.wal.ingest.IngestNode;
 import io.openwit.wal.ingest.IngestSettings;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /// A single ingest node with one follower. It has the threads and the defaults of a real node, but no
@@ -39,11 +38,10 @@ public final class WalNode implements AutoCloseable {
     private static final NodeId NODE = new NodeId("bench");
     private static final Duration STOP_LIMIT = Duration.ofMinutes(1);
     private static final long QUEUE_BYTES = 32L << 20;
-    private static final long PASS_NANOS = 50_000_000;
+    private static final Duration PASS = Duration.ofMillis(50);
 
     private final MeteredDisk disk = new MeteredDisk();
     private final Path directory;
-    private final Clocks clocks;
     private final Loops.Group loops;
     private final IngestNode node;
     private final Follower follower;
@@ -60,39 +58,11 @@ public final class WalNode implements AutoCloseable {
         ARCHIVING
     }
 
-    /// Stands for storage that is never behind, so that the WAL can recycle every segment.
-    private record Passing(Follower follower, IngestNode node) implements Stepper {
-        @Override
-        public boolean step() {
-            WalPosition durable = node.wal().durable();
-            if (durable.compareTo(follower.durable()) > 0) {
-                try {
-                    follower.rewind(durable);
-                    follower.advance(durable);
-                    follower.commit();
-                } catch (IOException e) {
-                    throw new UncheckedIOException(e);
-                }
-            }
-            return false;
-        }
-
-        @Override
-        public void awaitWork(long maxNanos) {
-            LockSupport.parkNanos(PASS_NANOS);
-        }
-    }
-
     /// @param maxBytes of the WAL
     /// @param dedup whether duplicates are searched for, in windows of the default size
-    public static WalNode open(Path directory, Behind behind, long maxBytes, boolean dedup, Clocks clocks)
-            throws IOException {
-        return new WalNode(directory, behind, maxBytes, dedup, clocks);
-    }
-
-    private WalNode(Path directory, Behind behind, long maxBytes, boolean dedup, Clocks clocks) throws IOException {
+    public WalNode(Path directory, Behind behind, long maxBytes, boolean dedup) throws IOException {
         this.directory = directory;
-        this.clocks = clocks;
+        Clocks clocks = new SystemClocks();
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         WalConfig ofWal = new WalConfig(
                 directory.resolve("wal"),
@@ -131,11 +101,21 @@ public final class WalNode implements AutoCloseable {
         if (archive != null) {
             loops.start("archive", archive);
         } else if (behind == Behind.PASSING) {
-            loops.start("passing", new Passing(follower, node));
+            loops.start("passing", Job.every(PASS, clocks, this::pass));
         }
     }
 
-    public IngestNode node() {
+    /// Stands for storage that is never behind, so that the WAL can recycle every segment.
+    private void pass() throws IOException {
+        WalPosition durable = node.wal().durable();
+        if (durable.compareTo(follower.durable()) > 0) {
+            follower.rewind(durable);
+            follower.advance(durable);
+            follower.commit();
+        }
+    }
+
+    IngestNode node() {
         return node;
     }
 
@@ -144,11 +124,11 @@ public final class WalNode implements AutoCloseable {
     }
 
     /// Sends copies of a batch that no dedup window knows, until the time is up or all are sent. Tenants take turns.
-    Producers.Result send(int producers, Batch like, List<TenantId> tenants, Duration time, long maxBatches)
+    public Producers.Result send(int producers, Batch like, List<TenantId> tenants, Duration time, long maxBatches)
             throws InterruptedException {
         long salt = runs++ << 32;
-        return new Producers(producers, clocks).run(
-                node, number -> BenchBatches.anew(like, salt + number, tenants.get((int) (number % tenants.size()))),
+        return Producers.run(producers, node,
+                number -> BenchBatches.anew(like, salt + number, tenants.get((int) (number % tenants.size()))),
                 time, maxBatches);
     }
 

@@ -34,16 +34,21 @@ public final class WholeNode implements AutoCloseable {
 
     public WholeNode(String id, Path dataDirectory, int adminPort, List<String> settings) throws ConfigException {
         List<String> all = new ArrayList<>(settings);
-        all.addAll(List.of(
-                "node.id=" + id,
-                "node.data_dir=" + dataDirectory,
-                "ingestion.grpc.port=0",
-                "ingestion.http.port=0",
-                "ingest_node.port=0",
-                "storage_node.flight.bind_addr=127.0.0.1:0",
-                "admin.port=" + adminPort));
+        all.addAll(place(id, dataDirectory, new Contender.Ports(0, 0, adminPort, 0)));
         config = ConfigRules.read(Optional.empty(), all, Optional.empty(), System::getenv);
         runtime = new NodeRuntime(config, ExitCode::poisoned);
+    }
+
+    /// The settings that keep a node apart from others on this machine.
+    static List<String> place(String id, Path dataDirectory, Contender.Ports ports) {
+        return List.of(
+                "node.id=" + id,
+                "node.data_dir=" + dataDirectory,
+                "ingestion.grpc.port=" + ports.grpc(),
+                "ingestion.http.port=" + ports.http(),
+                "ingest_node.port=0",
+                "storage_node.flight.bind_addr=127.0.0.1:0",
+                "admin.port=" + ports.admin());
     }
 
     void start() throws CommandException, IOException, InterruptedException {
@@ -59,8 +64,8 @@ public final class WholeNode implements AutoCloseable {
         return runtime;
     }
 
-    /// Begins the options of a [BenchLoad] to the HTTP or gRPC door of the started node.
-    public LoadOptions.Builder loadOver(Protocol protocol) {
+    /// Begins the options of a load to the HTTP or gRPC door of the started node.
+    public LoadOptions loadOver(Protocol protocol) {
         return LoadOptions.to(target(protocol), protocol);
     }
 

@@ -6,12 +6,10 @@ import static io.openwit.cli.bench.WalNode.ONE_TENANT;
 import io.openwit.base.model.Batch;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.bench.WalNode.Behind;
-import io.openwit.cli.load.Latency;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
+import java.util.function.ToDoubleFunction;
 
 /// Measures the WAL writer with groups of 1 MiB, with recycled segments and without, beside the speed of the disk.
 ///
@@ -33,96 +31,81 @@ final class WriterRates extends Benchmark {
     /// With two producers one batch is forced while the other waits, so each group has one batch.
     private static final int PRODUCERS = 2;
 
+    private final Batch large = BenchBatches.ofNoise(1, DiskLimit.MAX_BLOCK_BYTES - FRAMING_BYTES);
+    private final List<Round> rounds = new ArrayList<>();
+
     WriterRates(Setup setup) {
         super(setup);
     }
 
+    /// The rates of one round, in bytes a second.
+    ///
+    /// @param judged with the check for duplicates
+    /// @param groupBytes bytes for each force at the `normal` rate
+    private record Round(double disk, double normal, double judged, double backlog, double groupBytes) {}
+
     void run(BenchTable table) throws IOException, InterruptedException, CommandException {
         directory.require(LOG_BYTES + DiskLimit.FILE_BYTES + 4 * GIB);
-        Batch large = BenchBatches.ofNoise(1, DiskLimit.MAX_BLOCK_BYTES - FRAMING_BYTES);
         Batch judged = BenchBatches.ofNoise(ROWS, DiskLimit.MAX_BLOCK_BYTES - FRAMING_BYTES);
-        List<Double> limits = new ArrayList<>();
-        List<Double> rates = new ArrayList<>();
-        List<Double> ofLimit = new ArrayList<>();
-        List<Double> judgedRates = new ArrayList<>();
-        List<Double> backlogRates = new ArrayList<>();
-        List<Double> ofNormal = new ArrayList<>();
-        double groupBytes = 0;
-        Latency small;
-        double smallForces;
-        Producers producers = new Producers(PRODUCERS, clocks);
-        try (DiskLimit limit = new DiskLimit(directory.resolve("limit"), clocks);
-                WalNode normal =
-                        WalNode.open(directory.resolve("normal"), Behind.PASSING, LOG_BYTES, false, clocks);
-                WalNode judging =
-                        WalNode.open(directory.resolve("judging"), Behind.PASSING, LOG_BYTES, true, clocks)) {
+        try (DiskLimit limit = new DiskLimit(directory.resolve("limit"));
+                WalNode normal = new WalNode(directory.resolve("normal"), Behind.PASSING, LOG_BYTES, false);
+                WalNode judging = new WalNode(directory.resolve("judging"), Behind.PASSING, LOG_BYTES, true)) {
             progress("warming up");
             limit.measure(DiskLimit.MAX_BLOCK_BYTES, time);
-            producers.run(normal.node(), number -> large, time, Long.MAX_VALUE);
+            sendLarge(normal, Long.MAX_VALUE);
             judging.send(PRODUCERS, judged, ONE_TENANT, time, Long.MAX_VALUE);
             for (int round = 1; round <= ROUNDS; round++) {
                 progress("groups of 1 MiB, round " + round + " of " + ROUNDS);
-                double most = limit.measure(DiskLimit.MAX_BLOCK_BYTES, time).bytesPerSecond();
+                Throughput disk = limit.measure(DiskLimit.MAX_BLOCK_BYTES, time);
                 long forces = normal.disk().appends.sum();
-                Producers.Result result = producers.run(normal.node(), number -> large, time, Long.MAX_VALUE);
-                WalBench.checkAnswered(result);
-                groupBytes = result.bytes() / (double) (normal.disk().appends.sum() - forces);
-                Producers.Result withVerdicts = judging.send(PRODUCERS, judged, ONE_TENANT, time, Long.MAX_VALUE);
-                double backlog = backlog(producers, large);
-                limits.add(most);
-                rates.add(result.bytesPerSecond());
-                ofLimit.add(result.bytesPerSecond() / most);
-                judgedRates.add(withVerdicts.bytesPerSecond());
-                backlogRates.add(backlog);
-                ofNormal.add(backlog / result.bytesPerSecond());
+                Throughput plain = sendLarge(normal, Long.MAX_VALUE).checked();
+                double groupBytes = plain.bytes() / (double) (normal.disk().appends.sum() - forces);
+                Throughput withVerdicts = judging.send(PRODUCERS, judged, ONE_TENANT, time, Long.MAX_VALUE).accepted();
+                rounds.add(new Round(disk.bytesPerSecond(), plain.bytesPerSecond(), withVerdicts.bytesPerSecond(),
+                        backlog(), groupBytes));
             }
             progress("single forces");
-            DiskLimit.Result single = limit.measure(DiskLimit.PAGE_BYTES, time);
-            small = single.force();
-            smallForces = single.forcesPerSecond();
+            addTo(table, limit.measure(DiskLimit.PAGE_BYTES, time));
         }
-        table.add("the disk: 1 MiB blocks over a pre-written file, fdatasync after each", rate(limits));
-        table.add(
-                "the disk: the same with 4 KiB",
-                format(
-                        "%,.0f forces/s, p50 %.2f ms, p99 %.2f ms",
-                        smallForces, small.p50Nanos() / 1e6, small.p99Nanos() / 1e6));
-        table.add(
-                "WAL writer, 1 MiB groups",
-                rate(rates) + format(", %,.0f KiB per force", groupBytes / 1024));
-        table.add("  against the disk", share(ofLimit), ">= 70 %", quantile(ofLimit, 0.5) >= 0.7);
-        table.add(
-                format("  with %,d rows per group checked for duplicates", ROWS),
-                rate(judgedRates)
-                        + format(
-                                ", %,.1f M rows/s",
-                                quantile(judgedRates, 0.5) / DiskLimit.MAX_BLOCK_BYTES * ROWS / 1e6));
-        table.add("WAL writer with a backlog, nothing recycled", rate(backlogRates));
-        table.add("  against its normal rate", share(ofNormal), ">= 60 %", quantile(ofNormal, 0.5) >= 0.6);
     }
 
-    private double backlog(Producers producers, Batch large)
-            throws IOException, InterruptedException, CommandException {
-        Path path = directory.resolve("backlog");
+    private Producers.Result sendLarge(WalNode node, long maxBatches) throws InterruptedException {
+        return Producers.run(PRODUCERS, node.node(), _ -> large, time, maxBatches);
+    }
+
+    private double backlog() throws IOException, InterruptedException, CommandException {
         long bytes = Math.min(BACKLOG_BYTES, directory.room());
-        Producers.Result result;
-        try (WalNode node = WalNode.open(path, Behind.STANDING, bytes, false, clocks)) {
+        try (WalNode node = new WalNode(directory.resolve("backlog"), Behind.STANDING, bytes, false)) {
             long most = (bytes - 3 * WalNode.SEGMENT_BYTES) / DiskLimit.MAX_BLOCK_BYTES;
-            result = producers.run(node.node(), number -> large, time, most);
+            return sendLarge(node, most).checked().bytesPerSecond();
         }
-        WalBench.checkAnswered(result);
-        return result.bytesPerSecond();
     }
 
-    private static String rate(List<Double> values) {
-        return format(
-                "%,.0f MB/s (%,.0f to %,.0f)",
-                quantile(values, 0.5) / 1e6, Collections.min(values) / 1e6, Collections.max(values) / 1e6);
+    private void addTo(BenchTable table, Throughput pages) {
+        table.add("the disk: 1 MiB blocks over a pre-written file, fdatasync after each", rate(Round::disk));
+        table.add("the disk: the same with 4 KiB", "%,.0f forces/s, p50 %.2f ms, p99 %.2f ms",
+                pages.perSecond(), pages.latency().p50Millis(), pages.latency().p99Millis());
+        table.add("WAL writer, 1 MiB groups", "%s, %,.0f KiB per force",
+                rate(Round::normal), rounds.getLast().groupBytes / 1024);
+        addShare(table, "  against the disk", round -> round.normal / round.disk, 70);
+        table.add(format("  with %,d rows per group checked for duplicates", ROWS), "%s, %,.1f M rows/s",
+                rate(Round::judged), sorted(Round::judged)[ROUNDS / 2] / DiskLimit.MAX_BLOCK_BYTES * ROWS / 1e6);
+        table.add("WAL writer with a backlog, nothing recycled", rate(Round::backlog));
+        addShare(table, "  against its normal rate", round -> round.backlog / round.normal, 60);
     }
 
-    private static String share(List<Double> values) {
-        return format(
-                "%.0f %% (%.0f to %.0f)",
-                quantile(values, 0.5) * 100, Collections.min(values) * 100, Collections.max(values) * 100);
+    private String rate(ToDoubleFunction<Round> bytesPerSecond) {
+        double[] all = sorted(round -> bytesPerSecond.applyAsDouble(round) / 1e6);
+        return format("%,.0f MB/s (%,.0f to %,.0f)", all[ROUNDS / 2], all[0], all[ROUNDS - 1]);
+    }
+
+    private void addShare(BenchTable table, String what, ToDoubleFunction<Round> share, int minPercent) {
+        double[] all = sorted(round -> share.applyAsDouble(round) * 100);
+        table.add(what, "%.0f %% (%.0f to %.0f)", all[ROUNDS / 2], all[0], all[ROUNDS - 1])
+                .target(">= " + minPercent + " %", all[ROUNDS / 2] >= minPercent);
+    }
+
+    private double[] sorted(ToDoubleFunction<Round> figure) {
+        return rounds.stream().mapToDouble(figure).sorted().toArray();
     }
 }

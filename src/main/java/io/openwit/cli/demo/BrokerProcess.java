@@ -156,6 +156,15 @@ public class BrokerProcess implements AutoCloseable {
         return "127.0.0.1:" + port;
     }
 
+    /// The settings with which a node reads from this broker.
+    public List<String> asSource(String group, String topicPattern) {
+        return List.of(
+                "ingestion.sources.kafka.enabled=true",
+                "ingestion.kafka.brokers=" + address(),
+                "ingestion.kafka.group_id=" + group,
+                "ingestion.kafka.topics=[{pattern: \"" + topicPattern + "\"}]");
+    }
+
     public Admin admin() {
         return admin;
     }

@@ -4,7 +4,6 @@ import io.openwit.admin.PageJson;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
-import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.client.AdminClient;
 import io.openwit.cli.load.LoadCounts;
 import io.openwit.cli.load.LoadOptions;
@@ -17,16 +16,13 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -35,7 +31,12 @@ import org.jspecify.annotations.Nullable;
 
 /// Shows what a node does. It sends real OTLP to the node's doors, some of it twice, and waits until storage has
 /// everything. Then it compares the clients' counts with the rows that SQL finds.
-public final class Demo {
+///
+/// @param node not started yet; the caller stops it
+/// @param broker the node reads from it; null to send nothing through Kafka
+/// @param lake the node stores its rows there
+public record Demo(
+        NodeRuntime node, @Nullable BrokerProcess broker, Optional<DemoLake> lake, PrintWriter out, Duration traffic) {
     /// The consumer group of the node.
     public static final String GROUP = "demo";
 
@@ -68,13 +69,7 @@ public final class Demo {
                     + "from traces group by 1 order by 2 desc, 1 limit 5",
             "select name, type, count(*) as points from metrics group by 1, 2 order by 3 desc, 1 limit 5");
 
-    private final NodeRuntime node;
-    private final @Nullable BrokerProcess broker;
-    private final Optional<DemoLake> lake;
-    private final PrintWriter out;
-    private final Duration traffic;
-    private final SystemClocks clocks = new SystemClocks();
-    private final boolean terminal = System.console() != null && System.console().isTerminal();
+    private static final boolean IS_TERMINAL = System.console() != null && System.console().isTerminal();
 
     /// The counts of one signal. `sent` includes repeats.
     ///
@@ -106,22 +101,9 @@ public final class Demo {
         }
     }
 
-    /// @param node not started yet; the caller stops it
-    /// @param broker the node reads from it; null to send nothing through Kafka
-    /// @param lake the node stores its rows there
-    public Demo(
-            NodeRuntime node, @Nullable BrokerProcess broker, Optional<DemoLake> lake, PrintWriter out,
-            Duration traffic) {
-        this.lake = lake;
-        this.node = node;
-        this.broker = broker;
-        this.out = out;
-        this.traffic = traffic;
-    }
-
     /// @return whether every acknowledged row is stored exactly once
     public boolean run() throws CommandException, IOException, InterruptedException {
-        long begun = clocks.monotonicNanos();
+        long begun = System.nanoTime();
         if (broker != null) {
             for (Signal signal : Signal.values()) {
                 broker.create("otlp_" + signal.label() + "_" + TenantId.DEFAULT, PARTITIONS);
@@ -129,7 +111,7 @@ public final class Demo {
         }
         say("starting a node: gateway, WAL, storage and Postgres in one process …");
         node.start();
-        say(String.format(Locale.ROOT, "%s   (%.1f s)", node.readyLine(), (clocks.monotonicNanos() - begun) / 1e9));
+        say("%s   (%.1f s)", node.readyLine(), (System.nanoTime() - begun) / 1e9);
         try (AdminClient admin = new AdminClient(
                 String.valueOf(node.doors().get("admin")), Optional.empty(), Optional.empty())) {
             say("warming up …");
@@ -139,14 +121,12 @@ public final class Demo {
             List<LoadReport> warmUp =
                     send(options -> options.maxRequests(WARM_UP_REQUESTS).duration(STORED_LIMIT), false);
             double rowsPerSecond = sustainedRate(warmUp);
-            say(String.format(
-                    Locale.ROOT,
-                    "sending %,.0f logs, spans and points a second for %d s over %s, %.0f %% of the requests over gRPC"
+            say("sending %,.0f logs, spans and points a second for %d s over %s, %.0f %% of the requests over gRPC"
                             + " and HTTP twice",
                     rowsPerSecond,
                     traffic.toSeconds(),
                     broker == null ? "gRPC and HTTP" : "gRPC, HTTP and Kafka",
-                    DUPLICATES * 100));
+                    DUPLICATES * 100);
             List<LoadReport> measured =
                     send(options -> options.rowsPerSecond(rowsPerSecond / warmUp.size()).duration(traffic), true);
             List<LoadReport> reports = Stream.concat(warmUp.stream(), measured.stream()).toList();
@@ -167,6 +147,10 @@ public final class Demo {
         out.flush();
     }
 
+    private void say(String form, Object... values) {
+        say(String.format(Locale.ROOT, form, values));
+    }
+
     /// Whole thousands of rows a second, for all doors together.
     private static double sustainedRate(List<LoadReport> warmUp) {
         double slowest = warmUp.stream().mapToDouble(LoadReport::rowsPerSecond).min().orElseThrow();
@@ -177,30 +161,23 @@ public final class Demo {
     ///
     /// @param amount sets how much each door gets
     /// @param isShown whether the progress is printed
-    private List<LoadReport> send(UnaryOperator<LoadOptions.Builder> amount, boolean isShown)
+    private List<LoadReport> send(UnaryOperator<LoadOptions> amount, boolean isShown)
             throws InterruptedException {
-        SecureRandom random = new SecureRandom();
-        Map<Protocol, String> targets = new EnumMap<>(Protocol.class);
-        targets.put(Protocol.GRPC, String.valueOf(node.doors().get("grpc")));
-        targets.put(Protocol.HTTP, String.valueOf(node.doors().get("http")));
+        Map<String, String> targets = new HashMap<>(node.doors());
         if (broker != null) {
-            targets.put(Protocol.KAFKA, broker.address());
+            targets.put(Protocol.KAFKA.label(), broker.address());
         }
-        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            List<LoadRun> runs = targets.entrySet().stream()
-                    .map(target -> new LoadRun(
-                            amount.apply(load(target.getKey(), target.getValue(), random.nextLong())).build(),
-                            clocks,
-                            threads,
-                            random))
-                    .toList();
-            try {
-                runs.forEach(LoadRun::start);
-                watch(runs, isShown);
-                return runs.stream().map(LoadRun::report).toList();
-            } finally {
-                runs.forEach(LoadRun::close);
+        List<LoadRun> runs = new ArrayList<>();
+        try {
+            for (Protocol protocol : Protocol.values()) {
+                if (targets.get(protocol.label()) instanceof String address) {
+                    runs.add(RandomLoad.start(amount.apply(load(protocol, address))));
+                }
             }
+            watch(runs, isShown);
+            return runs.stream().map(LoadRun::report).toList();
+        } finally {
+            runs.forEach(LoadRun::close);
         }
     }
 
@@ -219,18 +196,17 @@ public final class Demo {
                 before = now.rowsAcknowledged();
             }
         }
-        if (terminal && isShown) {
+        if (IS_TERMINAL && isShown) {
             say("");
         }
     }
 
-    private static LoadOptions.Builder load(Protocol protocol, String address, long seed) {
+    private static LoadOptions load(Protocol protocol, String address) {
         return LoadOptions.to(address, protocol)
                 .rowsPerRequest(ROWS_PER_REQUEST)
                 .connections(protocol == Protocol.GRPC ? GRPC_CONNECTIONS : OTHER_CONNECTIONS)
                 // Two equal Kafka records are two events, so none is sent twice.
-                .duplicates(protocol == Protocol.KAFKA ? 0 : DUPLICATES)
-                .seed(seed);
+                .duplicates(protocol == Protocol.KAFKA ? 0 : DUPLICATES);
     }
 
     /// Prints the progress. On a terminal, each line replaces the last one.
@@ -243,7 +219,7 @@ public final class Demo {
                 counts.rowsAcknowledged(),
                 counts.duplicateRows(),
                 node.followerLagBytes() >> 10);
-        if (terminal) {
+        if (IS_TERMINAL) {
             out.print("\r" + line + "\u001b[K");
             out.flush();
         } else {
@@ -254,8 +230,8 @@ public final class Demo {
     /// Waits until storage has all acknowledged rows, and the followers have caught up.
     private boolean awaitStored(AdminClient admin, List<LoadReport> reports)
             throws CommandException, IOException, InterruptedException {
-        long end = clocks.monotonicNanos() + STORED_LIMIT.toNanos();
-        while (clocks.monotonicNanos() - end < 0) {
+        long end = System.nanoTime() + STORED_LIMIT.toNanos();
+        while (System.nanoTime() - end < 0) {
             boolean allRead = broker == null || broker.isReadBy(GROUP);
             boolean followed = allRead && node.followerLagBytes() == 0;
             if (followed && books(admin, reports).stream().allMatch(book -> book.lost() == 0)) {
@@ -297,22 +273,18 @@ public final class Demo {
         String columns = "%-8s %12s %14s %12s %12s %8s %14s";
         String numbers = "%-8s %,12d %,14d %,12d %,12d %,8d %,14d";
         say("");
-        say(String.format(Locale.ROOT, columns, "", "sent", "acknowledged", "stored", "duplicates", "lost",
-                "stored twice"));
+        say(columns, "", "sent", "acknowledged", "stored", "duplicates", "lost", "stored twice");
         for (Books book : books) {
-            say(String.format(
-                    Locale.ROOT, numbers, book.signal().label(), book.sent(),
-                    book.acknowledged(), book.stored(), book.dropped(), book.lost(), book.twice()));
+            say(numbers, book.signal().label(), book.sent(),
+                    book.acknowledged(), book.stored(), book.dropped(), book.lost(), book.twice());
         }
         for (LoadReport report : reports) {
-            say(String.format(
-                    Locale.ROOT,
-                    "%s: %,.0f rows/s acknowledged, %s; p50 %.1f ms, p99 %.1f ms",
+            say("%s: %,.0f rows/s acknowledged, %s; p50 %.1f ms, p99 %.1f ms",
                     report.protocol().label(),
                     report.rowsPerSecond(),
                     report.protocol() == Protocol.KAFKA ? "by the broker" : "forced to the disk before each answer",
-                    report.latency().p50Nanos() / 1e6,
-                    report.latency().p99Nanos() / 1e6));
+                    report.latency().p50Millis(),
+                    report.latency().p99Millis());
             if (!report.firstRefusal().isEmpty()) {
                 say("refused: " + report.firstRefusal());
             }

@@ -2,7 +2,6 @@ package io.openwit.cli.demo;
 
 import io.openwit.admin.PageJson;
 import io.openwit.base.model.Signal;
-import io.openwit.base.process.SystemClocks;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -36,13 +35,12 @@ public record DemoLake(Path warehouse) {
     boolean show(Map<Signal, Long> stored, PrintWriter out) throws IOException, InterruptedException {
         out.println("\nwaiting for the commit to the Iceberg tables …");
         out.flush();
-        SystemClocks clocks = new SystemClocks();
-        long end = clocks.monotonicNanos() + COMMIT_LIMIT.toNanos();
+        long end = System.nanoTime() + COMMIT_LIMIT.toNanos();
         boolean isRight = true;
         for (Signal signal : Signal.values()) {
             long expected = stored.getOrDefault(signal, 0L);
             long rows = committedRows(signal);
-            while (rows < expected && clocks.monotonicNanos() - end < 0) {
+            while (rows < expected && System.nanoTime() - end < 0) {
                 TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
                 rows = committedRows(signal);
             }

@@ -7,8 +7,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.cli.load.Answer;
 import io.openwit.cli.load.Export;
-import io.openwit.cli.load.GrpcSender;
-import io.openwit.cli.load.HttpSender;
+import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.Sender;
 import io.openwit.gateway.access.AccessSettings;
 import io.openwit.gateway.rules.RuleSettings;
@@ -16,7 +15,6 @@ import io.openwit.wire.otlp.json.JsonTranscoder;
 import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,8 +67,8 @@ public final class ShopTraffic implements AutoCloseable {
     /// @param doors of a node that has the [#settings]: names and their HOST:PORT
     public ShopTraffic(Map<String, String> doors, Clocks clocks) {
         this.clocks = clocks;
-        grpc = new GrpcSender(URI.create("grpc://" + doors.get("grpc")), Optional.empty(), Map.of(), threads);
-        http = new HttpSender(URI.create("http://" + doors.get("http")), Optional.empty(), Map.of(), clocks, threads);
+        grpc = Sender.open(LoadOptions.to("grpc://" + doors.get("grpc"), LoadOptions.Protocol.GRPC), clocks, threads);
+        http = Sender.open(LoadOptions.to("http://" + doors.get("http"), LoadOptions.Protocol.HTTP), clocks, threads);
         clients = List.of(
                 new Client(new TenantId("shop"), grpc, 14, 360),
                 new Client(new TenantId("mobile"), http, 6, 148),

@@ -29,7 +29,6 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -38,23 +37,24 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Source: OTLP specification, "OTLP/gRPC Response" and "OTLP/gRPC Throttling", for the answers after which a request
 /// can be sent again.
-public final class GrpcSender implements Sender {
+final class GrpcSender implements Sender {
     private static final int FLOW_CONTROL_WINDOW_BYTES = 8 << 20;
     private static final Metadata.Key<byte[]> DETAILS =
             Metadata.Key.of("grpc-status-details-bin", Metadata.BINARY_BYTE_MARSHALLER);
+    private static final Metadata.Key<String> AUTHORIZATION =
+            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
     private static final Metadata.Key<String> TENANT =
             Metadata.Key.of(Export.TENANT_HEADER, Metadata.ASCII_STRING_MARSHALLER);
 
     private final ManagedChannel channel;
     private final Metadata metadata = new Metadata();
 
-    /// @param tls for a target with TLS; empty for the JVM's trust store
-    /// @param headers sent with every request
-    public GrpcSender(URI target, Optional<ClientTls> tls, Map<String, String> headers, Executor executor) {
-        headers.forEach((name, value) -> metadata.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value));
+    GrpcSender(LoadOptions options, Executor executor) {
+        URI target = options.target;
+        options.token.ifPresent(token -> metadata.put(AUTHORIZATION, "Bearer " + token));
         // gRPC must not retry by itself, because [LoadRun] makes and counts every attempt.
-        ChannelCredentials credentials = LoadOptions.isEncrypted(target)
-                ? NettySslContextChannelCredentials.create(tls.orElseGet(ClientTls::ofJvm).forGrpc())
+        ChannelCredentials credentials = options.usesTls()
+                ? NettySslContextChannelCredentials.create(options.tls.orElseGet(ClientTls::ofJvm).forGrpc())
                 : InsecureChannelCredentials.create();
         channel = GrpcChannels.to(String.valueOf(Hosts.of(target)), Hosts.portOf(target), credentials, Optional.empty())
                 .disableRetry()

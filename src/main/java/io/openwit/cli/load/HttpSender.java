@@ -5,7 +5,6 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.openwit.base.model.Clocks;
 import io.openwit.base.net.Hosts;
-import io.openwit.base.tls.ClientTls;
 import io.openwit.base.tls.TlsFailure;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -20,7 +19,6 @@ import java.time.Duration;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -31,7 +29,7 @@ import java.util.zip.GZIPOutputStream;
 /// OTLP/HTTP with protobuf bodies over HTTP/1.1 with keep-alive. Opens one connection for each request in flight.
 ///
 /// Source: OTLP specification, "OTLP/HTTP Response", for the answers after which a request can be sent again.
-public final class HttpSender implements Sender {
+final class HttpSender implements Sender {
     private static final String PROTOBUF = "application/x-protobuf";
     private static final int MAX_RESPONSE_BYTES = 4 << 20;
     private static final int MAX_REASON_CHARS = 300;
@@ -40,22 +38,20 @@ public final class HttpSender implements Sender {
 
     private final HttpClient client;
     private final String base;
-    private final Map<String, String> headers;
+    private final Optional<String> token;
     private final Clocks clocks;
 
-    /// @param tls for a target with TLS; empty for the JVM's trust store
-    /// @param headers sent with every request
-    public HttpSender(
-            URI target, Optional<ClientTls> tls, Map<String, String> headers, Clocks clocks, Executor executor) {
+    HttpSender(LoadOptions options, Clocks clocks, Executor executor) {
+        URI target = options.target;
         String path = target.getPath() == null ? "" : target.getPath().replaceAll("/+$", "");
-        base = (LoadOptions.isEncrypted(target) ? "https://" : "http://") + target.getRawAuthority() + path + "/v1/";
-        this.headers = headers;
+        base = (options.usesTls() ? "https://" : "http://") + target.getRawAuthority() + path + "/v1/";
+        token = options.token;
         this.clocks = clocks;
         HttpClient.Builder builder = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
                 .connectTimeout(CONNECT_TIMEOUT)
                 .executor(executor);
-        tls.ifPresent(clientTls -> builder.sslContext(clientTls.context()));
+        options.tls.ifPresent(clientTls -> builder.sslContext(clientTls.context()));
         client = builder.build();
     }
 
@@ -73,7 +69,7 @@ public final class HttpSender implements Sender {
         if (request.gzip()) {
             builder.header("Content-Encoding", "gzip");
         }
-        headers.forEach(builder::header);
+        token.ifPresent(value -> builder.header("authorization", "Bearer " + value));
         request.tenant().ifPresent(tenant -> builder.header(Export.TENANT_HEADER, tenant.value()));
         CompletableFuture<HttpResponse<byte[]>> response = client.sendAsync(
                 builder.build(),

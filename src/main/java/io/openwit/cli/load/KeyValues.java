@@ -16,7 +16,7 @@ final class KeyValues {
         out.string(1, value.getBytes(UTF_8));
         out.nested(2, 0);
         out.string(1, key.getBytes(UTF_8));
-        return Arrays.copyOfRange(out.array(), out.offset(), out.array().length);
+        return out.copy();
     }
 
     /// The contents of KeyValues with the same key, one for each value.
@@ -30,7 +30,7 @@ final class KeyValues {
         out.number(3, value);
         out.nested(2, 0);
         out.string(1, key.getBytes(UTF_8));
-        return Arrays.copyOfRange(out.array(), out.offset(), out.array().length);
+        return out.copy();
     }
 
     static void integer(WireWriter out, int field, byte[] key, long value) {

@@ -4,4 +4,12 @@ package io.openwit.cli.load;
 /// acknowledged.
 ///
 /// The percentiles are upper bounds, at most 1/16 above the true value.
-public record Latency(long p50Nanos, long p99Nanos, long p999Nanos, long maxNanos) {}
+public record Latency(long p50Nanos, long p99Nanos, long p999Nanos, long maxNanos) {
+    public double p50Millis() {
+        return p50Nanos / 1e6;
+    }
+
+    public double p99Millis() {
+        return p99Nanos / 1e6;
+    }
+}

@@ -1,7 +1,9 @@
 package io.openwit.cli.load;
 
+import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAccumulator;
+import java.util.stream.IntStream;
 
 /// Counts times in 16 buckets for each power of two. It takes 8 KiB, however many times are recorded. Thread-safe.
 ///
@@ -21,12 +23,8 @@ public final class LatencyHistogram {
     }
 
     public Latency snapshot() {
-        long[] copy = new long[counts.length()];
-        long total = 0;
-        for (int i = 0; i < copy.length; i++) {
-            copy[i] = counts.get(i);
-            total += copy[i];
-        }
+        long[] copy = IntStream.range(0, counts.length()).mapToLong(counts::get).toArray();
+        long total = Arrays.stream(copy).sum();
         long longest = max.get();
         return new Latency(
                 percentile(copy, total, 0.5, longest),

@@ -1,5 +1,7 @@
 package io.openwit.cli.load;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.net.Hosts;
@@ -7,55 +9,41 @@ import io.openwit.base.tls.ClientTls;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
-/// The options of one run of load.
+/// The options of one run of load. Not thread-safe; do not change them after a [LoadRun] has got them.
 ///
-/// @param target scheme, host, port, and for HTTP the path before `/v1/logs`
-/// @param protocol how the requests are sent
-/// @param signals to send, in turn; not empty, and without repeats
-/// @param rowsPerRequest 1 to [#MAX_ROWS_PER_REQUEST] log records, spans or points
-/// @param connections 1 to [#MAX_CONNECTIONS]
-/// @param rowsPerSecond of all connections and signals together; 0 sends as fast as acknowledgements arrive
-/// @param maxRequests after which the run ends, unless `duration` ends it earlier
-/// @param duration for which new requests are started
-/// @param grace after `duration`, for which unanswered requests are waited for and sent again, before they are
-///     abandoned
-/// @param requestTimeout after which one attempt is abandoned, with an unknown result
-/// @param duplicates share of the requests, 0 to 1, that are sent a second time, byte for byte, after they were
-///     acknowledged
-/// @param gzip whether requests over gRPC and HTTP are compressed
-/// @param token for `Authorization: Bearer`
-/// @param tls for a target with TLS; empty for the JVM's trust store
-/// @param tenants for `X-OpenWit-Tenant`, in turn; empty if the target chooses the tenant
-/// @param runId value of `load.run` in every row: 1 to 64 letters, digits, `_`, `-` and `.`
-/// @param seed on which the content depends, besides the run's id and the row's number
-public record LoadOptions(
-        URI target,
-        Protocol protocol,
-        List<Signal> signals,
-        int rowsPerRequest,
-        int connections,
-        double rowsPerSecond,
-        long maxRequests,
-        Duration duration,
-        Duration grace,
-        Duration requestTimeout,
-        double duplicates,
-        boolean gzip,
-        Optional<String> token,
-        Optional<ClientTls> tls,
-        List<TenantId> tenants,
-        String runId,
-        long seed) {
+/// A value that is out of range causes an [IllegalArgumentException], whose message is for the user of the command.
+public final class LoadOptions {
     public static final int MAX_ROWS_PER_REQUEST = 100_000;
     public static final int MAX_CONNECTIONS = 1_000;
 
     private static final Set<String> SCHEMES = Set.of("http", "https", "grpc", "grpc+tls", "kafka");
     private static final Duration LONGEST = Duration.ofDays(365);
+
+    /// Scheme, host, port, and for HTTP the path before `/v1/logs`.
+    final URI target;
+
+    final Protocol protocol;
+    List<Signal> signals = List.of(Signal.values());
+    int rowsPerRequest = 1_000;
+    int connections = 4;
+    double rowsPerSecond;
+    long maxRequests = Long.MAX_VALUE;
+    Duration duration = Duration.ofSeconds(10);
+    Duration grace = Duration.ofSeconds(30);
+    Duration requestTimeout = Duration.ofSeconds(10);
+    double duplicates;
+    boolean gzip;
+    Optional<String> token = Optional.empty();
+    Optional<ClientTls> tls = Optional.empty();
+    long seed;
+    private List<TenantId> tenants = List.of();
 
     /// How requests are sent.
     public enum Protocol {
@@ -89,55 +77,14 @@ public record LoadOptions(
         }
     }
 
-    /// Whether the target uses TLS.
-    static boolean isEncrypted(URI target) {
-        return "https".equals(target.getScheme()) || "grpc+tls".equals(target.getScheme());
+    private LoadOptions(URI target, Protocol protocol) {
+        this.target = target;
+        this.protocol = protocol;
     }
 
-    /// @throws IllegalArgumentException a value is out of range; the message is for the user of the command
-    public LoadOptions {
-        signals = List.copyOf(signals);
-        tenants = List.copyOf(tenants);
-        require(!signals.isEmpty() && signals.stream().distinct().count() == signals.size(),
-                "signals must be one or more, each once: " + signals);
-        require(rowsPerRequest >= 1 && rowsPerRequest <= MAX_ROWS_PER_REQUEST,
-                "rows per request must be 1 to " + MAX_ROWS_PER_REQUEST + ": " + rowsPerRequest);
-        require(connections >= 1 && connections <= MAX_CONNECTIONS,
-                "connections must be 1 to " + MAX_CONNECTIONS + ": " + connections);
-        require(rowsPerSecond >= 0 && Double.isFinite(rowsPerSecond), "rate must be rows per second: " + rowsPerSecond);
-        require(maxRequests >= 1, "requests must be 1 or more: " + maxRequests);
-        require(isWithin(duration, Duration.ofNanos(1)), "duration must be more than 0, at most a year: " + duration);
-        require(isWithin(grace, Duration.ZERO), "grace must be 0 to a year: " + grace);
-        require(isWithin(requestTimeout, Duration.ofNanos(1)),
-                "request timeout must be more than 0, at most a year: " + requestTimeout);
-        require(duplicates >= 0 && duplicates <= 1, "duplicates must be a share from 0.0 to 1.0: " + duplicates);
-        require(runId.matches("[A-Za-z0-9_.-]{1,64}"), "run id must be 1 to 64 of A-Z a-z 0-9 _ - . : " + runId);
-        require(token.isEmpty() || token.get().matches("[!-~]+"), "token must be printable ASCII without spaces");
-    }
-
-    /// The tenant of the request with this number among those of its signal.
-    Optional<TenantId> tenantOf(long request) {
-        return tenants.isEmpty() ? Optional.empty() : Optional.of(tenants.get((int) (request % tenants.size())));
-    }
-
-    /// Leaves out the token.
-    @Override
-    public String toString() {
-        return "LoadOptions[run=" + runId + " target=" + target + " protocol=" + protocol.label() + " signals="
-                + signals + "]";
-    }
-
-    /// Options with default values: all signals, 1,000 rows per request, 4 connections, no rate limit, 10 s of load, 30
-    /// s of grace, 10 s per request, no duplicates, and a run id made from the seed.
-    ///
     /// @param target `http://host:port`, `grpc://host:port`, `kafka://host:port` or `host:port`; with TLS
     ///     `https://host:port` or `grpc+tls://host:port`
-    /// @throws IllegalArgumentException the target is not such a URL
-    public static Builder to(String target, Protocol protocol) {
-        return new Builder(parseTarget(target, protocol), protocol);
-    }
-
-    private static URI parseTarget(String target, Protocol protocol) {
+    public static LoadOptions to(String target, Protocol protocol) {
         String form = "target must be http://HOST:PORT, grpc://HOST:PORT, kafka://HOST:PORT or HOST:PORT, or with TLS"
                 + " https://HOST:PORT or grpc+tls://HOST:PORT: " + target;
         URI uri;
@@ -147,138 +94,126 @@ public record LoadOptions(
             throw new IllegalArgumentException(form, e);
         }
         boolean known = SCHEMES.contains(uri.getScheme());
-        require(known && Hosts.of(uri) != null && Hosts.portOf(uri) >= 1 && Hosts.portOf(uri) <= 65_535, form);
-        require(uri.getQuery() == null && uri.getFragment() == null && Hosts.credentialsOf(uri).isEmpty(), form);
-        return uri;
+        checkArgument(known && Hosts.of(uri) != null && Hosts.portOf(uri) >= 1 && Hosts.portOf(uri) <= 65_535, form);
+        checkArgument(uri.getQuery() == null && uri.getFragment() == null && Hosts.credentialsOf(uri).isEmpty(), form);
+        return new LoadOptions(uri, protocol);
+    }
+
+    /// The signals take turns.
+    public LoadOptions signals(Signal... value) {
+        checkArgument(value.length > 0 && Stream.of(value).distinct().count() == value.length,
+                "signals must be one or more, each once: %s", List.of(value));
+        signals = List.of(value);
+        return this;
+    }
+
+    public LoadOptions rowsPerRequest(int value) {
+        checkArgument(value >= 1 && value <= MAX_ROWS_PER_REQUEST,
+                "rows per request must be 1 to %s: %s", MAX_ROWS_PER_REQUEST, value);
+        rowsPerRequest = value;
+        return this;
+    }
+
+    public LoadOptions connections(int value) {
+        checkArgument(value >= 1 && value <= MAX_CONNECTIONS,
+                "connections must be 1 to %s: %s", MAX_CONNECTIONS, value);
+        connections = value;
+        return this;
+    }
+
+    /// The rate of all connections and signals together; 0 sends as fast as acknowledgements arrive.
+    public LoadOptions rowsPerSecond(double value) {
+        checkArgument(value >= 0 && Double.isFinite(value), "rate must be rows per second: %s", value);
+        rowsPerSecond = value;
+        return this;
+    }
+
+    /// The run ends after so many requests, unless its duration ends it earlier.
+    public LoadOptions maxRequests(long value) {
+        checkArgument(value >= 1, "requests must be 1 or more: %s", value);
+        maxRequests = value;
+        return this;
+    }
+
+    /// The time for which new requests are started.
+    public LoadOptions duration(Duration value) {
+        checkArgument(isWithin(value, Duration.ofNanos(1)), "duration must be more than 0, at most a year: %s", value);
+        duration = value;
+        return this;
+    }
+
+    /// The further time for which unanswered requests are waited for and sent again, before they are abandoned.
+    public LoadOptions grace(Duration value) {
+        checkArgument(isWithin(value, Duration.ZERO), "grace must be 0 to a year: %s", value);
+        grace = value;
+        return this;
+    }
+
+    /// After this time one attempt is abandoned, with an unknown result.
+    public LoadOptions requestTimeout(Duration value) {
+        checkArgument(isWithin(value, Duration.ofNanos(1)),
+                "request timeout must be more than 0, at most a year: %s", value);
+        requestTimeout = value;
+        return this;
+    }
+
+    /// The share of the requests that are sent a second time, byte for byte, after they were acknowledged.
+    public LoadOptions duplicates(double value) {
+        checkArgument(value >= 0 && value <= 1, "duplicates must be a share from 0.0 to 1.0: %s", value);
+        duplicates = value;
+        return this;
+    }
+
+    /// Whether requests over gRPC and HTTP are compressed.
+    public LoadOptions gzip(boolean value) {
+        gzip = value;
+        return this;
+    }
+
+    /// The token for `Authorization: Bearer`.
+    public LoadOptions token(String value) {
+        checkArgument(value.matches("[!-~]+"), "token must be printable ASCII without spaces");
+        token = Optional.of(value);
+        return this;
+    }
+
+    /// @param value empty for the JVM's trust store
+    public LoadOptions tls(Optional<ClientTls> value) {
+        tls = value;
+        return this;
+    }
+
+    public LoadOptions tenant(TenantId value) {
+        return tenants(List.of(value));
+    }
+
+    /// The tenants take turns in `X-OpenWit-Tenant`. Without any, the target chooses the tenant.
+    public LoadOptions tenants(List<TenantId> value) {
+        tenants = List.copyOf(value);
+        return this;
+    }
+
+    /// Decides the content of the rows. Choose a random seed, so that two runs never send equal rows.
+    public LoadOptions seed(long value) {
+        seed = value;
+        return this;
+    }
+
+    /// The value of `load.run` in every row.
+    String runId() {
+        return "run-" + HexFormat.of().toHexDigits(seed);
+    }
+
+    /// The tenant of the request with this number among those of its signal.
+    Optional<TenantId> tenantOf(long request) {
+        return tenants.isEmpty() ? Optional.empty() : Optional.of(tenants.get((int) (request % tenants.size())));
+    }
+
+    boolean usesTls() {
+        return "https".equals(target.getScheme()) || "grpc+tls".equals(target.getScheme());
     }
 
     private static boolean isWithin(Duration value, Duration least) {
         return value.compareTo(least) >= 0 && value.compareTo(LONGEST) <= 0;
-    }
-
-    private static void require(boolean holds, String otherwise) {
-        if (!holds) {
-            throw new IllegalArgumentException(otherwise);
-        }
-    }
-
-    /// Collects options; not thread-safe.
-    public static final class Builder {
-        private final URI target;
-        private final Protocol protocol;
-        private List<Signal> signals = List.of(Signal.values());
-        private int rowsPerRequest = 1_000;
-        private int connections = 4;
-        private double rowsPerSecond;
-        private long maxRequests = Long.MAX_VALUE;
-        private Duration duration = Duration.ofSeconds(10);
-        private Duration grace = Duration.ofSeconds(30);
-        private Duration requestTimeout = Duration.ofSeconds(10);
-        private double duplicates;
-        private boolean gzip;
-        private Optional<String> token = Optional.empty();
-        private Optional<ClientTls> tls = Optional.empty();
-        private List<TenantId> tenants = List.of();
-        private Optional<String> runId = Optional.empty();
-        private long seed;
-
-        private Builder(URI target, Protocol protocol) {
-            this.target = target;
-            this.protocol = protocol;
-        }
-
-        public Builder signals(Signal... values) {
-            signals = List.of(values);
-            return this;
-        }
-
-        public Builder signals(List<Signal> values) {
-            signals = values;
-            return this;
-        }
-
-        public Builder rowsPerRequest(int value) {
-            rowsPerRequest = value;
-            return this;
-        }
-
-        public Builder connections(int value) {
-            connections = value;
-            return this;
-        }
-
-        /// 0 sends as fast as acknowledgements arrive.
-        public Builder rowsPerSecond(double value) {
-            rowsPerSecond = value;
-            return this;
-        }
-
-        public Builder maxRequests(long value) {
-            maxRequests = value;
-            return this;
-        }
-
-        public Builder duration(Duration value) {
-            duration = value;
-            return this;
-        }
-
-        public Builder grace(Duration value) {
-            grace = value;
-            return this;
-        }
-
-        public Builder requestTimeout(Duration value) {
-            requestTimeout = value;
-            return this;
-        }
-
-        public Builder duplicates(double value) {
-            duplicates = value;
-            return this;
-        }
-
-        public Builder gzip(boolean value) {
-            gzip = value;
-            return this;
-        }
-
-        public Builder token(String value) {
-            token = Optional.of(value);
-            return this;
-        }
-
-        public Builder tls(Optional<ClientTls> value) {
-            tls = value;
-            return this;
-        }
-
-        public Builder tenant(TenantId value) {
-            return tenants(List.of(value));
-        }
-
-        public Builder tenants(List<TenantId> values) {
-            tenants = values;
-            return this;
-        }
-
-        public Builder runId(String value) {
-            runId = Optional.of(value);
-            return this;
-        }
-
-        /// The caller should choose a random seed, so that two runs never send equal rows.
-        public Builder seed(long value) {
-            seed = value;
-            return this;
-        }
-
-        /// @throws IllegalArgumentException a value is out of range; the message is for the user of the command
-        public LoadOptions build() {
-            return new LoadOptions(
-                    target, protocol, signals, rowsPerRequest, connections, rowsPerSecond, maxRequests, duration, grace,
-                    requestTimeout, duplicates, gzip, token, tls, tenants,
-                    runId.orElseGet(() -> "run-" + String.format(Locale.ROOT, "%016x", seed)), seed);
-        }
     }
 }

@@ -75,8 +75,8 @@ public record LoadReport(
                 total.requestsRetried(), total.requestsThrottled());
         line(out, "bytes     acknowledged %,d (%,.1f MiB/s), sent %,d", total.bytesAcknowledged(),
                 elapsed.isZero() ? 0 : total.bytesAcknowledged() / seconds(elapsed) / (1 << 20), total.bytesSent());
-        line(out, "latency   p50 %.2f ms, p99 %.2f ms, p99.9 %.2f ms, max %.2f ms", millis(latency.p50Nanos()),
-                millis(latency.p99Nanos()), millis(latency.p999Nanos()), millis(latency.maxNanos()));
+        line(out, "latency   p50 %.2f ms, p99 %.2f ms, p99.9 %.2f ms, max %.2f ms", latency.p50Millis(),
+                latency.p99Millis(), latency.p999Nanos() / 1e6, latency.maxNanos() / 1e6);
         line(out, "cpu       %.2f s of this process", seconds(cpu));
         if (!firstRefusal.isEmpty()) {
             line(out, "refusal   %s", firstRefusal);
@@ -93,10 +93,6 @@ public record LoadReport(
 
     private static double seconds(Duration duration) {
         return duration.toNanos() / 1e9;
-    }
-
-    private static double millis(long nanos) {
-        return nanos / 1e6;
     }
 
     /// Writes the whole report as one JSON object; ranges are `[first, last]`, both inclusive.
@@ -117,8 +113,8 @@ public record LoadReport(
                   "total": {%s},
                   "signals": {""",
                 quoted(runId), quoted(target), protocol.label(), finished, started, seconds(elapsed), seconds(cpu),
-                rowsPerSecond(), millis(latency.p50Nanos()), millis(latency.p99Nanos()), millis(latency.p999Nanos()),
-                millis(latency.maxNanos()), quoted(firstRefusal), quoted(lastTrouble), fields(total())));
+                rowsPerSecond(), latency.p50Millis(), latency.p99Millis(), latency.p999Nanos() / 1e6,
+                latency.maxNanos() / 1e6, quoted(firstRefusal), quoted(lastTrouble), fields(total())));
         String separator = "\n";
         for (Map.Entry<Signal, SignalReport> entry : signals.entrySet()) {
             SignalReport rows = entry.getValue();

@@ -1,5 +1,7 @@
 package io.openwit.cli.load;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
@@ -8,7 +10,6 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +25,6 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -54,7 +54,7 @@ public final class LoadRun implements AutoCloseable {
     private final Executor executor;
     private final RandomGenerator random;
     private final long cpuStart;
-    private final Map<Signal, SignalTally> tallies = new EnumMap<>(Signal.class);
+    private final Map<Signal, SignalTally> tallies = new LinkedHashMap<>();
     private final LatencyHistogram latencies = new LatencyHistogram();
     private final AtomicLong nextRequest = new AtomicLong();
     private final List<Sender> senders = new ArrayList<>();
@@ -87,8 +87,8 @@ public final class LoadRun implements AutoCloseable {
         this.clocks = clocks;
         this.executor = executor;
         this.random = random;
-        for (Signal signal : options.signals()) {
-            tallies.put(signal, new SignalTally(options.rowsPerRequest()));
+        for (Signal signal : options.signals) {
+            tallies.put(signal, new SignalTally(options.rowsPerRequest));
         }
         cpuStart = (long) JvmReadings.cpuNanos();
         startedNanos = clocks.monotonicNanos();
@@ -99,98 +99,67 @@ public final class LoadRun implements AutoCloseable {
     ///
     /// @throws IllegalStateException the run was started before
     public void start() {
-        int lanesPerConnection = lanesPerConnection();
-        List<SplittableRandom> jitters;
-        lock.lock();
-        try {
-            if (started) {
-                throw new IllegalStateException("the run was started before: " + options.runId());
-            }
+        change(() -> {
+            checkState(!started, "the run was started before: %s", options.runId());
             started = true;
             startedNanos = clocks.monotonicNanos();
             startedWallNanos = clocks.wallNanos();
-            beginUntilNanos = startedNanos + options.duration().toNanos();
-            giveUpNanos = beginUntilNanos + options.grace().toNanos();
-            openSenders();
-            jitters = IntStream.range(0, options.connections() * lanesPerConnection)
-                    .mapToObj(lane -> new SplittableRandom(random.nextLong()))
-                    .toList();
-            lanesLeft.set(jitters.size());
-        } finally {
-            lock.unlock();
-        }
-        for (int lane = 0; lane < jitters.size(); lane++) {
-            Lane work = new Lane(senders.get(lane % senders.size()), jitters.get(lane));
-            executor.execute(work);
-        }
+            beginUntilNanos = startedNanos + options.duration.toNanos();
+            giveUpNanos = beginUntilNanos + options.grace.toNanos();
+            startLanes();
+        });
     }
 
-    private int lanesPerConnection() {
-        return switch (options.protocol()) {
-            case GRPC -> options.rowsPerSecond() > 0 ? LANES_AT_A_RATE : 1;
-            case HTTP, KAFKA -> 1;
-        };
-    }
-
-    private void openSenders() {
-        Map<String, String> headers = new LinkedHashMap<>();
-        options.token().ifPresent(token -> headers.put("authorization", "Bearer " + token));
-        switch (options.protocol()) {
-            case GRPC -> {
-                for (int i = 0; i < options.connections(); i++) {
-                    senders.add(new GrpcSender(options.target(), options.tls(), headers, executor));
-                }
-            }
-            // One client serves all lanes. It opens a connection for each request in flight, and each lane has one.
-            case HTTP -> senders.add(new HttpSender(options.target(), options.tls(), headers, clocks, executor));
-            case KAFKA -> senders.add(new KafkaSender(options.target(), options.requestTimeout()));
+    private void startLanes() {
+        // One client of HTTP or Kafka serves all lanes. That of HTTP opens a connection for each request in flight.
+        boolean isGrpc = options.protocol == LoadOptions.Protocol.GRPC;
+        while (senders.size() < (isGrpc ? options.connections : 1)) {
+            senders.add(Sender.open(options, clocks, executor));
+        }
+        int lanes = options.connections * (isGrpc && options.rowsPerSecond > 0 ? LANES_AT_A_RATE : 1);
+        lanesLeft.set(lanes);
+        for (int lane = 0; lane < lanes; lane++) {
+            executor.execute(new Lane(senders.get(lane % senders.size()), new SplittableRandom(random.nextLong())));
         }
     }
 
     /// Starts no further requests. Those that were started are still waited for and sent again, for the `grace` of the
     /// options.
     public void stop() {
-        long now = clocks.monotonicNanos();
-        endAt(now, now + options.grace().toNanos());
+        change(() -> endWithin(options.grace));
     }
 
     /// Starts no further requests until this is called again with false. Those that were started go on. Meant for runs
     /// without a rate: at a rate, the requests that became due meanwhile are sent at once afterwards.
     public void hold(boolean hold) {
-        lock.lock();
-        try {
-            held = hold;
-            changed.signalAll();
-        } finally {
-            lock.unlock();
-        }
+        change(() -> held = hold);
     }
 
     /// Ends the run at once. Requests in flight are cut off and stay unacknowledged. Does not wait.
     @Override
     public void close() {
-        long now = clocks.monotonicNanos();
-        endAt(now, now);
-        lock.lock();
-        try {
+        change(() -> {
+            endWithin(Duration.ZERO);
             senders.forEach(Sender::close);
             if (!started) {
                 started = true;
                 finish();
             }
-        } finally {
-            lock.unlock();
-        }
+        });
     }
 
-    private void endAt(long beginUntil, long giveUp) {
+    private void endWithin(Duration grace) {
+        long now = clocks.monotonicNanos();
+        beginUntilNanos = Math.min(beginUntilNanos, now);
+        giveUpNanos = Math.min(giveUpNanos, now + grace.toNanos());
+    }
+
+    /// Changes the state under the lock, and wakes the lanes that wait.
+    private void change(Runnable change) {
         lock.lock();
         try {
-            if (started) {
-                beginUntilNanos = Math.min(beginUntilNanos, beginUntil);
-                giveUpNanos = Math.min(giveUpNanos, giveUp);
-                changed.signalAll();
-            }
+            change.run();
+            changed.signalAll();
         } finally {
             lock.unlock();
         }
@@ -201,6 +170,12 @@ public final class LoadRun implements AutoCloseable {
     /// @return false if the run has not finished within `limit`
     public boolean await(Duration limit) throws InterruptedException {
         return finished.await(limit.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    /// Waits for the end of the run, which its options limit.
+    public LoadReport awaitReport() throws InterruptedException {
+        finished.await();
+        return report();
     }
 
     public boolean finished() {
@@ -221,13 +196,11 @@ public final class LoadRun implements AutoCloseable {
         throwFailure();
         boolean over = finished();
         Map<Signal, LoadReport.SignalReport> signals = new LinkedHashMap<>();
-        for (Signal signal : options.signals()) {
-            signals.put(signal, tally(signal).report());
-        }
+        tallies.forEach((signal, tally) -> signals.put(signal, tally.report()));
         return new LoadReport(
                 options.runId(),
-                options.target().toString(),
-                options.protocol(),
+                options.target.toString(),
+                options.protocol,
                 over,
                 Instant.ofEpochSecond(0, startedWallNanos),
                 elapsed(),
@@ -255,19 +228,10 @@ public final class LoadRun implements AutoCloseable {
         }
     }
 
-    private SignalTally tally(Signal signal) {
-        return Objects.requireNonNull(tallies.get(signal));
-    }
-
     private void laneEnded() {
         if (lanesLeft.decrementAndGet() == 0) {
-            lock.lock();
-            try {
-                senders.forEach(Sender::close);
-                finish();
-            } finally {
-                lock.unlock();
-            }
+            close();
+            finish();
         }
     }
 
@@ -310,9 +274,9 @@ public final class LoadRun implements AutoCloseable {
         Lane(Sender sender, SplittableRandom jitter) {
             this.sender = sender;
             this.jitter = jitter;
-            double rate = options.rowsPerSecond() / options.signals().size();
+            double rate = options.rowsPerSecond / options.signals.size();
             long nanosPerRow = rate > 0 ? (long) (1e9 / rate) : NANOS_PER_ROW_AT_MAX;
-            generator = new OtlpGenerator(options.runId(), options.seed(), startedWallNanos, nanosPerRow);
+            generator = new OtlpGenerator(options.runId(), options.seed, startedWallNanos, nanosPerRow);
         }
 
         @Override
@@ -336,24 +300,24 @@ public final class LoadRun implements AutoCloseable {
         /// @return false if the run starts no further requests
         private boolean nextRequest() throws InterruptedException {
             long number = nextRequest.getAndIncrement();
-            long inSignal = number / options.signals().size();
-            if (number >= options.maxRequests() || inSignal >= SignalTally.MAX_REQUESTS) {
+            long inSignal = number / options.signals.size();
+            if (number >= options.maxRequests || inSignal >= SignalTally.MAX_REQUESTS) {
                 return false;
             }
-            long due = options.rowsPerSecond() > 0
-                    ? startedNanos + (long) (number * (options.rowsPerRequest() / options.rowsPerSecond()) * 1e9)
+            long due = options.rowsPerSecond > 0
+                    ? startedNanos + (long) (number * (options.rowsPerRequest / options.rowsPerSecond) * 1e9)
                     : clocks.monotonicNanos();
             if (!waitUntil(due, true)) {
                 return false;
             }
             // Without a rate, a request is due when the run lets it start.
-            long began = options.rowsPerSecond() > 0 ? due : clocks.monotonicNanos();
-            Signal signal = options.signals().get((int) (number % options.signals().size()));
+            long began = options.rowsPerSecond > 0 ? due : clocks.monotonicNanos();
+            Signal signal = options.signals.get((int) (number % options.signals.size()));
             int request = (int) inSignal;
-            SignalTally tally = tally(signal);
-            generator.write(signal, (long) request * options.rowsPerRequest(), options.rowsPerRequest());
+            SignalTally tally = Objects.requireNonNull(tallies.get(signal));
+            generator.write(signal, (long) request * options.rowsPerRequest, options.rowsPerRequest);
             ByteBuffer body = ByteBuffer.wrap(generator.array(), generator.offset(), generator.length());
-            Export export = new Export(signal, options.tenantOf(inSignal), body, options.gzip());
+            Export export = new Export(signal, options.tenantOf(inSignal), body, options.gzip);
             tally.begun(request);
             switch (sendUntilAnswered(export, tally)) {
                 case Answer.Acknowledged acknowledged -> {
@@ -392,7 +356,7 @@ public final class LoadRun implements AutoCloseable {
         private Answer sendUntilAnswered(Export export, SignalTally tally) throws InterruptedException {
             for (int failures = 0;; failures++) {
                 long timeout =
-                        Math.clamp(giveUpNanos - clocks.monotonicNanos(), 1, options.requestTimeout().toNanos());
+                        Math.clamp(giveUpNanos - clocks.monotonicNanos(), 1, options.requestTimeout.toNanos());
                 tally.bytesSent.addAndGet(export.body().remaining());
                 Answer answer = sender.send(export, timeout);
                 if (!(answer instanceof Answer.Again again)) {
@@ -417,8 +381,8 @@ public final class LoadRun implements AutoCloseable {
         }
 
         private boolean isSentTwice(long number) {
-            double drawn = (RowRandom.mix(options.seed() ^ RowRandom.mix(number + 1)) >>> 11) * 0x1.0p-53;
-            return drawn < options.duplicates();
+            double drawn = (RowRandom.mix(options.seed ^ RowRandom.mix(number + 1)) >>> 11) * 0x1.0p-53;
+            return drawn < options.duplicates;
         }
 
         private void refusal(String what) {

@@ -3,7 +3,7 @@ package io.openwit.cli.load;
 import static io.openwit.cli.load.Vocabulary.utf8;
 
 /// Writes log records, with their fields from last to first. Not thread-safe.
-final class LogRows {
+record LogRows(byte[] run, OtlpGenerator.Timeline timeline, RowRandom random, Trace trace) {
     private static final int RECORD = 2;
     private static final int TIME = 1;
     private static final int SEVERITY_NUMBER = 2;
@@ -22,18 +22,6 @@ final class LogRows {
     private static final byte[] INFO_TEXT = utf8("INFO");
     private static final byte[] WARN_TEXT = utf8("WARN");
     private static final byte[] ERROR_TEXT = utf8("ERROR");
-
-    private final byte[] run;
-    private final OtlpGenerator.Timeline timeline;
-    private final RowRandom random;
-    private final Trace trace;
-
-    LogRows(byte[] run, OtlpGenerator.Timeline timeline, RowRandom random, Trace trace) {
-        this.run = run;
-        this.timeline = timeline;
-        this.random = random;
-        this.trace = trace;
-    }
 
     void write(WireWriter out, long row) {
         random.row(row);

@@ -3,6 +3,8 @@ package io.openwit.cli.load;
 import static io.openwit.cli.load.Vocabulary.utf8;
 
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.stream.Stream;
 
 /// Writes metrics and their points, with their fields from last to first. Of every 20 rows, 5 are points of a gauge, 6
 /// of a sum, 6 of a histogram, 2 of an exponential histogram and 1 of a summary. Not thread-safe.
@@ -21,15 +23,9 @@ final class PointRows {
     private static final int NAMES_PER_KIND = 4;
     private static final int SERIES = 12;
 
-    private static final Kind[] KIND_OF_ROW = new Kind[PERIOD];
-
-    static {
-        for (Kind kind : Kind.values()) {
-            for (int row = kind.first; row < kind.behind; row++) {
-                KIND_OF_ROW[row] = kind;
-            }
-        }
-    }
+    private static final Kind[] KIND_OF_ROW = Stream.of(Kind.values())
+            .flatMap(kind -> Collections.nCopies(kind.behind - kind.first, kind).stream())
+            .toArray(Kind[]::new);
 
     private static final byte[][] HISTOGRAM_BOUNDS = {
         packed(5, 10, 25, 50, 75, 100, 250, 500, 1_000, 2_500),
@@ -55,16 +51,14 @@ final class PointRows {
         private final int behind;
         private final int field;
         private final int attributes;
-        private final byte[][] names = new byte[NAMES_PER_KIND][];
+        private final byte[][] names;
 
         Kind(int first, int behind, int field, int attributes, String... names) {
             this.first = first;
             this.behind = behind;
             this.field = field;
             this.attributes = attributes;
-            for (int i = 0; i < NAMES_PER_KIND; i++) {
-                this.names[i] = utf8(names[i]);
-            }
+            this.names = Stream.of(names).map(Vocabulary::utf8).toArray(byte[][]::new);
         }
     }
 

@@ -5,7 +5,7 @@ import static io.openwit.cli.load.Vocabulary.utf8;
 import java.util.stream.Stream;
 
 /// Writes spans, with their fields from last to first. All spans of a trace are children of its root. Not thread-safe.
-final class SpanRows {
+record SpanRows(byte[] run, OtlpGenerator.Timeline timeline, RowRandom random, Trace trace) {
     private static final int SPAN = 2;
     private static final int TRACE_ID = 1;
     private static final int SPAN_ID = 2;
@@ -39,18 +39,6 @@ final class SpanRows {
             "GET /health", "COMMIT")
             .map(Vocabulary::utf8)
             .toArray(byte[][]::new);
-
-    private final byte[] run;
-    private final OtlpGenerator.Timeline timeline;
-    private final RowRandom random;
-    private final Trace trace;
-
-    SpanRows(byte[] run, OtlpGenerator.Timeline timeline, RowRandom random, Trace trace) {
-        this.run = run;
-        this.timeline = timeline;
-        this.random = random;
-        this.trace = trace;
-    }
 
     void write(WireWriter out, long row) {
         random.row(row);

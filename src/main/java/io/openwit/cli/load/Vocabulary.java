@@ -2,7 +2,6 @@ package io.openwit.cli.load;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.util.Arrays;
 import java.util.stream.IntStream;
 
 /// The texts in the rows of all signals, encoded once. They describe a small web shop.
@@ -25,16 +24,9 @@ final class Vocabulary {
             "/shipments", "/shipments/{shipment}", "/shipments/{shipment}/events", "/recommendations", "/ads",
             "/quotes", "/currencies", "/inventory", "/inventory/{warehouse}", "/coupons/{coupon}", "/health", "/ready",
             "/metrics", "/assets/{file}");
-    static final byte[][] STATUS_CODE = {
-        KeyValues.prepared("http.status_code", 200),
-        KeyValues.prepared("http.status_code", 201),
-        KeyValues.prepared("http.status_code", 204),
-        KeyValues.prepared("http.status_code", 304),
-        KeyValues.prepared("http.status_code", 404),
-        KeyValues.prepared("http.status_code", 429),
-        KeyValues.prepared("http.status_code", 500),
-        KeyValues.prepared("http.status_code", 503),
-    };
+    static final byte[][] STATUS_CODE = IntStream.of(200, 201, 204, 304, 404, 429, 500, 503)
+            .mapToObj(code -> KeyValues.prepared("http.status_code", code))
+            .toArray(byte[][]::new);
     static final byte[][] SERVER_ADDRESS = KeyValues.prepared(
             "server.address", "api.eu-west-1.shop.example", "api.us-east-1.shop.example",
             "db-0.orders.svc.cluster.local", "db-1.orders.svc.cluster.local", "cache.sessions.svc.cluster.local",
@@ -142,7 +134,7 @@ final class Vocabulary {
             out.string(1, KeyValues.prepared("service.version", "1." + service + ".0"));
             out.string(1, KeyValues.prepared("service.namespace", "shop"));
             out.string(1, KeyValues.prepared("service.name", SERVICES[service]));
-            resources[i] = content(out);
+            resources[i] = out.copy();
         }
         return resources;
     }
@@ -151,10 +143,6 @@ final class Vocabulary {
         WireWriter out = new WireWriter(64);
         out.string(2, utf8("1.0"));
         out.string(1, utf8("io.openwit.load"));
-        return content(out);
-    }
-
-    private static byte[] content(WireWriter out) {
-        return Arrays.copyOfRange(out.array(), out.offset(), out.array().length);
+        return out.copy();
     }
 }

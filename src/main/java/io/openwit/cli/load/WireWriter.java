@@ -3,6 +3,7 @@ package io.openwit.cli.load;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
+import java.util.Arrays;
 
 /// Writes protobuf's wire format from the end of an array towards its beginning, and reuses the memory.
 ///
@@ -52,6 +53,10 @@ final class WireWriter {
     /// The array with the written bytes, from [#offset] to its end. Valid until the next write.
     byte[] array() {
         return bytes;
+    }
+
+    byte[] copy() {
+        return Arrays.copyOfRange(bytes, at, bytes.length);
     }
 
     int offset() {

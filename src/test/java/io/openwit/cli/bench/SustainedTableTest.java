@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 class SustainedTableTest {
@@ -24,21 +25,31 @@ class SustainedTableTest {
 
     /// 30 seconds of a node that acknowledges [#ROWS_PER_SECOND], while storage finishes files at another rate.
     private static Readings readings(double storedPerSecond) {
-        Readings readings = new Readings(reading(0, storedPerSecond));
-        for (int quarter = 1; quarter <= 120; quarter++) {
-            readings.add(reading(quarter / 4.0, storedPerSecond));
+        Readings readings = new Readings();
+        for (int quarter = 0; quarter <= 120; quarter++) {
+            readings.add(quarter / 4.0, reading(quarter / 4.0, storedPerSecond));
         }
         return readings;
     }
 
     /// Every row costs 5 µs of CPU time, and 100 bytes in each file.
-    private static NodeReading reading(double seconds, double storedPerSecond) {
+    private static Function<NodeFigure, Double> reading(double seconds, double storedPerSecond) {
         long rows = (long) (seconds * ROWS_PER_SECOND) + 2 * ROWS_PER_FILE;
         long files = (long) (seconds * storedPerSecond / ROWS_PER_FILE);
         long stored = files * ROWS_PER_FILE;
-        return new NodeReading(
-                (long) (seconds * 1e9), rows, rows, stored, rows * 100, stored * 100, 0, rows * 100, 0, rows * 100,
-                rows * 300, rows * 5_000, 0, 500L << 20, 90, files, (long) (seconds * 100));
+        return figure -> (double) switch (figure) {
+            case ACKNOWLEDGED_ROWS, LANDED_ROWS -> rows;
+            case PARQUET_ROWS -> stored;
+            case LANDING_BYTES, WAL_BYTES, ARCHIVE_BYTES -> rows * 100;
+            case PARQUET_BYTES -> stored * 100;
+            case MERGED_BYTES, ZERO_BYTES, WAL_LAG_BYTES -> 0;
+            case WRITTEN_BYTES -> rows * 300;
+            case CPU_NANOS -> rows * 5_000;
+            case RESIDENT_BYTES -> 500L << 20;
+            case OPEN_FILES -> 90;
+            case PARQUET_FILES -> files;
+            case PENDING_SECONDS -> seconds / 10;
+        };
     }
 
     private static String table(double rate, Readings readings, String trouble) {
@@ -60,7 +71,7 @@ class SustainedTableTest {
     void aStorageThatKeepsUpHasAFlatBacklogAlthoughItsFilesAreFinishedInSteps() {
         Readings readings = readings(ROWS_PER_SECOND);
 
-        assertThat(readings.perSecond(NodeReading::parquetRows)).isCloseTo(ROWS_PER_SECOND, within(2_000.0));
+        assertThat(readings.perSecond(NodeFigure.PARQUET_ROWS)).isCloseTo(ROWS_PER_SECOND, within(2_000.0));
         assertThat(table(ROWS_PER_SECOND, readings, ""))
                 .containsPattern("acknowledged +200,000 rows/s +200,000 rows/s +reached")
                 .containsPattern("backlog.* flat +reached")

@@ -16,10 +16,10 @@ final class LoadOptionsTest {
     @ValueSource(strings = {"http://localhost:4318/", "localhost:4318", "grpc://localhost:4318/",
         "https://localhost:4318", "grpc+tls://localhost:4318"})
     void aTargetHasAHostAndAPort(String target) {
-        LoadOptions options = LoadOptions.to(target, Protocol.HTTP).build();
+        LoadOptions options = LoadOptions.to(target, Protocol.HTTP);
 
-        assertThat(options.target().getHost()).isEqualTo("localhost");
-        assertThat(options.target().getPort()).isEqualTo(4318);
+        assertThat(options.target.getHost()).isEqualTo("localhost");
+        assertThat(options.target.getPort()).isEqualTo(4318);
     }
 
     @ParameterizedTest
@@ -32,42 +32,41 @@ final class LoadOptionsTest {
     }
 
     @Test
-    void theRunIdIsMadeOfTheSeedWhereNoneIsGiven() {
-        assertThat(LoadOptions.to("h:1", Protocol.GRPC).seed(255).build().runId()).isEqualTo("run-00000000000000ff");
+    void theRunIdIsMadeOfTheSeed() {
+        assertThat(LoadOptions.to("h:1", Protocol.GRPC).seed(255).runId()).isEqualTo("run-00000000000000ff");
     }
 
     @Test
     void valuesOutOfBoundsAreRefused() {
-        assertRefused("signals", builder -> builder.signals());
-        assertRefused("signals", builder -> builder.signals(Signal.LOGS, Signal.LOGS));
-        assertRefused("rows per request", builder -> builder.rowsPerRequest(0));
-        assertRefused("rows per request", builder -> builder.rowsPerRequest(100_001));
-        assertRefused("connections", builder -> builder.connections(0));
-        assertRefused("rate", builder -> builder.rowsPerSecond(-1));
-        assertRefused("rate", builder -> builder.rowsPerSecond(Double.NaN));
-        assertRefused("requests", builder -> builder.maxRequests(0));
-        assertRefused("duration", builder -> builder.duration(Duration.ZERO));
-        assertRefused("duration", builder -> builder.duration(Duration.ofDays(366)));
-        assertRefused("grace", builder -> builder.grace(Duration.ofNanos(-1)));
-        assertRefused("request timeout", builder -> builder.requestTimeout(Duration.ZERO));
-        assertRefused("duplicates", builder -> builder.duplicates(1.1));
-        assertRefused("duplicates", builder -> builder.duplicates(Double.NaN));
-        assertRefused("token", builder -> builder.token("two words"));
-        assertRefused("run id", builder -> builder.runId("ü"));
+        assertRefused("signals", options -> options.signals());
+        assertRefused("signals", options -> options.signals(Signal.LOGS, Signal.LOGS));
+        assertRefused("rows per request", options -> options.rowsPerRequest(0));
+        assertRefused("rows per request", options -> options.rowsPerRequest(100_001));
+        assertRefused("connections", options -> options.connections(0));
+        assertRefused("rate", options -> options.rowsPerSecond(-1));
+        assertRefused("rate", options -> options.rowsPerSecond(Double.NaN));
+        assertRefused("requests", options -> options.maxRequests(0));
+        assertRefused("duration", options -> options.duration(Duration.ZERO));
+        assertRefused("duration", options -> options.duration(Duration.ofDays(366)));
+        assertRefused("grace", options -> options.grace(Duration.ofNanos(-1)));
+        assertRefused("request timeout", options -> options.requestTimeout(Duration.ZERO));
+        assertRefused("duplicates", options -> options.duplicates(1.1));
+        assertRefused("duplicates", options -> options.duplicates(Double.NaN));
+        assertRefused("token", options -> options.token("two words"));
     }
 
     @Test
     void aTokenIsNeverShown() {
-        assertThat(LoadOptions.to("h:1", Protocol.GRPC).token("secret").build().toString())
+        assertThat(LoadOptions.to("h:1", Protocol.GRPC).token("secret").toString())
                 .doesNotContain("secret");
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> LoadOptions.to("h:1", Protocol.GRPC).token("se cret").build())
+                .isThrownBy(() -> LoadOptions.to("h:1", Protocol.GRPC).token("se cret"))
                 .withMessageNotContaining("cret");
     }
 
-    private static void assertRefused(String what, UnaryOperator<LoadOptions.Builder> change) {
+    private static void assertRefused(String what, UnaryOperator<LoadOptions> change) {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> change.apply(LoadOptions.to("h:1", Protocol.GRPC)).build())
+                .isThrownBy(() -> change.apply(LoadOptions.to("h:1", Protocol.GRPC)))
                 .withMessageStartingWith(what);
     }
 }

@@ -36,6 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(30)
 final class LoadRunTest {
     private static final int ROWS = 20;
+    private static final String RUN_ID = "run-0000000000000007";
 
     private final Script script = new Script();
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
@@ -58,9 +59,8 @@ final class LoadRunTest {
         return target(protocol, 0);
     }
 
-    private static LoadOptions.Builder options(Protocol protocol, int port) {
+    private static LoadOptions options(Protocol protocol, int port) {
         return LoadOptions.to("127.0.0.1:" + port, protocol)
-                .runId("run-1")
                 .seed(7)
                 .signals(Signal.LOGS)
                 .rowsPerRequest(ROWS)
@@ -68,8 +68,8 @@ final class LoadRunTest {
                 .duration(Duration.ofSeconds(20));
     }
 
-    private LoadRun start(LoadOptions.Builder options) {
-        LoadRun run = new LoadRun(options.build(), new SystemTime(), executor, new SplittableRandom(1));
+    private LoadRun start(LoadOptions options) {
+        LoadRun run = new LoadRun(options, new SystemTime(), executor, new SplittableRandom(1));
         run.start();
         return run;
     }
@@ -134,7 +134,7 @@ final class LoadRunTest {
     void aRunThatIsHeldSendsNothingUntilItIsReleased() throws Exception {
         try (Target target = target(Protocol.HTTP);
                 LoadRun run = new LoadRun(
-                        options(Protocol.HTTP, target.port()).maxRequests(3).build(),
+                        options(Protocol.HTTP, target.port()).maxRequests(3),
                         new SystemTime(),
                         executor,
                         new SplittableRandom(1))) {
@@ -447,11 +447,11 @@ final class LoadRunTest {
     @Test
     void aRunStartsOnceAndOneThatNeverStartedCanBeClosed() throws Exception {
         LoadRun run = new LoadRun(
-                options(Protocol.HTTP, 1).build(), new SystemTime(), executor, new SplittableRandom(1));
+                options(Protocol.HTTP, 1), new SystemTime(), executor, new SplittableRandom(1));
 
         run.close();
 
         assertThat(run.await(Duration.ZERO)).isTrue();
-        assertThatThrownBy(run::start).isInstanceOf(IllegalStateException.class).hasMessageContaining("run-1");
+        assertThatThrownBy(run::start).isInstanceOf(IllegalStateException.class).hasMessageContaining(RUN_ID);
     }
 }
