@@ -1,76 +1,52 @@
 package io.openwit.follower.handoff;
 
+import io.openwit.base.deadletter.BatchLetter;
 import io.openwit.base.deadletter.BatchLetters;
 import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Wakeup;
+import io.openwit.base.telemetry.Telemetry;
 import io.openwit.wal.Follower;
 import io.openwit.wal.Frame;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// What a [Handoff] shares with its [HandoffWire]: the batches of the WAL that one recipient has not answered, and the dead
-/// letters for those that it refuses.
+/// What a [Handoff] shares with its wire: the batches of the WAL that one recipient has not answered, the
+/// dead letters for those that it refuses, and the clocks, random numbers and telemetry of its thread.
 ///
 /// Owned by the handoff's thread, except for [#news].
 ///
 /// @param <D> what the wire keeps of a batch
 public final class Backlog<D extends Delivery> {
-    private final Follower follower;
-    private final Recipient recipient;
-    private final BatchReader reader;
-    private final DeliveryWindow<D> window;
-    private final LetterWriter letters;
-    private final Wakeup wakeup = new Wakeup();
+    public final Follower follower;
+    public final Recipient recipient;
+    public final BatchReader reader;
+    public final DeliveryWindow<D> window;
+    public final LetterWriter letters;
+    public final Clocks clocks;
+    public final RandomGenerator random;
+    public final Telemetry telemetry;
 
-    /// Without a copy of the WAL, storage keeps no gaps. The WAL's own alarm tells of its damage.
-    private Skipping.Recorder gaps = _ -> {};
+    private final Wakeup wakeup = new Wakeup();
 
     /// @param follower of the WAL, with rows; owned by this from now on
     /// @param maxBatches the size of the window
     /// @param letterThreads write the letters, which waits for the disk several times
     public Backlog(
-            Follower follower, Recipient recipient, int maxBatches, BatchLetters letters, Executor letterThreads) {
+            Follower follower, Recipient recipient, int maxBatches, BatchLetters letters, Executor letterThreads,
+            Clocks clocks, RandomGenerator random, Telemetry telemetry) {
         this.follower = follower;
         this.recipient = recipient;
+        this.clocks = clocks;
+        this.random = random;
+        this.telemetry = telemetry;
         reader = new BatchReader(follower);
         window = new DeliveryWindow<>(maxBatches, follower);
         this.letters = new LetterWriter(letters, letterThreads, this::news);
-    }
-
-    public Follower follower() {
-        return follower;
-    }
-
-    public Recipient recipient() {
-        return recipient;
-    }
-
-    public BatchReader reader() {
-        return reader;
-    }
-
-    public DeliveryWindow<D> window() {
-        return window;
-    }
-
-    public LetterWriter letters() {
-        return letters;
-    }
-
-    /// Adds a recorder for the batches that are damaged in the WAL. The archive or the copy may have read them before.
-    public void keepDamageIn(Skipping.Recorder recorder) {
-        Skipping.Recorder others = gaps;
-        gaps = ranges -> {
-            recorder.record(ranges);
-            others.record(ranges);
-        };
-    }
-
-    /// Called before the follower's position is forced.
-    void recordDamage() throws IOException {
-        reader.recordDamage(gaps);
     }
 
     /// Reads the next new batch. The caller passes it to [#enter].
@@ -98,6 +74,24 @@ public final class Backlog<D extends Delivery> {
         D delivery = deliveryOf.apply(frame);
         window.add(delivery);
         return delivery;
+    }
+
+    /// Begins to write a dead letter, and counts its rows as refused when it is durable.
+    ///
+    /// @param rows of the frame; copied before this returns
+    /// @param stage as in [BatchLetter]
+    /// @param ageNanos the time since the first refusal
+    public void writeLetter(
+            Frame frame, ChosenRows rows, String stage, String why, long ageNanos, LetterWriter.Listener listener) {
+        BatchLetter letter = new BatchLetter(
+                frame.id(), frame.origin(), frame.header().tenant(), frame.header().signal(), rows.count(),
+                Instant.ofEpochSecond(0, clocks.wallNanos() - ageNanos), stage, recipient.endpoint(), why, 0, 0);
+        letters.write(letter, rows.sealed(), (whyNot, now) -> {
+            if (whyNot.isEmpty()) {
+                recipient.count(letter.signal(), Recipient.Result.REFUSED, letter.rows());
+            }
+            listener.written(whyNot, now);
+        });
     }
 
     /// Wakes the handoff's thread. Thread-safe.

@@ -50,12 +50,14 @@ public final class BatchReader {
         }
     }
 
-    /// Passes the damage that was found since the last call to a recorder.
+    /// Passes the damage that was found since the last call to the recorders, before the position is forced.
     ///
-    /// @throws IOException the recorder has failed, and gets the damage again
-    void recordDamage(Skipping.Recorder recorder) throws IOException {
+    /// @throws IOException a recorder has failed, and all get the damage again
+    void recordDamage(List<Skipping.Recorder> recorders) throws IOException {
         if (!damage.isEmpty()) {
-            recorder.record(damage.stream().distinct().sorted(Comparator.comparingLong(WalRange::first)).toList());
+            for (Skipping.Recorder recorder : recorders) {
+                recorder.record(damage.stream().distinct().sorted(Comparator.comparingLong(WalRange::first)).toList());
+            }
             damage.forEach(range -> recordedTo = Math.max(recordedTo, range.end()));
             damage.clear();
         }

@@ -1,6 +1,7 @@
 package io.openwit.follower.handoff;
 
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.wal.Bookmark;
 import io.openwit.wal.Frame;
@@ -19,7 +20,8 @@ public abstract class Delivery {
     /// The name that the gateway gave to the batch; empty if it is not known.
     public final Optional<BatchId> origin;
 
-    final TenantId tenant;
+    public final TenantId tenant;
+    public final Signal signal;
     public final Bookmark bookmark;
     public final WalPosition position;
     public final long arrivalNanos;
@@ -31,6 +33,7 @@ public abstract class Delivery {
         idText = id.toString();
         origin = frame.header().origin();
         tenant = frame.header().tenant();
+        signal = frame.header().signal();
         bookmark = frame.bookmark();
         position = bookmark.position();
         end = frame.end();
@@ -40,8 +43,10 @@ public abstract class Delivery {
     /// Whether the follower's position may pass the batch.
     public abstract boolean isDone();
 
-    /// Whether the recipient has taken the batch.
-    public abstract boolean isStored();
+    /// Whether the recipient has taken the batch, and knows it by its id.
+    public boolean isStored() {
+        return false;
+    }
 
     /// The end of the batch in the WAL, or of the batches behind it that go elsewhere.
     WalPosition end() {

@@ -2,7 +2,6 @@ package io.openwit.follower.handoff;
 
 import io.openwit.base.model.Backoff;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Erased;
 import io.openwit.base.model.Pace;
 import io.openwit.base.model.Stepper;
@@ -14,12 +13,13 @@ import io.openwit.wal.Follower;
 import io.openwit.wal.Frame;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Predicate;
-import java.util.random.RandomGenerator;
 
 /// Follows the WAL and sends every batch to one recipient until the recipient has answered it. This loop serves storage
 /// and all outputs; a [HandoffWire] speaks the protocol and decides what each answer means.
@@ -52,12 +52,15 @@ public final class Handoff implements Stepper, AutoCloseable {
     private final BatchReader reader;
     private final DeliveryWindow<?> window;
     private final HandoffWire wire;
-    private final Optional<Skipping> skipping;
-    private final Clocks clocks;
-    private final RandomGenerator random;
     private final Telemetry telemetry;
     private final Pace pace;
     private final Queue<Request> requests = new ConcurrentLinkedQueue<>();
+
+    /// Without a copy of the WAL, storage keeps no gaps. The WAL's own alarm tells of its damage.
+    private final List<Skipping.Recorder> damageRecorders = new ArrayList<>();
+
+    /// Empty if no batch is ever skipped.
+    private Optional<Skipping> skipping = Optional.empty();
 
     private int readFailures;
     private long readRetryAtNanos;
@@ -73,24 +76,14 @@ public final class Handoff implements Stepper, AutoCloseable {
     private record Request(BatchId batch, Predicate<TenantId> maySetAside, CompletableFuture<SetAside> result) {}
 
     /// @param wire over the same backlog; owned by this from now on
-    /// @param skipping empty if no batch is ever skipped
-    public Handoff(
-            Backlog<?> backlog,
-            HandoffWire wire,
-            Optional<Skipping> skipping,
-            Clocks clocks,
-            RandomGenerator random,
-            Telemetry telemetry) {
+    public Handoff(Backlog<?> backlog, HandoffWire wire) {
         this.backlog = backlog;
         this.wire = wire;
-        this.skipping = skipping;
-        this.clocks = clocks;
-        this.random = random;
-        this.telemetry = telemetry;
-        follower = backlog.follower();
-        reader = backlog.reader();
-        window = backlog.window();
-        long now = clocks.monotonicNanos();
+        telemetry = backlog.telemetry;
+        follower = backlog.follower;
+        reader = backlog.reader;
+        window = backlog.window;
+        long now = backlog.clocks.monotonicNanos();
         readRetryAtNanos = now;
         nextCommitNanos = now;
         pace = new Pace(GATHER, now);
@@ -102,9 +95,15 @@ public final class Handoff implements Stepper, AutoCloseable {
         return follower;
     }
 
-    /// As [Backlog#keepDamageIn]. Call this before the first step.
+    /// Lets the handoff leave gaps, as [GapPolicy] decides. Call this before the first step.
+    public void skipBeyond(long maxLagBytes, Skipping.Recorder recorder) {
+        skipping = Optional.of(new Skipping(backlog, maxLagBytes, recorder));
+    }
+
+    /// Adds a recorder for the batches that are damaged in the WAL. The archive or the copy may have read them before.
+    /// Call this before the first step.
     public void keepDamageIn(Skipping.Recorder recorder) {
-        backlog.keepDamageIn(recorder);
+        damageRecorders.addFirst(recorder);
     }
 
     /// The position up to which the recipient has answered everything, and that is forced; in bytes since the WAL
@@ -131,9 +130,9 @@ public final class Handoff implements Stepper, AutoCloseable {
 
     @Override
     public boolean step() {
-        long now = clocks.monotonicNanos();
+        long now = backlog.clocks.monotonicNanos();
         boolean worked = wire.hear(now);
-        worked |= backlog.letters().hear(now);
+        worked |= backlog.letters.hear(now);
         dropErased();
         if (skipping.isPresent() && skipping.get().skipIfDue(wire, now)) {
             worked = true;
@@ -149,12 +148,12 @@ public final class Handoff implements Stepper, AutoCloseable {
             commit(now);
             if (mayRead && readFailures > 0) {
                 readFailures = 0;
-                telemetry.alarms().clear(Alarm.HANDOFF_CANNOT_READ, backlog.recipient().subject());
+                telemetry.alarms().clear(Alarm.HANDOFF_CANNOT_READ, backlog.recipient.subject());
             }
         } catch (IOException e) {
-            readRetryAtNanos = now + Backoff.USUAL.randomPauseNanos(readFailures++, random);
-            telemetry.alarms().raise(Alarm.HANDOFF_CANNOT_READ, backlog.recipient().subject(), "the handoff to "
-                    + backlog.recipient() + " cannot read the WAL, or force its position: " + e.getMessage());
+            readRetryAtNanos = now + Backoff.USUAL.randomPauseNanos(readFailures++, backlog.random);
+            telemetry.alarms().raise(Alarm.HANDOFF_CANNOT_READ, backlog.recipient.subject(), "the handoff to "
+                    + backlog.recipient + " cannot read the WAL, or force its position: " + e.getMessage());
         }
         // A batch that was sent once counts as sent, even if it has to be sent again.
         sentBytes = Math.max(sentBytes, Math.min(reader.readTo().bytes(), wire.firstWaitingBytes()));
@@ -163,14 +162,14 @@ public final class Handoff implements Stepper, AutoCloseable {
 
     @Override
     public void awaitWork(long maxNanos) {
-        long now = clocks.monotonicNanos();
+        long now = backlog.clocks.monotonicNanos();
         if (isBlocked(now)) {
             telemetry.loopTimes().enter(State.BLOCKED);
         }
         if (isCaughtUp() && pace.rest(now, maxNanos)) {
             return;
         }
-        if (wire.hasNews() || !requests.isEmpty() || backlog.letters().hasNews()) {
+        if (wire.hasNews() || !requests.isEmpty() || backlog.letters.hasNews()) {
             return;
         }
         long wait = maxNanos;
@@ -196,7 +195,7 @@ public final class Handoff implements Stepper, AutoCloseable {
             request.result.complete(new SetAside.Refused("as the node is stopping"));
         }
         wire.close();
-        backlog.recordDamage();
+        reader.recordDamage(damageRecorders);
         if (window.done() > committed) {
             follower.commit();
         }
@@ -211,7 +210,7 @@ public final class Handoff implements Stepper, AutoCloseable {
     private void dropErased() {
         Erased erased = follower.erased();
         long changes = erased.changes();
-        if (changes == erasuresSeen || !backlog.letters().isIdle()) {
+        if (changes == erasuresSeen || !backlog.letters.isIdle()) {
             return;
         }
         erasuresSeen = changes;
@@ -251,7 +250,7 @@ public final class Handoff implements Stepper, AutoCloseable {
     }
 
     private void commit(long now) throws IOException {
-        backlog.recordDamage();
+        reader.recordDamage(damageRecorders);
         long uncommitted = window.done() - committed;
         boolean hasMoved = uncommitted > 0 || reader.hasUnforcedDamage();
         if (!hasMoved || (uncommitted < BATCHES_PER_COMMIT && now - nextCommitNanos < 0)) {

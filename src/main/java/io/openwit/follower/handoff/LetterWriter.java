@@ -53,7 +53,7 @@ public final class LetterWriter {
     /// Begins to write a letter.
     ///
     /// @param rows dictionaries and a record batch; copied before this returns
-    public void write(BatchLetter letter, ByteBuffer rows, Listener listener) {
+    void write(BatchLetter letter, ByteBuffer rows, Listener listener) {
         ByteBuffer stream = LetterStream.of(letter.signal(), rows);
         writing++;
         executor.execute(() -> {

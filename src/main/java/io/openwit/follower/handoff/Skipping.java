@@ -1,6 +1,5 @@
 package io.openwit.follower.handoff;
 
-import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.wal.WalPosition;
@@ -32,28 +31,29 @@ public final class Skipping {
     }
 
     /// @param maxLagBytes as in [GapPolicy]
-    public Skipping(Backlog<?> backlog, long maxLagBytes, Recorder recorder, Clocks clocks, Alarms alarms) {
+    Skipping(Backlog<?> backlog, long maxLagBytes, Recorder recorder) {
         this.backlog = backlog;
         this.recorder = recorder;
-        Recipient recipient = backlog.recipient();
+        Recipient recipient = backlog.recipient;
+        Alarms alarms = backlog.telemetry.alarms();
         BooleanSupplier isStalled = () -> alarms.isRaised(recipient.failing(), recipient.subject())
                 || alarms.isRaised(Alarm.BATCH_REFUSED, recipient.subject());
-        policy = new GapPolicy(maxLagBytes, backlog.follower(), isStalled, clocks);
-        retryAtNanos = clocks.monotonicNanos();
-        backlog.follower().givesWay();
+        policy = new GapPolicy(maxLagBytes, backlog.follower, isStalled, backlog.clocks);
+        retryAtNanos = backlog.clocks.monotonicNanos();
+        backlog.follower.givesWay();
     }
 
     /// Leaves a gap if one is due.
     ///
     /// @return whether the position has moved
     boolean skipIfDue(HandoffWire wire, long now) {
-        if (now - retryAtNanos < 0 || !policy.isGapDue() || !backlog.letters().isIdle()) {
+        if (now - retryAtNanos < 0 || !policy.isGapDue() || !backlog.letters.isIdle()) {
             return false;
         }
-        long first = backlog.follower().doneBytes();
+        long first = backlog.follower.doneBytes();
         long end = policy.gapEnd(first);
-        List<? extends Delivery> dropped = backlog.window().unansweredBefore(end);
-        long readTo = Math.max(backlog.reader().readTo().bytes(), first);
+        List<? extends Delivery> dropped = backlog.window.unansweredBefore(end);
+        long readTo = Math.max(backlog.reader.readTo().bytes(), first);
         List<WalRange> ranges = new ArrayList<>();
         dropped.forEach(delivery -> extend(ranges, delivery.position.bytes(), delivery.end().bytes()));
         if (end > readTo) {
@@ -63,12 +63,12 @@ public final class Skipping {
             return false;
         }
         dropped.forEach(delivery -> wire.drop(delivery.id));
-        backlog.window().slide();
+        backlog.window.slide();
         if (end > readTo) {
-            backlog.reader().skipTo(new WalPosition(end));
+            backlog.reader.skipTo(new WalPosition(end));
         }
         // Padding follows the last batch of a segment, and the WAL recycles the segment only when that is passed too.
-        backlog.window().skipTo(new WalPosition(end));
+        backlog.window.skipTo(new WalPosition(end));
         policy.gapLeft();
         return true;
     }
@@ -79,7 +79,7 @@ public final class Skipping {
             return true;
         } catch (IOException e) {
             retryAtNanos = now + PAUSE_NANOS;
-            LOG.warning(backlog.recipient() + " holds up the WAL, because its gap cannot be recorded: " + e);
+            LOG.warning(backlog.recipient + " holds up the WAL, because its gap cannot be recorded: " + e);
             return false;
         }
     }

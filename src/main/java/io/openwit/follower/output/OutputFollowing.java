@@ -6,23 +6,23 @@ import io.openwit.base.process.Wiring;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.follower.FollowerPart;
 import io.openwit.follower.WatchedPosition;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
 import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.handoff.Backlog;
+import io.openwit.follower.handoff.Delivery;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffSettings;
-import io.openwit.follower.handoff.HandoffWire;
 import io.openwit.follower.handoff.Recipient;
 import io.openwit.follower.handoff.Skipping;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.handoff.flight.FlightDelivery;
 import io.openwit.follower.handoff.flight.FlightResender;
 import io.openwit.follower.handoff.flight.FlightWire;
+import io.openwit.follower.handoff.otlp.OtlpClient;
 import io.openwit.follower.handoff.otlp.OtlpDelivery;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import io.openwit.follower.handoff.otlp.OtlpResender;
@@ -38,6 +38,7 @@ import io.openwit.follower.resend.Target;
 import io.openwit.wal.Follower;
 import io.openwit.wal.WalVerifier;
 import io.openwit.wal.ingest.IngestNode;
+import io.openwit.wire.flight.SenderEpoch;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -49,7 +50,6 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.logging.Logger;
-import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /// Sends rows to the outputs. Each has a follower of the WAL, a thread, a connection and dead letters of its own.
@@ -120,15 +120,12 @@ public final class OutputFollowing extends HandoffFollowing {
     }
 
     private Running open(OutputConfig config) throws IOException, MistakenFileException {
-        Telemetry telemetry = wiring.telemetry();
         OutputDirectory directory = OutputDirectory.of(disk, wiring.directory().path(), config.name());
         Follower follower = node.wal().follower(directory.follower(), true);
         Recipient.Output recipient =
-                new Recipient.Output(config.name(), config.address(), config.selection(), telemetry.metrics());
+                new Recipient.Output(config.name(), config.address(), config.selection(), wiring.telemetry().metrics());
         Optional<ClientTls> tls =
                 config.usesTls() ? Optional.of(wiring.tls().certificates().client(config.tls())) : Optional.empty();
-        int window = Handoff.MAX_WINDOW / configs.size();
-        RandomGenerator random = wiring.randomOfOneThread();
         RecipientLetters refused;
         Target.Connector connector;
         Handoff handoff = switch (config.backend()) {
@@ -137,24 +134,20 @@ public final class OutputFollowing extends HandoffFollowing {
                 LetterRoute.Otlp route = route(current, tls, recipient);
                 refused = letters.open(config.name(), follower, directory.letters(), route);
                 connector = () -> route.resenders().apply(OtlpResender.PATIENCE).countingRejectedAsRefused();
-                Backlog<OtlpDelivery> backlog =
-                        new Backlog<>(follower, recipient, window, refused.letters(), letters.writer());
-                HandoffWire wire = new OtlpWire(
-                        endpoint, BackendClient.following(current, tls, wiring.clocks()), backlog,
-                        new ProgressFile(disk, directory.progress()), wiring.clocks(), random, telemetry);
-                yield handoff(config, directory, backlog, wire, random);
+                Backlog<OtlpDelivery> backlog = backlog(follower, recipient, refused);
+                OtlpClient client = BackendClient.following(current, tls, wiring.clocks());
+                ProgressFile progress = new ProgressFile(disk, directory.progress());
+                yield new Handoff(backlog, new OtlpWire(endpoint, client, backlog, progress));
             }
             case OutputConfig.Backend.Flight(HandoffConfig configured) -> {
                 HandoffConfig flight = configured.forOutput(tls);
                 refused = letters.open(config.name(), follower, directory.letters(), route(flight, recipient));
                 connector = () -> new FlightResender(flight, wiring.clocks());
-                Backlog<FlightDelivery> backlog =
-                        new Backlog<>(follower, recipient, window, refused.letters(), letters.writer());
-                HandoffWire wire = new FlightWire(
-                        flight, backlog, node.node(), node.epoch(), wiring.clocks(), random, telemetry);
-                yield handoff(config, directory, backlog, wire, random);
+                Backlog<FlightDelivery> backlog = backlog(follower, recipient, refused);
+                yield new Handoff(backlog, new FlightWire(flight, backlog, new SenderEpoch(node.node(), node.epoch())));
             }
         };
+        recordGaps(config, directory, handoff);
         add(handoff, refused, part(config.name(), config.address(), config.onLag() == OnLag.BACKPRESSURE));
         CopyTarget replay = CopyTarget.of(config.selection(), connector, refused.letters());
         return new Running(config, directory, follower, handoff, replay);
@@ -179,25 +172,25 @@ public final class OutputFollowing extends HandoffFollowing {
                 letter -> recipient.count(letter.signal(), Recipient.Result.SENT, letter.rows()));
     }
 
-    private Handoff handoff(
-            OutputConfig config, OutputDirectory directory, Backlog<?> backlog, HandoffWire wire,
-            RandomGenerator random) {
-        Telemetry telemetry = wiring.telemetry();
+    private <D extends Delivery> Backlog<D> backlog(Follower follower, Recipient recipient, RecipientLetters refused) {
+        return new Backlog<>(
+                follower, recipient, Handoff.MAX_WINDOW / configs.size(), refused.letters(), letters.writer(),
+                wiring.clocks(), wiring.randomOfOneThread(), wiring.telemetry());
+    }
+
+    private void recordGaps(OutputConfig config, OutputDirectory directory, Handoff handoff) {
         Skipping.Recorder gaps = ranges -> {
             Path file = OutputGap.leave(directory, node.wal().start(), ranges).file();
             long bytes = ranges.stream().mapToLong(WalRange::bytes).sum();
-            telemetry.metrics().outputGapBytes.labelValues(config.name()).inc(bytes);
+            wiring.telemetry().metrics().outputGapBytes.labelValues(config.name()).inc(bytes);
             LOG.warning("output gap: file=" + file + " bytes=" + bytes);
         };
-        backlog.keepDamageIn(gaps);
-        long maxLag = config.maxLagBytes().orElse(walBytes / LAG_SHARE);
-        WalVerifier wal = new WalVerifier(directory.disk(), wiring.directory().path());
-        Skipping.Recorder skipped = ranges -> gaps.record(OutputGap.fromFirstBatch(wal, ranges));
-        Optional<Skipping> skipping = switch (config.onLag()) {
-            case GAP -> Optional.of(new Skipping(backlog, maxLag, skipped, wiring.clocks(), telemetry.alarms()));
-            case BACKPRESSURE -> Optional.empty();
-        };
-        return new Handoff(backlog, wire, skipping, wiring.clocks(), random, telemetry);
+        handoff.keepDamageIn(gaps);
+        if (config.onLag() == OnLag.GAP) {
+            WalVerifier wal = new WalVerifier(disk, wiring.directory().path());
+            long maxLag = config.maxLagBytes().orElse(walBytes / LAG_SHARE);
+            handoff.skipBeyond(maxLag, ranges -> gaps.record(OutputGap.fromFirstBatch(wal, ranges)));
+        }
     }
 
     /// Call this before [#takeOver].

@@ -23,6 +23,7 @@ import io.openwit.wal.Follower;
 import io.openwit.wal.Frame;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalConfig;
+import io.openwit.wire.flight.SenderEpoch;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -113,13 +114,12 @@ class SkippingTest {
             });
             Backlog<FlightDelivery> backlog = backlog("flight");
             HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", storage.port()));
-            start(backlog, new FlightWire(config, backlog, wal.node(), wal.epoch(), clocks, new Random(1), telemetry),
-                    40_000, gaps);
+            start(backlog, new FlightWire(config, backlog, new SenderEpoch(wal.node(), wal.epoch())), 40_000, gaps);
             while (gaps.isEmpty()) {
                 append("r" + rows.size());
                 stepUntil(() -> !gaps.isEmpty() || storage.received().size() == rows.size());
             }
-            stepUntil(() -> backlog.follower().lagBytes() == 0);
+            stepUntil(() -> backlog.follower.lagBytes() == 0);
 
             Stream<String> taken = storage.received().stream()
                     .filter(batch -> answered.contains(FakeStorage.idOf(batch.metadata())))
@@ -170,7 +170,7 @@ class SkippingTest {
         Backlog<OtlpDelivery> backlog = backlog(name);
         HandoffWire wire = new OtlpWire(
                 OtlpEndpoint.at(URI.create("http://127.0.0.1:1")), backend, backlog,
-                new ProgressFile(new FileDisk(), data.resolve(name + ".txt")), clocks, new Random(1), telemetry);
+                new ProgressFile(new FileDisk(), data.resolve(name + ".txt")));
         start(backlog, wire, 1L << 40, backend.gaps);
         return backend;
     }
@@ -180,12 +180,13 @@ class SkippingTest {
         return new Backlog<>(
                 follower, new Recipient.Output(name, "backend", Selection.ALL, telemetry.metrics()), Handoff.MAX_WINDOW,
                 new BatchLetters(new FileDisk(), data.resolve(name), 1 << 20, follower.name(), telemetry),
-                Runnable::run);
+                Runnable::run, clocks, new Random(1), telemetry);
     }
 
     private void start(Backlog<?> backlog, HandoffWire wire, long maxLagBytes, List<WalRange> gaps) {
-        Skipping skipping = new Skipping(backlog, maxLagBytes, gaps::addAll, clocks, telemetry.alarms());
-        handoffs.add(new Handoff(backlog, wire, Optional.of(skipping), clocks, new Random(1), telemetry));
+        Handoff handoff = new Handoff(backlog, wire);
+        handoff.skipBeyond(maxLagBytes, gaps::addAll);
+        handoffs.add(handoff);
     }
 
     private static final class Backend implements OtlpClient {

@@ -1,13 +1,12 @@
 package io.openwit.follower.handoff.flight;
 
-import java.util.SequencedCollection;
+import io.grpc.Metadata;
+import java.util.Queue;
 
 /// One open [PutStream] of a [Lane], with the times by which a silent endpoint is recognised. Owned by the handoff's
 /// thread.
-final class BatchStream {
+final class BatchStream extends PutStream<FlightDelivery> {
     final Lane lane;
-
-    private final PutStream<FlightDelivery> call;
 
     /// When the endpoint last made progress, or when it began to owe some.
     private long progressAtNanos;
@@ -16,34 +15,23 @@ final class BatchStream {
     private long answeredSentAtNanos;
 
     /// @param nowNanos the monotonic clock
-    BatchStream(Lane lane, PutStream<FlightDelivery> call, long nowNanos) {
+    BatchStream(
+            FlightConnection connection, Metadata headers, Lane lane, Queue<Event<FlightDelivery>> events,
+            Runnable news, long nowNanos) {
+        super(connection, headers, lane.signal, events, news);
         this.lane = lane;
-        this.call = call;
         progressAtNanos = nowNanos;
         answeredSentAtNanos = nowNanos;
     }
 
-    PutStream<FlightDelivery> call() {
-        return call;
-    }
-
-    SequencedCollection<FlightDelivery> inFlight() {
-        return call.inFlight();
-    }
-
-    /// How many batches were sent on this stream.
-    int sent() {
-        return call.sent();
-    }
-
     /// Whether no batch was sent yet, and one may be as soon as the connection stands.
     boolean isUnused() {
-        return sent() == 0 && !call.isFinishing();
+        return sent() == 0 && !isFinishing();
     }
 
     /// Whether a batch may be sent on this stream at once.
     boolean takes() {
-        return !call.isFinishing() && (!lane.isAlone || sent() == 0) && call.ready();
+        return !isFinishing() && (!lane.isAlone || sent() == 0) && ready();
     }
 
     /// Sends a batch.
@@ -51,7 +39,7 @@ final class BatchStream {
         if (inFlight().isEmpty()) {
             progressAtNanos = now;
         }
-        call.send(delivery.idText, delivery, messages);
+        send(delivery.idText, delivery, messages);
     }
 
     /// Notes that the endpoint has answered a batch of this stream.
@@ -65,9 +53,9 @@ final class BatchStream {
 
     /// Tells the endpoint that no more batches follow on this stream.
     void finish(long now) {
-        if (!call.isFinishing()) {
+        if (!isFinishing()) {
             progressAtNanos = now;
-            call.finish();
+            finish();
         }
     }
 
@@ -83,7 +71,7 @@ final class BatchStream {
     ///
     /// @return nanoseconds; 0 while the endpoint owes nothing
     long silentNanos(long now) {
-        boolean owes = !inFlight().isEmpty() || call.isFinishing() || sent() == 0 && !call.ready();
+        boolean owes = !inFlight().isEmpty() || isFinishing() || sent() == 0 && !ready();
         return owes ? now - progressAtNanos : 0;
     }
 }

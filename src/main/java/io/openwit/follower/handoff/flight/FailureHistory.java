@@ -1,99 +1,43 @@
 package io.openwit.follower.handoff.flight;
 
-import io.openwit.base.model.TenantId;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// What has gone wrong with one [FlightDelivery] so far. [Refusals] decides from it. Times are those of the monotonic clock.
-///
-/// Owned by the handoff's thread.
+/// What has gone wrong with one [FlightDelivery] so far. [Refusals] decides from it. Times are those of the monotonic
+/// clock. Owned by the handoff's thread.
 final class FailureHistory {
-    private @Nullable TenantId sentAloneFor;
-    private boolean isRefused;
-    private long refusedSinceNanos;
-    private int refusals;
-    private boolean mayBreakStreams;
-    private long breaksSinceNanos;
-    private int breaks;
-    private @Nullable String finalRefusal;
+    boolean wasSentAlone;
 
-    void sentAlone(TenantId tenant) {
-        sentAloneFor = tenant;
-    }
+    /// How often the endpoint has refused the batch when it was sent alone.
+    int refusals;
 
-    /// The tenant of the batch, if it was sent alone; null before that.
+    /// The streams that broke, or were silent, with the batch alone on them.
+    int breaks;
+
+    /// The endpoint's words if the batch goes to the dead letters at its next turn; null while it goes to the endpoint.
     @Nullable
-    TenantId sentAloneFor() {
-        return sentAloneFor;
-    }
+    String finalRefusal;
+
+    private @Nullable Long firstRefusalNanos;
+    private @Nullable Long firstBreakNanos;
 
     /// Notes that the endpoint has refused a stream with the batch in flight.
     void refused(long now) {
-        if (!isRefused) {
-            isRefused = true;
-            refusedSinceNanos = now;
-        }
+        firstRefusalNanos = Objects.requireNonNullElse(firstRefusalNanos, now);
     }
 
-    boolean isRefused() {
-        return isRefused;
-    }
-
-    /// The time of the first refusal.
-    long refusedSinceNanos() {
-        return refusedSinceNanos;
-    }
-
-    /// Counts a refusal of the batch when it was sent alone.
-    void countRefusal() {
-        refusals++;
-    }
-
-    /// Treats the batch as one that was refused at least so often.
-    void assumeRefusals(int least) {
-        refusals = Math.max(refusals, least);
-    }
-
-    int refusals() {
-        return refusals;
+    /// The time since the first refusal; 0 if there was none.
+    long nanosSinceRefusal(long now) {
+        return firstRefusalNanos == null ? 0 : now - firstRefusalNanos;
     }
 
     /// Notes that a stream broke with the batch in flight, and that the batch may be the reason.
     void broke(long now) {
-        if (!mayBreakStreams) {
-            mayBreakStreams = true;
-            breaksSinceNanos = now;
-        }
+        firstBreakNanos = Objects.requireNonNullElse(firstBreakNanos, now);
     }
 
-    /// The time of the first such break.
-    long breaksSinceNanos() {
-        return breaksSinceNanos;
-    }
-
-    /// Counts a stream that broke, or was silent, with the batch alone on it.
-    void countBreak() {
-        breaks++;
-    }
-
-    int breaks() {
-        return breaks;
-    }
-
-    /// Sends the batch to the dead letters at its next turn, instead of to the endpoint.
-    ///
-    /// @param why the endpoint's words
-    void giveUp(String why) {
-        finalRefusal = why;
-    }
-
-    /// Undoes [#giveUp].
-    void tryAgain() {
-        finalRefusal = null;
-    }
-
-    /// The reason of [#giveUp]; null while the batch goes to the endpoint.
-    @Nullable
-    String finalRefusal() {
-        return finalRefusal;
+    /// The time since the first such break; 0 if there was none.
+    long nanosSinceBreak(long now) {
+        return firstBreakNanos == null ? 0 : now - firstBreakNanos;
     }
 }

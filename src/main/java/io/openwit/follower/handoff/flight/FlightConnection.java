@@ -15,21 +15,20 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettySslContextChannelCredentials;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
-import io.openwit.base.model.Signal;
 import io.openwit.base.net.GrpcChannels;
 import io.openwit.base.net.Proxies.Via;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.base.tls.TlsFailure;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
-import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
+import io.openwit.wire.flight.FlightPut;
 import io.openwit.wire.flight.JoinedMessages;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Logger;
@@ -56,10 +55,7 @@ final class FlightConnection implements AutoCloseable {
     /// HTTP/2 passes no more than the high mark to the socket in one write. Netty's default is 64 KiB.
     private static final WriteBufferWaterMark SOCKET_WRITES = new WriteBufferWaterMark(512 << 10, 1 << 20);
 
-    private final FlightEndpoint endpoint;
-    private final boolean isInside;
-    private final Optional<Path> tokenFile;
-    private final Acknowledge acknowledge;
+    final HandoffConfig config;
     private final ManagedChannel channel;
 
     FlightConnection(HandoffConfig config) {
@@ -72,10 +68,7 @@ final class FlightConnection implements AutoCloseable {
 
     /// @param newChannel to the endpoint; owned by this from now on
     FlightConnection(HandoffConfig config, ManagedChannel newChannel) {
-        endpoint = config.endpoint();
-        isInside = config.inside().isPresent();
-        tokenFile = isInside ? Optional.empty() : config.tokenFile();
-        acknowledge = config.acknowledge();
+        this.config = config;
         channel = newChannel;
     }
 
@@ -108,19 +101,16 @@ final class FlightConnection implements AutoCloseable {
     /// @throws IOException the token file cannot be read
     Metadata headers() throws IOException {
         Metadata headers = new Metadata();
-        if (tokenFile.isPresent()) {
+        Optional<Path> tokenFile = config.tokenFile();
+        if (tokenFile.isPresent() && config.inside().isEmpty()) {
             headers.put(AUTHORIZATION, "Bearer " + Files.readString(tokenFile.get(), UTF_8).strip());
         }
         return headers;
     }
 
-    /// Opens a stream.
-    ///
-    /// @param events takes what the endpoint says on the stream
-    /// @param news called by gRPC's threads when there may be something to do
-    <B> PutStream<B> open(Metadata headers, Signal signal, Queue<PutStream.Event<B>> events, Runnable news) {
-        PutCall call = isInside ? new PutCall.InProcess(channel, PUT) : new PutCall.OverNetwork(channel, PUT);
-        return new PutStream<>(call, headers, signal, acknowledge, events, news);
+    /// The call for a new [PutStream].
+    ClientCall<InputStream, byte[]> newPut() {
+        return channel.newCall(FlightPut.JOINED, PUT);
     }
 
     /// How a question has ended.
@@ -170,7 +160,7 @@ final class FlightConnection implements AutoCloseable {
         channel.shutdownNow();
         try {
             if (!channel.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
-                LOG.warning("connection to storage is slow to end: endpoint=" + endpoint);
+                LOG.warning("connection to storage is slow to end: endpoint=" + config.endpoint());
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();

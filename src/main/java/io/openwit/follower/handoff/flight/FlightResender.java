@@ -54,7 +54,7 @@ public final class FlightResender implements Resender {
     public FlightResender(HandoffConfig config, Clocks clocks) throws IOException {
         this.config = config;
         this.clocks = clocks;
-        sentRows = new SentRows(config.compression(), config.inside());
+        sentRows = new SentRows(config);
         endpoint = config.endpoint().toString();
         connection = new FlightConnection(config);
         headers = connection.headers();
@@ -129,8 +129,8 @@ public final class FlightResender implements Resender {
 
     private PutStream<Sent> readyStream(Signal signal) throws IOException, InterruptedException {
         while (true) {
-            PutStream<Sent> stream =
-                    streams.computeIfAbsent(signal, _ -> connection.open(headers, signal, events, wakeup::wake));
+            PutStream<Sent> stream = streams.computeIfAbsent(
+                    signal, _ -> new PutStream<>(connection, headers, signal, events, wakeup::wake));
             await(() -> stream.ready() || streams.get(signal) != stream);
             if (streams.get(signal) == stream) {
                 return stream;

@@ -9,7 +9,6 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.Backlog;
-import io.openwit.follower.handoff.DeliveryWindow;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffWire;
@@ -18,8 +17,8 @@ import io.openwit.follower.handoff.SetAside;
 import io.openwit.follower.handoff.flight.Outbox.Prepared;
 import io.openwit.wal.Follower;
 import io.openwit.wal.Frame;
+import io.openwit.wire.flight.SenderEpoch;
 import java.io.IOException;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
@@ -57,10 +56,8 @@ public final class FlightWire implements HandoffWire {
     private static final long MAX_HELD_NANOS = 1_000_000_000L;
 
     private final Backlog<FlightDelivery> backlog;
-    private final DeliveryWindow<FlightDelivery> window;
     private final Refusals refusals;
     private final Lanes lanes;
-    private final BatchMessages messages;
     private final Outbox outbox;
 
     /// New batches to read ahead for those that were sent.
@@ -85,38 +82,22 @@ public final class FlightWire implements HandoffWire {
             RandomGenerator random,
             Telemetry telemetry) {
         Recipient storage = new Recipient.Storage(config.endpoint().toString(), share);
-        Backlog<FlightDelivery> backlog = new Backlog<>(follower, storage, config.maxBatches(), letters, letterThreads);
-        HandoffWire wire = new FlightWire(config, backlog, sender, senderEpoch, clocks, random, telemetry);
-        return new Handoff(backlog, wire, Optional.empty(), clocks, random, telemetry);
+        Backlog<FlightDelivery> backlog = new Backlog<>(
+                follower, storage, config.maxBatches(), letters, letterThreads, clocks, random, telemetry);
+        return new Handoff(backlog, new FlightWire(config, backlog, new SenderEpoch(sender, senderEpoch)));
     }
 
-    public FlightWire(
-            HandoffConfig config,
-            Backlog<FlightDelivery> backlog,
-            NodeId sender,
-            long senderEpoch,
-            Clocks clocks,
-            RandomGenerator random,
-            Telemetry telemetry) {
-        this(config, new FlightConnection(config), backlog, sender, senderEpoch, clocks, random, telemetry);
+    /// @param start the present start of this node
+    public FlightWire(HandoffConfig config, Backlog<FlightDelivery> backlog, SenderEpoch start) {
+        this(new FlightConnection(config), backlog, start);
     }
 
     /// @param connection to the endpoint; owned by this from now on
-    FlightWire(
-            HandoffConfig config,
-            FlightConnection connection,
-            Backlog<FlightDelivery> backlog,
-            NodeId sender,
-            long senderEpoch,
-            Clocks clocks,
-            RandomGenerator random,
-            Telemetry telemetry) {
+    FlightWire(FlightConnection connection, Backlog<FlightDelivery> backlog, SenderEpoch start) {
         this.backlog = backlog;
-        window = backlog.window();
-        refusals = new Refusals(backlog, clocks, random, telemetry);
-        lanes = new Lanes(config, connection, backlog, refusals, sender, clocks.monotonicNanos(), random, telemetry);
-        messages = new BatchMessages(sender, senderEpoch, new SentRows(config.compression(), config.inside()));
-        outbox = new Outbox(backlog, messages, lanes, refusals, telemetry);
+        refusals = new Refusals(backlog);
+        lanes = new Lanes(connection, backlog, refusals, start.sender());
+        outbox = new Outbox(backlog, new SentRows(connection.config), start, lanes, refusals);
     }
 
     @Override
@@ -134,10 +115,10 @@ public final class FlightWire implements HandoffWire {
         } finally {
             lanes.flush();
         }
-        if (!window.full()) {
+        if (!backlog.window.full()) {
             refusals.blockedBy(null);
         } else if (outbox.prepared() == null && lanes.areIdle()) {
-            refusals.blockedBy(window.oldest());
+            refusals.blockedBy(backlog.window.oldest());
         }
         return worked;
     }
@@ -183,7 +164,7 @@ public final class FlightWire implements HandoffWire {
     }
 
     private boolean isFlooded() {
-        return backlog.follower().unreadBytes() > FLOOD_BYTES;
+        return backlog.follower.unreadBytes() > FLOOD_BYTES;
     }
 
     @Override
@@ -222,7 +203,7 @@ public final class FlightWire implements HandoffWire {
 
     @Override
     public void committed() {
-        messages.settled(window.lastStored());
+        outbox.committed();
     }
 
     @Override
@@ -232,7 +213,7 @@ public final class FlightWire implements HandoffWire {
             result.complete(SetAside.LEAVING);
             return;
         }
-        String why = SetAside.reason(delivery.history.finalRefusal());
+        String why = SetAside.reason(delivery.history.finalRefusal);
         outbox.giveUp(waiting.lane(), delivery, frame, BatchLetter.SET_ASIDE, why, result);
     }
 
@@ -245,7 +226,7 @@ public final class FlightWire implements HandoffWire {
 
     /// Lets a batch wait in its lane again, unless it is being written to the dead letters.
     private FlightDelivery recall(BatchId batch) {
-        FlightDelivery delivery = requireNonNull(window.find(batch));
+        FlightDelivery delivery = requireNonNull(backlog.window.find(batch));
         outbox.putBack();
         if (delivery.state() instanceof FlightDelivery.InFlight) {
             lanes.recall(delivery);

@@ -11,7 +11,6 @@ import io.openwit.base.telemetry.SpanAttribute;
 import io.openwit.base.telemetry.Stage;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.Backlog;
-import io.openwit.follower.handoff.DeliveryWindow;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.follower.handoff.flight.FlightDelivery.InFlight;
@@ -25,8 +24,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 
 /// The lanes to one endpoint. Opens their streams, sends batches, hears the answers, and breaks off streams that are
 /// silent. When a stream ends, the batches that were in flight on it wait in a [Lane] again.
@@ -51,13 +48,11 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
     private final String endpoint;
     private final String keys;
     private final FlightConnection connection;
-    private final DeliveryWindow<FlightDelivery> window;
     private final Refusals refusals;
-    private final String follower;
+    private final Backlog<FlightDelivery> backlog;
     private final Telemetry telemetry;
 
     private final ConcurrentLinkedQueue<PutStream.Event<FlightDelivery>> events = new ConcurrentLinkedQueue<>();
-    private final Runnable news;
     private final Map<Signal, Lane> usual = new EnumMap<>(Signal.class);
     private final Map<Signal, Lane> alone = new EnumMap<>(Signal.class);
 
@@ -85,35 +80,25 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
 
     /// @param connection to the endpoint; owned by this from now on
     /// @param sender this node
-    /// @param nowNanos the monotonic clock
-    Lanes(
-            HandoffConfig config,
-            FlightConnection connection,
-            Backlog<FlightDelivery> backlog,
-            Refusals refusals,
-            NodeId sender,
-            long nowNanos,
-            RandomGenerator random,
-            Telemetry telemetry) {
-        this.config = config;
+    Lanes(FlightConnection connection, Backlog<FlightDelivery> backlog, Refusals refusals, NodeId sender) {
         this.connection = connection;
-        window = backlog.window();
-        keys = backlog.recipient().flightKeys();
+        this.backlog = backlog;
         this.refusals = refusals;
-        follower = backlog.follower().name();
-        this.telemetry = telemetry;
-        news = backlog::news;
+        config = connection.config;
+        keys = backlog.recipient.flightKeys();
+        telemetry = backlog.telemetry;
         endpoint = config.endpoint().toString();
+        long nowNanos = backlog.clocks.monotonicNanos();
         connectingSinceNanos = nowNanos;
         usedAtNanos = nowNanos;
         renewedAtNanos = nowNanos;
         for (Signal signal : Signal.values()) {
-            usual.put(signal, new Lane(signal, false, random, nowNanos));
-            alone.put(signal, new Lane(signal, true, random, nowNanos));
+            usual.put(signal, new Lane(signal, false, backlog.random, nowNanos));
+            alone.put(signal, new Lane(signal, true, backlog.random, nowNanos));
         }
         lanes.addAll(alone.values());
         lanes.addAll(usual.values());
-        failures = new StreamFailures(config, backlog.recipient(), lanes, alone, refusals, sender, telemetry);
+        failures = new StreamFailures(config, backlog, this, refusals, sender);
     }
 
     /// The lanes for batches that are sent alone come first.
@@ -164,8 +149,8 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
         boolean heard = false;
         for (PutStream.Event<FlightDelivery> event = events.poll(); event != null; event = events.poll()) {
             heard = true;
-            BatchStream stream = find(event.stream());
-            if (stream != null) { // else this stream was given up before
+            BatchStream stream = (BatchStream) event.stream();
+            if (stream.lane.streams().contains(stream)) { // else this stream was given up before
                 usedAtNanos = now;
                 hear(stream, event, now);
             }
@@ -173,21 +158,10 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
         return heard;
     }
 
-    private @Nullable BatchStream find(PutStream<FlightDelivery> call) {
-        for (Lane lane : lanes) {
-            for (BatchStream stream : lane.streams()) {
-                if (stream.call() == call) {
-                    return stream;
-                }
-            }
-        }
-        return null;
-    }
-
     private void hear(BatchStream stream, PutStream.Event<FlightDelivery> event, long now) {
         List<FlightDelivery> taken;
         try {
-            taken = stream.call().taken(event);
+            taken = stream.taken(event);
         } catch (IOException e) {
             count("unknown_answer");
             breakOff(stream, now, e.getMessage() + noAnswers());
@@ -207,10 +181,10 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
         endTransfer(delivery, "");
         delivery.moveTo(new FlightDelivery.Stored());
         count("answered");
-        telemetry.followed(follower, delivery.id, delivery.arrivalNanos);
+        telemetry.followed(backlog.follower.name(), delivery.id, delivery.arrivalNanos);
         refusals.taken(stream.lane.signal, delivery, now);
         failures.taken();
-        window.slide();
+        backlog.window.slide();
     }
 
     private void hearEnd(BatchStream stream, Status status, long now) {
@@ -274,7 +248,7 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
                     + ", but one that was sent " + limit.toMillis() + " ms later");
         } else if (silent > limit.toNanos()) {
             if (stream.inFlight().isEmpty() && stream.sent() > 0) {
-                stream.call().cancel("the stream was ended and its end was not answered");
+                stream.cancel("the stream was ended and its end was not answered");
                 stream.lane.closed(stream);
             } else {
                 breakOff(stream, now, "it has been silent for " + limit.toMillis() + " ms"
@@ -290,7 +264,7 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
 
     private void breakOff(BatchStream stream, long now, String why) {
         Lane lane = stream.lane;
-        stream.call().cancel(why);
+        stream.cancel(why);
         boolean connected = stream.sent() > 0;
         if (!connected && lane.trouble().isEmpty()) {
             connectingSinceNanos = now;
@@ -318,7 +292,7 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
             for (BatchStream stream : List.copyOf(lane.streams())) {
                 stream.finish(now);
                 lane.closed(stream);
-                retired.add(new Retired(stream.call(), now));
+                retired.add(new Retired(stream, now));
             }
         }
         connection.connectAnew();
@@ -339,7 +313,7 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
             for (BatchStream stream : List.copyOf(lane.streams())) {
                 if (stream.inFlight().contains(delivery)) {
                     String why = "batch " + delivery.id + " is set aside";
-                    stream.call().cancel(why);
+                    stream.cancel(why);
                     lane.closed(stream);
                     stream.inFlight().forEach(sent -> {
                         endTransfer(sent, why);
@@ -367,7 +341,7 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
         }
         rested = false;
         usedAtNanos = now;
-        lane.opened(new BatchStream(lane, connection.open(headers, lane.signal, events, news), now));
+        lane.opened(new BatchStream(connection, headers, lane, events, backlog::news, now));
     }
 
     /// Whether nothing is in flight, and nothing may be sent at once.
@@ -417,7 +391,7 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
     void flush() {
         for (Lane lane : lanes) {
             for (BatchStream stream : lane.streams()) {
-                stream.call().flush();
+                stream.flush();
             }
         }
     }
@@ -442,7 +416,7 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
     @Override
     public void close() {
         for (Lane lane : lanes) {
-            lane.streams().forEach(stream -> stream.call().cancel("the sender is stopping"));
+            lane.streams().forEach(stream -> stream.cancel("the sender is stopping"));
         }
         connection.close();
     }

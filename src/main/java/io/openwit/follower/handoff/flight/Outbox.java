@@ -10,13 +10,14 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.Backlog;
 import io.openwit.follower.handoff.BatchReader;
 import io.openwit.follower.handoff.ChosenRows;
-import io.openwit.follower.handoff.DeliveryWindow;
-import io.openwit.follower.handoff.LetterWriter;
 import io.openwit.follower.handoff.Recipient;
 import io.openwit.follower.handoff.Recipient.Result;
 import io.openwit.follower.handoff.SetAside;
 import io.openwit.wal.Frame;
+import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.SenderEpoch;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -40,36 +41,30 @@ final class Outbox {
 
     private final Backlog<FlightDelivery> backlog;
     private final BatchReader reader;
-    private final DeliveryWindow<FlightDelivery> window;
     private final Recipient recipient;
-    private final LetterWriter letters;
-    private final BatchMessages messages;
+    private final SentRows sentRows;
+    private final SenderEpoch start;
     private final Lanes lanes;
     private final Refusals refusals;
-    private final Telemetry telemetry;
 
     private final FairTurns turns = new FairTurns();
     private @Nullable Prepared prepared;
     private boolean passedOver;
 
+    /// The batch that the next messages name in [BatchMetadata#settled].
+    private Optional<FlightDelivery> settled = Optional.empty();
+
     /// A batch that is read and ready to be sent.
     record Prepared(FlightDelivery delivery, Lane lane, OutgoingBatch messages, int bytes, long sinceNanos) {}
 
-    Outbox(
-            Backlog<FlightDelivery> backlog,
-            BatchMessages messages,
-            Lanes lanes,
-            Refusals refusals,
-            Telemetry telemetry) {
+    Outbox(Backlog<FlightDelivery> backlog, SentRows sentRows, SenderEpoch start, Lanes lanes, Refusals refusals) {
         this.backlog = backlog;
-        reader = backlog.reader();
-        window = backlog.window();
-        recipient = backlog.recipient();
-        letters = backlog.letters();
-        this.messages = messages;
+        reader = backlog.reader;
+        recipient = backlog.recipient;
+        this.sentRows = sentRows;
+        this.start = start;
         this.lanes = lanes;
         this.refusals = refusals;
-        this.telemetry = telemetry;
     }
 
     /// The batch that is ready to be sent; null if there is none.
@@ -110,6 +105,11 @@ final class Outbox {
         }
     }
 
+    /// Called after the follower's position was forced.
+    void committed() {
+        settled = Optional.ofNullable(backlog.window.lastStored());
+    }
+
     /// Whether batches that go elsewhere were read since the last call. There may be more batches behind them.
     boolean takePassedOver() {
         boolean before = passedOver;
@@ -120,7 +120,7 @@ final class Outbox {
     private @Nullable Prepared prepareWaiting(long now) throws IOException {
         for (Lane lane : lanes.inTurn(now)) {
             FlightDelivery due = lane.firstDue(now);
-            if (due == null || !(due.history.finalRefusal() == null ? hasStream(lane, now) : letters.hasRoom())) {
+            if (due == null || !(due.history.finalRefusal == null ? hasStream(lane, now) : backlog.letters.hasRoom())) {
                 continue;
             }
             Frame frame = reader.again(due);
@@ -128,7 +128,7 @@ final class Outbox {
                 lose(lane, due);
                 continue;
             }
-            String refusal = due.history.finalRefusal();
+            String refusal = due.history.finalRefusal;
             if (refusal != null) {
                 giveUp(lane, due, frame, BatchLetter.TRANSFER, refusal, new CompletableFuture<>());
                 continue;
@@ -231,9 +231,9 @@ final class Outbox {
     ///
     /// @return null if no row is selected, or if the rows cannot be opened and move to the dead letters
     private @Nullable Prepared prepare(Lane lane, FlightDelivery delivery, Frame frame, long now) throws IOException {
-        try (Telemetry.Timing _ = telemetry
+        try (Telemetry.Timing _ = backlog.telemetry
                 .begin(Stage.PLAN)
-                .in(telemetry.spans().batch(delivery.origin, delivery.id, lane.signal))
+                .in(backlog.telemetry.spans().batch(delivery.origin, delivery.id, lane.signal))
                 .with(SpanAttribute.SIGNAL, lane.signal.label())) {
             ChosenRows rows = reader.lend(frame, recipient.selection());
             if (delivery.rows == 0) {
@@ -245,17 +245,18 @@ final class Outbox {
                 reader.release();
                 passedOver = true;
                 lane.take(delivery, new FlightDelivery.Skipped());
-                window.slide();
+                backlog.window.slide();
                 return null;
             }
-            OutgoingBatch outgoing = messages.of(frame, rows);
+            BatchMetadata metadata = new BatchMetadata(
+                    delivery.id, delivery.tenant, lane.signal, rows.count(), Optional.of(start.sender()), start.epoch(),
+                    settled.map(batch -> batch.id), frame.origin(), settled.flatMap(batch -> batch.origin));
+            OutgoingBatch outgoing = sentRows.messages(rows.sealed(), metadata);
             lane.take(delivery, new FlightDelivery.Held());
-            if (lane.isAlone) {
-                delivery.history.sentAlone(frame.header().tenant());
-            }
+            delivery.history.wasSentAlone |= lane.isAlone;
             return new Prepared(delivery, lane, outgoing, outgoing.bytes(), now);
         } catch (MalformedBatchException e) {
-            if (letters.hasRoom()) {
+            if (backlog.letters.hasRoom()) {
                 String why = "its rows cannot be opened, and were not sent: " + e.getMessage();
                 giveUp(lane, delivery, frame, BatchLetter.READ, why, new CompletableFuture<>());
             } else {
@@ -280,13 +281,13 @@ final class Outbox {
             leave(delivery, result);
             return;
         }
-        letters.write(refusals.letter(delivery, frame, rows.count(), stage, why), rows.sealed(), (whyNot, now) -> {
+        long ageNanos = delivery.history.nanosSinceRefusal(backlog.clocks.monotonicNanos());
+        backlog.writeLetter(frame, rows, stage, why, ageNanos, (whyNot, now) -> {
             if (whyNot.isEmpty()) {
                 lanes.count("failed");
-                recipient.count(lane.signal, Result.REFUSED, rows.count());
                 leave(delivery, result);
             } else {
-                delivery.history.assumeRefusals(Refusals.MAX_REFUSALS);
+                delivery.history.refusals = Math.max(delivery.history.refusals, Refusals.MAX_REFUSALS);
                 refusals.postpone(lanes.alone(lane.signal), delivery, why, whyNot, now);
                 result.complete(new SetAside.Refused(whyNot));
             }
@@ -296,7 +297,7 @@ final class Outbox {
     private void leave(FlightDelivery delivery, CompletableFuture<SetAside> result) {
         refusals.settle(delivery);
         delivery.moveTo(new FlightDelivery.Skipped());
-        window.slide();
+        backlog.window.slide();
         result.complete(new SetAside.Done());
     }
 
@@ -306,6 +307,6 @@ final class Outbox {
                 + delivery.position + " endpoint=" + recipient.endpoint());
         lanes.count("lost");
         lane.take(delivery, new FlightDelivery.Skipped());
-        window.slide();
+        backlog.window.slide();
     }
 }

@@ -5,7 +5,7 @@ import io.openwit.wire.flight.FlightWriter;
 import io.openwit.wire.flight.WholeBatch;
 import java.nio.ByteBuffer;
 
-/// A batch in the form in which a [PutCall] sends it.
+/// A batch in the form in which a [PutStream] sends it.
 sealed interface OutgoingBatch {
     /// The size of its messages.
     int bytes();

@@ -6,9 +6,15 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.openwit.base.model.Signal;
+import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.flight.FlightMessage;
+import io.openwit.wire.flight.FlightPut;
+import io.openwit.wire.flight.FlightWriter;
+import io.openwit.wire.flight.JoinedMessages;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,7 +28,7 @@ import java.util.SequencedMap;
 /// [#taken] what it means. That thread owns everything else in here.
 ///
 /// @param <B> what the owner keeps of a batch while it is in flight
-final class PutStream<B> {
+class PutStream<B> {
     /// Answers that may wait in the queue. gRPC asks the endpoint for more when some are taken.
     static final int MAX_WAITING_ANSWERS = 1024;
 
@@ -41,8 +47,13 @@ final class PutStream<B> {
     }
 
     private final Signal signal;
-    private final Acknowledge acknowledge;
-    private final PutCall call;
+    private final HandoffConfig config;
+    private final ClientCall<InputStream, byte[]> call;
+
+    /// Gathers the bytes for the network. The storage of this process gets each message as an object instead.
+    private final JoinedMessages joined;
+
+    private final FlightWriter writer;
 
     /// By batch id, in the order in which the batches were sent.
     private final SequencedMap<String, B> inFlight = new LinkedHashMap<>();
@@ -55,18 +66,15 @@ final class PutStream<B> {
 
     /// Opens the stream.
     ///
+    /// @param events takes what the endpoint says on the stream
     /// @param news called by gRPC's threads after an event, and when [#ready] becomes true
-    PutStream(
-            PutCall call,
-            Metadata headers,
-            Signal signal,
-            Acknowledge acknowledge,
-            Queue<Event<B>> events,
-            Runnable news) {
+    PutStream(FlightConnection connection, Metadata headers, Signal signal, Queue<Event<B>> events, Runnable news) {
         this.signal = signal;
-        this.acknowledge = acknowledge;
-        this.call = call;
-        call.grpc().start(
+        config = connection.config;
+        call = connection.newPut();
+        joined = new JoinedMessages(call::sendMessage);
+        writer = new FlightWriter(joined);
+        call.start(
                 new ClientCall.Listener<>() {
                     @Override
                     public void onMessage(byte[] appMetadata) {
@@ -86,12 +94,12 @@ final class PutStream<B> {
                     }
                 },
                 headers);
-        call.grpc().request(MAX_WAITING_ANSWERS);
+        call.request(MAX_WAITING_ANSWERS);
     }
 
     /// Whether a message would go to the network soon.
     boolean ready() {
-        return call.grpc().isReady();
+        return call.isReady();
     }
 
     /// Sends a batch, and the schema before the first one. Its last bytes may wait for [#flush].
@@ -99,18 +107,29 @@ final class PutStream<B> {
     /// @param messages borrowed until this returns
     void send(String id, B batch, OutgoingBatch messages) {
         if (sent == 0) {
-            // Flight takes the schema message's flatbuffer without its marker and length.
-            ByteBuffer schema = ByteBuffer.wrap(Schemas.schemaMessage(signal));
-            call.sendSchema(signal.label(), schema.slice(8, schema.remaining() - 8));
+            sendSchema();
         }
         sent++;
         inFlight.put(id, batch);
-        call.send(messages);
+        switch (messages) {
+            case OutgoingBatch.Messages parts -> parts.writeTo(writer);
+            case OutgoingBatch.Whole whole -> call.sendMessage(FlightPut.METHOD.streamRequest(whole.batch()));
+        }
+    }
+
+    private void sendSchema() {
+        // Flight takes the schema message's flatbuffer without its marker and length.
+        ByteBuffer header = ByteBuffer.wrap(Schemas.schemaMessage(signal)).position(8);
+        if (config.inside().isPresent()) {
+            call.sendMessage(FlightPut.METHOD.streamRequest(FlightMessage.schema(signal.label(), header)));
+        } else {
+            writer.schema(signal.label(), header);
+        }
     }
 
     /// Passes the bytes that wait to gRPC. The owner calls this before it waits for anything.
     void flush() {
-        call.flush();
+        joined.flush();
     }
 
     /// Finds out which batches the endpoint has, and forgets them. With [Acknowledge#PER_BATCH] a PutResult names one.
@@ -121,13 +140,13 @@ final class PutStream<B> {
         return switch (event) {
             case Event.Answered<B>(_, byte[] appMetadata) -> {
                 if (++takenAnswers == ANSWERS_PER_REQUEST) {
-                    call.grpc().request(takenAnswers);
+                    call.request(takenAnswers);
                     takenAnswers = 0;
                 }
-                yield acknowledge == Acknowledge.PER_STREAM ? List.of() : List.of(answered(appMetadata));
+                yield config.acknowledge() == Acknowledge.PER_STREAM ? List.of() : List.of(answered(appMetadata));
             }
             case Event.Ended<B>(_, Status status) -> {
-                if (!status.isOk() || !finishing || acknowledge == Acknowledge.PER_BATCH) {
+                if (!status.isOk() || !finishing || config.acknowledge() == Acknowledge.PER_BATCH) {
                     yield List.of();
                 }
                 List<B> all = List.copyOf(inFlight.values());
@@ -162,8 +181,8 @@ final class PutStream<B> {
     void finish() {
         if (!finishing) {
             finishing = true;
-            call.flush();
-            call.grpc().halfClose();
+            joined.flush();
+            call.halfClose();
         }
     }
 
@@ -172,6 +191,7 @@ final class PutStream<B> {
     }
 
     void cancel(String why) {
-        call.cancel(why);
+        joined.discard();
+        call.cancel(why, null);
     }
 }

@@ -1,27 +1,20 @@
 package io.openwit.follower.handoff.flight;
 
 import io.grpc.Status;
-import io.openwit.base.deadletter.BatchLetter;
 import io.openwit.base.model.Backoff;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.Backlog;
-import io.openwit.follower.handoff.LetterWriter;
 import io.openwit.follower.handoff.Recipient;
-import io.openwit.wal.Frame;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /// Decides what happens to a batch that the endpoint does not take although it was sent alone.
@@ -63,12 +56,8 @@ final class Refusals {
     /// A batch may crash the endpoint's process, so it is sent less and less often.
     private static final Backoff AFTER_BREAKS = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(2));
 
+    private final Backlog<?> backlog;
     private final Recipient recipient;
-    private final int maxBatches;
-    private final LetterWriter letters;
-    private final Clocks clocks;
-    private final RandomGenerator random;
-    private final Telemetry telemetry;
 
     /// Batches that were not taken when they were sent alone, and that are sent again.
     private final Set<BatchId> stuck = new TreeSet<>();
@@ -103,13 +92,9 @@ final class Refusals {
     /// @param isProven whether the endpoint has refused a batch for good, and took others meanwhile
     private record Suspicion(long refusedAtNanos, int taken, boolean isProven) {}
 
-    Refusals(Backlog<?> backlog, Clocks clocks, RandomGenerator random, Telemetry telemetry) {
-        recipient = backlog.recipient();
-        maxBatches = backlog.window().limit();
-        letters = backlog.letters();
-        this.clocks = clocks;
-        this.random = random;
-        this.telemetry = telemetry;
+    Refusals(Backlog<?> backlog) {
+        this.backlog = backlog;
+        recipient = backlog.recipient;
     }
 
     /// Whether a stream that ends with this status was refused for its content. The other failures say nothing about a
@@ -127,15 +112,15 @@ final class Refusals {
     void taken(Signal signal, FlightDelivery delivery, long now) {
         takenAtNanos.put(signal, now);
         refusingSinceNanos = null;
-        TenantId tenant = delivery.history.sentAloneFor();
-        if (tenant != null) {
-            suspects.computeIfPresent(new Source(tenant, signal), (source, before) -> before.taken + 1 >= TAKEN_IN_A_ROW
+        if (delivery.history.wasSentAlone) {
+            Source source = new Source(delivery.tenant, signal);
+            suspects.computeIfPresent(source, (_, before) -> before.taken + 1 >= TAKEN_IN_A_ROW
                     ? null
                     : new Suspicion(before.refusedAtNanos, before.taken + 1, false));
         }
         settle(delivery);
         recipient.count(signal, Recipient.Result.SENT, delivery.rows);
-        letters.withdraw(delivery.id);
+        backlog.letters.withdraw(delivery.id);
     }
 
     /// Notes that a stream has failed for a reason that has nothing to do with its batches.
@@ -157,17 +142,16 @@ final class Refusals {
     /// @return whether the batch moves to the dead letters
     boolean refusedAlone(Signal signal, FlightDelivery delivery, long now) {
         refusedTogether(delivery, now);
-        delivery.history.countRefusal();
-        boolean isProven =
-                delivery.history.refusals() >= MAX_REFUSALS && hasTakenSince(delivery.history.refusedSinceNanos());
-        TenantId tenant = delivery.history.sentAloneFor();
-        if (tenant != null) {
-            Source source = new Source(tenant, signal);
+        delivery.history.refusals++;
+        boolean isProven = delivery.history.refusals >= MAX_REFUSALS
+                && hasTakenSince(now - delivery.history.nanosSinceRefusal(now));
+        if (delivery.history.wasSentAlone) {
+            Source source = new Source(delivery.tenant, signal);
             Suspicion before = suspects.remove(source);
             isProven |= before != null && before.isProven && !hasRefusedAllFor(PROBE_NANOS, now);
             suspects.put(source, new Suspicion(now, 0, isProven));
         }
-        return delivery.history.refusals() >= MAX_REFUSALS && (isProven || mayProbe(now));
+        return delivery.history.refusals >= MAX_REFUSALS && (isProven || mayProbe(now));
     }
 
     private boolean mayProbe(long now) {
@@ -195,9 +179,9 @@ final class Refusals {
     /// @return whether the batch is the reason: the endpoint has taken others of its signal meanwhile
     boolean broke(Signal signal, FlightDelivery delivery, long now) {
         delivery.history.broke(now);
-        delivery.history.countBreak();
+        delivery.history.breaks++;
         Long takenAt = takenAtNanos.get(signal);
-        return takenAt != null && takenAt - delivery.history.breaksSinceNanos() > 0;
+        return takenAt != null && now - takenAt < delivery.history.nanosSinceBreak(now);
     }
 
     /// Whether the endpoint refuses all batches at present, and may be faulty itself. Then most of them wait until it
@@ -224,12 +208,12 @@ final class Refusals {
     ///
     /// @param whyNot the reason why it does not move to the dead letters
     void postpone(Lane lane, FlightDelivery delivery, String why, String whyNot, long now) {
-        int before = Math.max(0, delivery.history.refusals() - 1);
-        long pause = Backoff.USUAL.randomPauseNanos(before, random);
-        if (delivery.history.refusals() >= MAX_REFUSALS) {
+        int before = Math.max(0, delivery.history.refusals - 1);
+        long pause = Backoff.USUAL.randomPauseNanos(before, backlog.random);
+        if (delivery.history.refusals >= MAX_REFUSALS) {
             pause = Math.max(pause, stuck.size() * PACE_NANOS);
         }
-        delivery.history.tryAgain();
+        delivery.history.finalRefusal = null;
         lane.awaitUntil(delivery, now + pause);
         stuck.add(delivery.id);
         raise(recipient + " refuses batch " + delivery.id + ": " + why + "; it stays in the WAL and is sent again, "
@@ -238,7 +222,7 @@ final class Refusals {
 
     /// Lets a batch wait that breaks its stream.
     void postponeBroken(Lane lane, FlightDelivery delivery, String why, long now) {
-        lane.awaitUntil(delivery, now + AFTER_BREAKS.randomPauseNanos(delivery.history.breaks() - 1, random));
+        lane.awaitUntil(delivery, now + AFTER_BREAKS.randomPauseNanos(delivery.history.breaks - 1, backlog.random));
         stuck.add(delivery.id);
         raise(recipient + " does not answer batch " + delivery.id + ", but takes others: " + why
                 + "; it stays in the WAL and is sent again; `openwit deadletter set-aside " + delivery.id
@@ -247,13 +231,14 @@ final class Refusals {
 
     private void raise(String what) {
         lastStuck = what;
+        int maxBatches = backlog.window.limit();
         String others = blocker.isEmpty()
                 ? "Others are delivered until the WAL is full, or " + maxBatches + " batches wait behind the oldest"
                 : "Delivery has stopped: " + maxBatches + " batches wait behind " + blocker
                         + ". Repair the endpoint, or make room for dead letters (`openwit deadletter redrive`,"
                         + " deadletter.max_bytes) and run `openwit deadletter set-aside " + blocker + "`";
         String count = ". Batches that wait like this: " + stuck.size() + ". ";
-        telemetry.alarms().raise(Alarm.BATCH_REFUSED, recipient.subject(), what + count + others);
+        backlog.telemetry.alarms().raise(Alarm.BATCH_REFUSED, recipient.subject(), what + count + others);
     }
 
     /// Notes whether delivery has stopped because the window is full of batches that wait for a refused one.
@@ -269,30 +254,10 @@ final class Refusals {
         }
     }
 
-    /// The letter for a batch that moves to the dead letters.
-    ///
-    /// @param stage as in [BatchLetter]
-    BatchLetter letter(FlightDelivery delivery, Frame frame, int rows, String stage, String why) {
-        FailureHistory history = delivery.history;
-        long sinceRefusal = history.isRefused() ? clocks.monotonicNanos() - history.refusedSinceNanos() : 0;
-        return new BatchLetter(
-                delivery.id,
-                frame.origin(),
-                frame.header().tenant(),
-                frame.header().signal(),
-                rows,
-                Instant.ofEpochSecond(0, clocks.wallNanos() - sinceRefusal),
-                stage,
-                recipient.endpoint(),
-                why,
-                0,
-                0);
-    }
-
     /// Ends the alarm for a batch that the endpoint or the dead letters have.
     void settle(FlightDelivery delivery) {
         if (stuck.remove(delivery.id) && stuck.isEmpty()) {
-            telemetry.alarms().clear(Alarm.BATCH_REFUSED, recipient.subject());
+            backlog.telemetry.alarms().clear(Alarm.BATCH_REFUSED, recipient.subject());
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.openwit.follower.handoff.flight;
 
 import io.openwit.base.model.MalformedBatchException;
-import io.openwit.follower.handoff.HandoffConfig.Compression;
+import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.StorageInside;
 import io.openwit.wire.columnar.read.PlainRows;
 import io.openwit.wire.columnar.read.SealedMessages;
@@ -18,10 +18,9 @@ final class SentRows {
 
     private final Optional<StorageInside> inside;
 
-    /// @param inside the receiver, if it is in this process
-    SentRows(Compression compression, Optional<StorageInside> inside) {
-        this.inside = inside;
-        plain = switch (compression) {
+    SentRows(HandoffConfig config) {
+        inside = config.inside();
+        plain = switch (config.compression()) {
             case LZ4 -> null;
             case NONE -> new PlainRows();
         };

@@ -1,17 +1,14 @@
 package io.openwit.follower.handoff.flight;
 
-import static java.util.Objects.requireNonNull;
-
 import io.grpc.Status;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.handoff.Backlog;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.follower.handoff.Recipient;
 import java.util.List;
-import java.util.Map;
 
 /// Decides what happens to the batches that had no answer when their stream ended, and whether their lane pauses. The
 /// table in [FlightWire] shows the cases. Owned by the handoff's thread.
@@ -25,31 +22,20 @@ final class StreamFailures {
     private final Acknowledge acknowledge;
     private final String endpoint;
     private final Recipient recipient;
-    private final List<Lane> lanes;
-    private final Map<Signal, Lane> alone;
+    private final Lanes lanes;
     private final Refusals refusals;
     private final NodeId sender;
     private final Telemetry telemetry;
 
-    /// @param lanes all of them
-    /// @param alone those that send each batch alone
     /// @param sender this node
-    StreamFailures(
-            HandoffConfig config,
-            Recipient recipient,
-            List<Lane> lanes,
-            Map<Signal, Lane> alone,
-            Refusals refusals,
-            NodeId sender,
-            Telemetry telemetry) {
+    StreamFailures(HandoffConfig config, Backlog<?> backlog, Lanes lanes, Refusals refusals, NodeId sender) {
         acknowledge = config.acknowledge();
         endpoint = config.endpoint().toString();
-        this.recipient = recipient;
+        recipient = backlog.recipient;
         this.lanes = lanes;
-        this.alone = alone;
         this.refusals = refusals;
         this.sender = sender;
-        this.telemetry = telemetry;
+        telemetry = backlog.telemetry;
     }
 
     /// The endpoint has ended a stream.
@@ -78,11 +64,11 @@ final class StreamFailures {
     ///
     /// @param unanswered the batches that were in flight, at least one
     private void refused(Lane lane, List<FlightDelivery> unanswered, String why, long now) {
-        telemetry.metrics().handoffBatches.labelValues(endpoint, "refused").inc();
+        lanes.count("refused");
         if (lane.isAlone) {
             for (FlightDelivery delivery : unanswered) {
                 if (refusals.refusedAlone(lane.signal, delivery, now)) {
-                    delivery.history.giveUp(why);
+                    delivery.history.finalRefusal = why;
                     lane.await(delivery);
                 } else {
                     refusals.postpone(lane, delivery, why, "until the endpoint has refused it "
@@ -102,7 +88,7 @@ final class StreamFailures {
             // Most servers read a stream in order, so the refused batch is the first without an answer, or soon after
             // it.
             int suspects = acknowledge == Acknowledge.PER_STREAM ? unanswered.size() : Lane.MAX_ALONE_STREAMS;
-            unanswered.stream().limit(suspects).forEach(alone(lane.signal)::await);
+            unanswered.stream().limit(suspects).forEach(lanes.alone(lane.signal)::await);
             unanswered.stream().skip(suspects).forEach(lane::await);
         } else {
             unanswered.forEach(lane::await);
@@ -127,7 +113,7 @@ final class StreamFailures {
             for (FlightDelivery delivery : unanswered) {
                 if (mayBeAtFault) {
                     delivery.history.broke(now);
-                    alone(lane.signal).await(delivery);
+                    lanes.alone(lane.signal).await(delivery);
                 } else {
                     lane.await(delivery);
                 }
@@ -139,7 +125,7 @@ final class StreamFailures {
     /// Whether a batch may be the reason why streams of its lane break: several in a row have broken there. Then the
     /// batches in flight are sent alone.
     private boolean mayBeAtFault(Lane lane, FlightDelivery oldest) {
-        return lane.brokeAgainAt(oldest) && alone(lane.signal).waiting() < MAX_PROBED;
+        return lane.brokeAgainAt(oldest) && lanes.alone(lane.signal).waiting() < MAX_PROBED;
     }
 
     /// The endpoint cannot be used at present. The lane pauses.
@@ -164,9 +150,5 @@ final class StreamFailures {
             }
         }
         telemetry.alarms().clear(recipient.failing(), recipient.subject());
-    }
-
-    private Lane alone(Signal signal) {
-        return requireNonNull(alone.get(signal));
     }
 }

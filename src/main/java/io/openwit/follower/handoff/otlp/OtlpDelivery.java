@@ -1,7 +1,6 @@
 package io.openwit.follower.handoff.otlp;
 
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.Delivery;
 import io.openwit.wal.Frame;
 
@@ -18,11 +17,7 @@ public final class OtlpDelivery extends Delivery {
     /// The rows that the backend has not taken wait for the dead letters, or are being written there.
     record Leaving() implements State {}
 
-    /// @param isStored whether the backend has taken all rows that it was to get
-    record Done(boolean isStored) implements State {}
-
-    final TenantId tenant;
-    final Signal signal;
+    record Done() implements State {}
 
     /// When the batch arrived, or the time of its oldest log record if that is earlier. Nanoseconds since 1970.
     final long oldestNanos;
@@ -34,19 +29,12 @@ public final class OtlpDelivery extends Delivery {
 
     OtlpDelivery(Frame frame) {
         super(frame);
-        tenant = frame.header().tenant();
-        signal = frame.header().signal();
         oldestNanos = signal == Signal.LOGS ? Math.min(arrivalNanos, frame.header().minTime()) : arrivalNanos;
     }
 
     @Override
     public boolean isDone() {
         return state instanceof Done;
-    }
-
-    @Override
-    public boolean isStored() {
-        return state instanceof Done(boolean isStored) && isStored;
     }
 
     /// Changes the state, and ends the sending if there is one.

@@ -1,9 +1,7 @@
 package io.openwit.follower.handoff.otlp;
 
-import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.TenantId;
 import io.openwit.base.model.Wakeup;
 import io.openwit.follower.handoff.KeptBatch;
 import io.openwit.follower.handoff.Recipient;
@@ -221,7 +219,7 @@ public final class OtlpResender implements Resender {
         }
     }
 
-    private final class HeldBatch implements OwedBatch {
+    private final class HeldBatch extends Parcel {
         private final KeptBatch kept;
         private final Listener listener;
         private final BitSet taken = new BitSet();
@@ -239,6 +237,7 @@ public final class OtlpResender implements Resender {
         private boolean mayLackRows;
 
         HeldBatch(KeptBatch kept, Listener listener) {
+            super(kept.id(), Optional.empty(), kept.tenant(), kept.signal());
             this.kept = kept;
             this.listener = listener;
         }
@@ -251,38 +250,23 @@ public final class OtlpResender implements Resender {
         }
 
         @Override
-        public BatchId id() {
-            return kept.id();
-        }
-
-        @Override
-        public TenantId tenant() {
-            return kept.tenant();
-        }
-
-        @Override
-        public Signal signal() {
-            return kept.signal();
-        }
-
-        @Override
-        public boolean isOld() {
+        boolean isOld() {
             return true;
         }
 
         @Override
-        public ByteBuffer sealed() {
+        ByteBuffer sealed() {
             return kept.sealed().duplicate();
         }
 
         @Override
-        public BitSet wanted(SealedRows rows) {
+        BitSet wanted(SealedRows rows) {
             owed.set(0, rows.rows());
             return (BitSet) owed.clone();
         }
 
         @Override
-        public void sending(BitSet rows) {
+        void sending(BitSet rows) {
             int both = rows.cardinality() + unanswered.cardinality();
             unanswered.or(rows);
             int resent = both - unanswered.cardinality();
@@ -290,7 +274,7 @@ public final class OtlpResender implements Resender {
         }
 
         @Override
-        public void answered(BitSet rows, boolean isTaken) {
+        void answered(BitSet rows, boolean isTaken) {
             mayLackRows |= hasLastRejected;
             unanswered.andNot(rows);
             if (isTaken && !hasLastRejected) {
@@ -298,26 +282,26 @@ public final class OtlpResender implements Resender {
             }
             if (hasLastRejectedAll) {
                 isRejection = true;
-                refusal = endpoint + " rejects rows of batch " + id() + ": " + rejection;
+                refusal = endpoint + " rejects rows of batch " + id + ": " + rejection;
             } else if (isTaken) {
                 taken.or(rows);
             }
         }
 
         @Override
-        public void finished(BitSet refused, String why) {
-            refusedRows += refused.cardinality();
-            if (!refused.isEmpty()) {
+        void finished(int refused, String why) {
+            refusedRows += refused;
+            if (refused > 0) {
                 isRejection = false;
-                refusal = endpoint + " refuses " + refused.cardinality() + " rows of batch " + id() + ": " + why;
+                refusal = endpoint + " refuses " + refused + " rows of batch " + id + ": " + why;
             }
             finished.add(this);
         }
 
         @Override
-        public void unreadable(String why) {
+        void unreadable(String why) {
             isRejection = false;
-            refusal = "batch " + id() + ": " + why;
+            refusal = "batch " + id + ": " + why;
             finished.add(this);
         }
     }

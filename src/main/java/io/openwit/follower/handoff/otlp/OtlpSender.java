@@ -128,13 +128,12 @@ final class OtlpSender implements AutoCloseable {
     }
 
     /// Adds a batch behind all others.
-    Parcel add(OwedBatch batch, long now) {
-        RowQueue.Key key = new RowQueue.Key(separatesTenants ? batch.tenant() : TenantId.DEFAULT, batch.signal());
+    void add(Parcel batch, long now) {
+        RowQueue.Key key = new RowQueue.Key(separatesTenants ? batch.tenant : TenantId.DEFAULT, batch.signal);
         RowQueue queue = active.computeIfAbsent(
                 key, _ -> Objects.requireNonNullElseGet(idle.remove(key), () -> new RowQueue(key, now)));
-        Parcel parcel = new Parcel(batch, parcels++);
-        queue.fresh.addLast(parcel);
-        return parcel;
+        batch.sequence = parcels++;
+        queue.fresh.addLast(batch);
     }
 
     // --- requests
@@ -211,10 +210,10 @@ final class OtlpSender implements AutoCloseable {
             act(new Request(queue, rows, bytes, isProbe, now, _ -> {}), known.get(), now);
             return;
         }
-        rows.pieces().forEach(piece -> piece.parcel().batch.sending(piece.rows()));
+        rows.pieces().forEach(piece -> piece.parcel().sending(piece.rows()));
         Consumer<Reply> told = observer.began(queue.key.signal(), rows, bytes);
         Request request = new Request(queue, rows, bytes, isProbe, now, told);
-        queue.requestBegan(rows.pieces().stream().anyMatch(piece -> piece.parcel().batch.isOld()));
+        queue.requestBegan(rows.pieces().stream().anyMatch(piece -> piece.parcel().isOld()));
         inFlight.add(request);
         inFlightBytes += bytes;
         if (isProbe) {
@@ -259,7 +258,7 @@ final class OtlpSender implements AutoCloseable {
 
     private void noteTrouble(Request request, String why) {
         RowQueue.Key queue = request.queue.key;
-        troubles.putLast(queue, new Trouble(queue, request.rows.first().batch.id(), why));
+        troubles.putLast(queue, new Trouble(queue, request.rows.first().id, why));
     }
 
     /// A request whose only row is refused stays in flight during the check of the set-up.
@@ -288,7 +287,7 @@ final class OtlpSender implements AutoCloseable {
         }
         if (!isUnanswered) {
             boolean isTaken = reply instanceof Reply.Taken;
-            request.rows.livePieces().forEach(piece -> piece.parcel().batch.answered(piece.rows(), isTaken));
+            request.rows.livePieces().forEach(piece -> piece.parcel().answered(piece.rows(), isTaken));
         }
         act(request, reply, now);
     }
@@ -382,8 +381,8 @@ final class OtlpSender implements AutoCloseable {
     }
 
     /// The oldest batch with rows that wait, of each queue.
-    Stream<OwedBatch> waiting() {
-        return active.values().stream().map(RowQueue::oldest).filter(Objects::nonNull).map(parcel -> parcel.batch);
+    Stream<Parcel> waiting() {
+        return active.values().stream().map(RowQueue::oldest).filter(Objects::nonNull);
     }
 
     /// Whether rows wait that can leave as soon as there is room.

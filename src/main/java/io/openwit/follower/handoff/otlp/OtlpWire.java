@@ -5,8 +5,6 @@ import static java.util.Objects.requireNonNull;
 import io.openwit.base.deadletter.BatchLetter;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Signal;
-import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.Backlog;
@@ -20,15 +18,12 @@ import io.openwit.wal.Frame;
 import io.openwit.wire.columnar.read.SealedRows;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.LinkedHashSet;
-import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.logging.Logger;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /// Gives the batches of the WAL to an [OtlpSender], and records their progress. The rows that the backend refuses become
@@ -72,19 +67,12 @@ public final class OtlpWire implements HandoffWire {
     private record Refusal(OtlpDelivery delivery, String stage, String why) {}
 
     /// @param client to the endpoint; owned by this from now on, like `progress`
-    public OtlpWire(
-            OtlpEndpoint endpoint,
-            OtlpClient client,
-            Backlog<OtlpDelivery> backlog,
-            ProgressFile progress,
-            Clocks clocks,
-            RandomGenerator random,
-            Telemetry telemetry) {
+    public OtlpWire(OtlpEndpoint endpoint, OtlpClient client, Backlog<OtlpDelivery> backlog, ProgressFile progress) {
         this.backlog = backlog;
         this.progress = progress;
-        this.clocks = clocks;
-        this.telemetry = telemetry;
-        recipient = backlog.recipient();
+        clocks = backlog.clocks;
+        telemetry = backlog.telemetry;
+        recipient = backlog.recipient;
         report = new OutputReport(recipient, endpoint.separatesTenants(), clocks, telemetry);
         long now = clocks.monotonicNanos();
         nextPostponedNanos = now;
@@ -93,16 +81,16 @@ public final class OtlpWire implements HandoffWire {
             progress.write(clocks.monotonicNanos()); // before the request leaves, so that a kill cannot hide it
             return report.began(signal, rows, bytes);
         };
-        sender = new OtlpSender(endpoint, client, OtlpSender.MAX_REFUSED_IN_A_ROW, observer, random, backlog::news,
-                now);
-        progress.forgetBefore(backlog.follower().durable());
+        sender = new OtlpSender(
+                endpoint, client, OtlpSender.MAX_REFUSED_IN_A_ROW, observer, backlog.random, backlog::news, now);
+        progress.forgetBefore(backlog.follower.durable());
     }
 
     @Override
     public boolean hear(long now) {
         boolean heard = sender.hear(now);
         progress.write(now);
-        report.update(sender, backlog.window().full(), now);
+        report.update(sender, backlog.window.full(), now);
         return heard;
     }
 
@@ -119,7 +107,7 @@ public final class OtlpWire implements HandoffWire {
             worked |= readAhead(now);
         }
         worked |= sender.send(now);
-        report.update(sender, backlog.window().full(), now);
+        report.update(sender, backlog.window.full(), now);
         return worked;
     }
 
@@ -133,7 +121,7 @@ public final class OtlpWire implements HandoffWire {
             bytes += frame.end().bytes() - frame.position().bytes();
             OtlpDelivery delivery = backlog.enter(frame, OtlpDelivery::new);
             if (delivery != null && progress.isDone(delivery)) {
-                end(delivery, false);
+                end(delivery);
             } else if (delivery != null) {
                 begin(delivery, now);
             }
@@ -142,33 +130,35 @@ public final class OtlpWire implements HandoffWire {
     }
 
     private void begin(OtlpDelivery delivery, long now) {
-        delivery.state = new OtlpDelivery.Sending(sender.add(new WalBatch(delivery), now));
+        Parcel parcel = new WalBatch(delivery);
+        sender.add(parcel, now);
+        delivery.state = new OtlpDelivery.Sending(parcel);
         postponed.remove(delivery);
     }
 
-    private void end(OtlpDelivery delivery, boolean isStored) {
+    private void end(OtlpDelivery delivery) {
         progress.done(delivery);
-        leave(delivery, isStored);
+        leave(delivery);
     }
 
-    private void leave(OtlpDelivery delivery, boolean isStored) {
-        delivery.leave(new OtlpDelivery.Done(isStored));
+    private void leave(OtlpDelivery delivery) {
+        delivery.leave(new OtlpDelivery.Done());
         postponed.remove(delivery);
         if (delivery.isRefused && --refusedBatches == 0) {
             telemetry.alarms().clear(Alarm.BATCH_REFUSED, recipient.subject());
         }
-        backlog.window().slide();
+        backlog.window.slide();
     }
 
     /// Reads a batch again.
     ///
     /// @return null if it was damaged in the WAL meanwhile, which ends its delivery. The WAL has raised an alarm
     private @Nullable Frame read(OtlpDelivery delivery) throws IOException {
-        Frame frame = backlog.reader().again(delivery);
+        Frame frame = backlog.reader.again(delivery);
         if (frame == null) {
             LOG.warning("batch was damaged in the WAL before it was sent: batch=" + delivery.id + " position="
                     + delivery.position + " output=" + recipient.subject());
-            end(delivery, false);
+            end(delivery);
         }
         return frame;
     }
@@ -177,7 +167,7 @@ public final class OtlpWire implements HandoffWire {
 
     private boolean writeLetters() throws IOException {
         boolean worked = false;
-        while (!refusals.isEmpty() && backlog.letters().hasRoom()) {
+        while (!refusals.isEmpty() && backlog.letters.hasRoom()) {
             Refusal next = refusals.getFirst();
             Frame frame = next.delivery.isDone() ? null : read(next.delivery);
             if (frame != null) {
@@ -194,22 +184,18 @@ public final class OtlpWire implements HandoffWire {
         OtlpDelivery delivery = refusal.delivery;
         BitSet owed = frame.keep();
         progress.removeTaken(delivery, owed);
-        ChosenRows rows = backlog.reader().forLetter(frame, owed, recipient.selection());
+        ChosenRows rows = backlog.reader.forLetter(frame, owed, recipient.selection());
         if (rows.count() == 0) {
-            end(delivery, true);
+            end(delivery);
             result.complete(new SetAside.Done());
             return;
         }
         delivery.leave(new OtlpDelivery.Leaving());
         postponed.remove(delivery);
-        BatchLetter letter = new BatchLetter(
-                delivery.id, frame.origin(), delivery.tenant, delivery.signal, rows.count(),
-                Instant.ofEpochSecond(0, clocks.wallNanos()), refusal.stage, recipient.endpoint(), refusal.why, 0, 0);
-        backlog.letters().write(letter, rows.sealed(), (whyNot, now) -> {
+        backlog.writeLetter(frame, rows, refusal.stage, refusal.why, 0, (whyNot, now) -> {
             if (whyNot.isEmpty()) {
-                recipient.count(delivery.signal, Result.REFUSED, letter.rows());
                 nextPostponedNanos = now;
-                end(delivery, false);
+                end(delivery);
                 result.complete(new SetAside.Done());
             } else {
                 postpone(refusal, whyNot, now);
@@ -234,7 +220,7 @@ public final class OtlpWire implements HandoffWire {
 
     @Override
     public void setAside(Frame frame, CompletableFuture<SetAside> result) throws IOException {
-        OtlpDelivery delivery = requireNonNull(backlog.window().find(frame.id()));
+        OtlpDelivery delivery = requireNonNull(backlog.window.find(frame.id()));
         if (delivery.state instanceof OtlpDelivery.Leaving) {
             result.complete(SetAside.LEAVING);
         } else {
@@ -245,7 +231,7 @@ public final class OtlpWire implements HandoffWire {
     @Override
     public void drop(BatchId batch) {
         // The batch is not noted as done: a crash before the position is forced cancels the gap, and it is owed again.
-        leave(requireNonNull(backlog.window().find(batch)), false);
+        leave(requireNonNull(backlog.window.find(batch)));
     }
 
     // --- state
@@ -268,7 +254,7 @@ public final class OtlpWire implements HandoffWire {
 
     @Override
     public long nanosUntilDue(long now) {
-        return refusals.isEmpty() || !backlog.letters().hasRoom() ? sender.nanosUntilDue(now) : 0;
+        return refusals.isEmpty() || !backlog.letters.hasRoom() ? sender.nanosUntilDue(now) : 0;
     }
 
     @Override
@@ -281,7 +267,7 @@ public final class OtlpWire implements HandoffWire {
 
     @Override
     public void committed() {
-        progress.forgetBefore(backlog.follower().durable());
+        progress.forgetBefore(backlog.follower.durable());
     }
 
     @Override
@@ -292,7 +278,7 @@ public final class OtlpWire implements HandoffWire {
     }
 
     /// A batch of the WAL for the sender.
-    private final class WalBatch implements OwedBatch {
+    private final class WalBatch extends Parcel {
         private final OtlpDelivery delivery;
 
         /// The rows that are no duplicates; set from [#sealed] until [#wanted].
@@ -301,36 +287,17 @@ public final class OtlpWire implements HandoffWire {
         private boolean isChosen;
 
         WalBatch(OtlpDelivery delivery) {
+            super(delivery.id, delivery.origin, delivery.tenant, delivery.signal);
             this.delivery = delivery;
         }
 
         @Override
-        public BatchId id() {
-            return delivery.id;
-        }
-
-        @Override
-        public Optional<BatchId> origin() {
-            return delivery.origin;
-        }
-
-        @Override
-        public TenantId tenant() {
-            return delivery.tenant;
-        }
-
-        @Override
-        public Signal signal() {
-            return delivery.signal;
-        }
-
-        @Override
-        public boolean isOld() {
+        boolean isOld() {
             return delivery.oldestNanos < clocks.wallNanos() - OLD_NANOS;
         }
 
         @Override
-        public @Nullable ByteBuffer sealed() throws IOException {
+        @Nullable ByteBuffer sealed() throws IOException {
             Frame frame = read(delivery);
             if (frame == null) {
                 return null;
@@ -340,7 +307,7 @@ public final class OtlpWire implements HandoffWire {
         }
 
         @Override
-        public BitSet wanted(SealedRows rows) {
+        BitSet wanted(SealedRows rows) {
             BitSet wanted = requireNonNull(unique);
             unique = null;
             isChosen = true;
@@ -354,28 +321,28 @@ public final class OtlpWire implements HandoffWire {
         }
 
         @Override
-        public void sending(BitSet rows) {
+        void sending(BitSet rows) {
             report.resent(progress.sending(delivery, rows));
         }
 
         @Override
-        public void answered(BitSet rows, boolean isTaken) {
+        void answered(BitSet rows, boolean isTaken) {
             progress.answered(delivery, rows, isTaken);
         }
 
         @Override
-        public void finished(BitSet refused, String why) {
-            if (refused.isEmpty()) {
-                backlog.letters().withdraw(delivery.id);
-                telemetry.followed(backlog.follower().name(), delivery.id, delivery.arrivalNanos);
-                end(delivery, true);
+        void finished(int refused, String why) {
+            if (refused == 0) {
+                backlog.letters.withdraw(delivery.id);
+                telemetry.followed(backlog.follower.name(), delivery.id, delivery.arrivalNanos);
+                end(delivery);
             } else {
                 giveUp(BatchLetter.TRANSFER, why);
             }
         }
 
         @Override
-        public void unreadable(String why) {
+        void unreadable(String why) {
             giveUp(BatchLetter.READ, why);
         }
 

@@ -56,7 +56,7 @@ final class OutputReport implements OtlpSender.Observer {
 
     @Override
     public Consumer<Reply> began(Signal signal, RowGroup group, int bytes) {
-        BatchId firstBatch = group.first().batch.id();
+        BatchId firstBatch = group.first().id;
         int rows = group.rows();
         Telemetry.Timing forward = telemetry.begin(Stage.FORWARD);
         List<Telemetry.Timing> spans = spansOf(forward, group);
@@ -85,8 +85,8 @@ final class OutputReport implements OtlpSender.Observer {
             return List.of();
         }
         return group.pieces().stream()
-                .map(piece -> piece.parcel().batch)
-                .map(batch -> telemetry.spans().batch(batch.origin(), batch.id(), batch.signal()))
+                .map(RowGroup.Piece::parcel)
+                .map(batch -> telemetry.spans().batch(batch.origin, batch.id, batch.signal))
                 .filter(BatchTrace::isSampled)
                 .map(trace -> telemetry.share(forward, trace))
                 .toList();

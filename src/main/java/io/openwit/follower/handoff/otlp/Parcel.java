@@ -1,20 +1,31 @@
 package io.openwit.follower.handoff.otlp;
 
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.read.SealedRows;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The progress of one batch in the [OtlpSender]. Owned by the sender's thread.
-final class Parcel {
+/// One batch in the [OtlpSender], with its progress. A subclass says where the rows come from, and takes their fate.
+/// Rows are known by their index in the sealed batch. Owned by the sender's thread.
+abstract class Parcel {
     /// Mimir keeps the good points of a request that it refuses, and then refuses their repeats as out of order.
     private static final String MAY_HAVE_ROWS =
             "; the backend may have some of these rows: it may have kept them from an earlier request that failed";
 
-    final OwedBatch batch;
+    final BatchId id;
+    final TenantId tenant;
+    final Signal signal;
 
-    /// Orders the batches by age.
-    final long sequence;
+    /// The name that the gateway gave to the batch; empty if it is not known.
+    final Optional<BatchId> origin;
+
+    /// Orders the batches by age. Set by [OtlpSender#add].
+    long sequence;
 
     /// Whether the last row that went into a request has exceeded its limit alone.
     boolean wasOversize;
@@ -25,7 +36,7 @@ final class Parcel {
     /// The rows that were in no request yet; null until the batch is first opened.
     private @Nullable BitSet unsent;
 
-    private @Nullable BitSet refused;
+    private int refused;
     private String refusal = "";
 
     /// Rows that the backend has neither taken nor refused.
@@ -38,10 +49,38 @@ final class Parcel {
 
     private Optional<Reply> tooLarge = Optional.empty();
 
-    Parcel(OwedBatch batch, long sequence) {
-        this.batch = batch;
-        this.sequence = sequence;
+    Parcel(BatchId id, Optional<BatchId> origin, TenantId tenant, Signal signal) {
+        this.id = id;
+        this.origin = origin;
+        this.tenant = tenant;
+        this.signal = signal;
     }
+
+    /// Whether the rows are so old that no younger ones may overtake them.
+    abstract boolean isOld();
+
+    /// The sealed rows. They may be read several times, and are borrowed until another batch is asked.
+    ///
+    /// @return null if they are lost; the sender then forgets the batch
+    /// @throws IOException they cannot be read at present
+    abstract @Nullable ByteBuffer sealed() throws IOException;
+
+    /// The rows to send. Called once, directly after [#sealed].
+    abstract BitSet wanted(SealedRows rows);
+
+    /// A request with these rows is about to leave.
+    abstract void sending(BitSet rows);
+
+    /// The backend has answered a request with these rows, or has certainly not received it.
+    abstract void answered(BitSet rows, boolean isTaken);
+
+    /// The backend has taken or refused each row.
+    ///
+    /// @param why its words about the first refused row
+    abstract void finished(int refusedRows, String why);
+
+    /// The rows cannot be opened or written as OTLP. The sender forgets the batch.
+    abstract void unreadable(String why);
 
     /// The rows that were in no request yet. The caller clears those that it puts into one.
     ///
@@ -49,7 +88,7 @@ final class Parcel {
     BitSet unsent(SealedRows rows) {
         BitSet known = unsent;
         if (known == null) {
-            known = batch.wanted(rows);
+            known = wanted(rows);
             unsent = known;
             openRows = known.cardinality();
             finishIfDone();
@@ -63,13 +102,10 @@ final class Parcel {
     }
 
     void refused(BitSet rows, String why) {
-        BitSet all = refused;
-        if (all == null) {
-            all = new BitSet();
-            refused = all;
+        if (refused == 0) {
             refusal = why;
         }
-        all.or(rows);
+        refused += rows.cardinality();
         openRows -= rows.cardinality();
         finishIfDone();
     }
@@ -88,7 +124,7 @@ final class Parcel {
 
     private void finishIfDone() {
         if (openRows == 0) {
-            batch.finished(refused == null ? new BitSet() : refused, refusal + (mayHaveArrived ? MAY_HAVE_ROWS : ""));
+            finished(refused, refusal + (mayHaveArrived ? MAY_HAVE_ROWS : ""));
         }
     }
 

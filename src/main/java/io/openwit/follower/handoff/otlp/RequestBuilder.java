@@ -112,13 +112,13 @@ final class RequestBuilder implements AutoCloseable {
             return last.rows;
         }
         opened = null;
-        ByteBuffer sealed = parcel.batch.sealed();
+        ByteBuffer sealed = parcel.sealed();
         if (sealed == null) {
             parcel.withdraw();
             return null;
         }
         try {
-            SealedRows rows = writer.open(parcel.batch.signal(), sealed);
+            SealedRows rows = writer.open(parcel.signal, sealed);
             opened = new Opened(parcel, rows);
             return rows;
         } catch (MalformedBatchException e) {
@@ -139,7 +139,7 @@ final class RequestBuilder implements AutoCloseable {
 
     private static void giveUp(Parcel parcel, MalformedBatchException cause) {
         parcel.withdraw();
-        parcel.batch.unreadable("its rows cannot be opened, and were not sent: " + cause.getMessage());
+        parcel.unreadable("its rows cannot be opened, and were not sent: " + cause.getMessage());
     }
 
     @Override

@@ -14,6 +14,7 @@ import io.openwit.follower.handoff.HandoffWire;
 import io.openwit.follower.handoff.Recipient;
 import io.openwit.wal.Follower;
 import io.openwit.wal.Wal;
+import io.openwit.wire.flight.SenderEpoch;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -50,10 +51,11 @@ public final class SteppedHandoff implements AutoCloseable {
                 Handoff.MAX_WINDOW, HandoffConfig.Compression.LZ4);
         Follower follower = wal.follower(to.follower(), true);
         Recipient storage = new Recipient.Storage(to.endpoint().toString(), frame -> destinations.goesTo(to, frame));
-        Backlog<FlightDelivery> backlog = new Backlog<>(follower, storage, config.maxBatches(), letters, Runnable::run);
-        HandoffWire wire = new FlightWire(
-                config, new FlightConnection(config, channel), backlog, node, wal.epoch(), clocks, random, telemetry);
-        Handoff handoff = new Handoff(backlog, wire, Optional.empty(), clocks, random, telemetry);
+        Backlog<FlightDelivery> backlog = new Backlog<>(
+                follower, storage, config.maxBatches(), letters, Runnable::run, clocks, random, telemetry);
+        HandoffWire wire =
+                new FlightWire(new FlightConnection(config, channel), backlog, new SenderEpoch(node, wal.epoch()));
+        Handoff handoff = new Handoff(backlog, wire);
         return new SteppedHandoff(follower, handoff);
     }
 

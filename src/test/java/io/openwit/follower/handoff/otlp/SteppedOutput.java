@@ -17,7 +17,6 @@ import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffWire;
 import io.openwit.follower.handoff.LetterStream;
 import io.openwit.follower.handoff.Recipient;
-import io.openwit.follower.handoff.Skipping;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.handoff.WalRange;
@@ -38,7 +37,6 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -103,15 +101,12 @@ final class SteppedOutput implements AutoCloseable {
         follower = wal.follower("output:" + NAME, true);
         letters = new BatchLetters(new FileDisk(), data.resolve("letters"), maxLetterBytes, follower.name(), telemetry);
         Recipient recipient = new Recipient.Output(NAME, endpoint.toString(), selection, telemetry.metrics());
-        Backlog<OtlpDelivery> backlog = new Backlog<>(follower, recipient, maxBatches, letters, Runnable::run);
-        backlog.keepDamageIn(gaps::add);
-        RandomGenerator random = new SplittableRandom(1);
-        HandoffWire wire = new OtlpWire(
-                endpoint, new Client(), backlog, new ProgressFile(new FileDisk(), progress), clocks, random, telemetry);
-        Optional<Skipping> skipping = maxLagBytes.stream()
-                .mapToObj(max -> new Skipping(backlog, max, gaps::add, clocks, telemetry.alarms()))
-                .findFirst();
-        handoff = new Handoff(backlog, wire, skipping, clocks, random, telemetry);
+        Backlog<OtlpDelivery> backlog = new Backlog<>(
+                follower, recipient, maxBatches, letters, Runnable::run, clocks, new SplittableRandom(1), telemetry);
+        HandoffWire wire = new OtlpWire(endpoint, new Client(), backlog, new ProgressFile(new FileDisk(), progress));
+        handoff = new Handoff(backlog, wire);
+        handoff.keepDamageIn(gaps::add);
+        maxLagBytes.ifPresent(max -> handoff.skipBeyond(max, gaps::add));
         return this;
     }
 

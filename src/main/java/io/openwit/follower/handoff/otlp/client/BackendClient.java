@@ -7,6 +7,7 @@ import io.openwit.base.tls.ClientTls;
 import io.openwit.follower.handoff.otlp.OtlpClient;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import io.openwit.follower.handoff.otlp.Reply;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
@@ -15,7 +16,6 @@ import java.util.function.Supplier;
 
 /// Gives a request its headers, compresses it, and passes it to the [Transport] of its protocol. Owned by one thread.
 public final class BackendClient implements OtlpClient {
-
     private final Supplier<OtlpEndpoint> current;
     private final RequestCompressor compressor;
     private final Transport transport;
@@ -60,7 +60,7 @@ public final class BackendClient implements OtlpClient {
         Map<String, String> values;
         try {
             values = headers.of(tenant);
-        } catch (ExportHeaders.UnusableException e) {
+        } catch (IOException e) {
             onReply.accept(new Reply.Failed(String.valueOf(e.getMessage()), Optional.empty(), false));
             return;
         }

@@ -23,7 +23,6 @@ import java.util.stream.Stream;
 
 /// The headers that the operator has configured for a backend, with the tenant and the bearer token. Thread-safe.
 final class ExportHeaders {
-
     static final String USER_AGENT = "user-agent";
 
     private static final String AUTHORIZATION = "authorization";
@@ -32,29 +31,21 @@ final class ExportHeaders {
 
     private final OtlpEndpoint endpoint;
 
-    /// A request cannot be sent with these settings. The message has no secrets.
-    static final class UnusableException extends Exception {
-        private static final long serialVersionUID = 1;
-
-        UnusableException(String message) {
-            super(message);
-        }
-    }
-
     ExportHeaders(OtlpEndpoint endpoint) {
         this.endpoint = endpoint;
     }
 
     /// The headers of one request, with names in lower case. The token is read from its file each time.
-    Map<String, String> of(TenantId tenant) throws UnusableException {
+    ///
+    /// @throws IOException a request cannot be sent with these settings; the message has no secrets
+    Map<String, String> of(TenantId tenant) throws IOException {
         Map<String, String> headers = new LinkedHashMap<>();
         headers.put(USER_AGENT, PRODUCT);
         for (Map.Entry<String, String> header : endpoint.headers().entrySet()) {
             String name = checkedName(header.getKey());
             String value = header.getValue().replace(OtlpEndpoint.TENANT, tenant.value()).strip();
             if (!HeaderForm.isValue(value)) {
-                throw new UnusableException(
-                        "the value of " + name + " is not one line of printable ASCII; check headers");
+                throw new IOException("the value of " + name + " is not one line of printable ASCII; check headers");
             }
             headers.put(name, value);
         }
@@ -84,19 +75,19 @@ final class ExportHeaders {
         return secrets;
     }
 
-    private String checkedName(String configured) throws UnusableException {
+    private String checkedName(String configured) throws IOException {
         String name = configured.toLowerCase(Locale.ROOT);
         if (!HeaderForm.isName(name, endpoint.protocol())) {
             // A mistaken name may be a whole line with its value.
-            throw new UnusableException("a header has a name that the protocol does not allow; check headers");
+            throw new IOException("a header has a name that the protocol does not allow; check headers");
         }
         if (HeaderForm.isSetByTheClient(name)) {
-            throw new UnusableException("OpenWit sets the header " + name + " itself; check headers");
+            throw new IOException("OpenWit sets the header " + name + " itself; check headers");
         }
         return name;
     }
 
-    private static String readToken(Path file) throws UnusableException {
+    private static String readToken(Path file) throws IOException {
         // A read of a named pipe would block the output.
         if (!Files.isRegularFile(file)) {
             throw unusable(file, Files.exists(file) ? "is not a regular file" : "does not exist");
@@ -120,7 +111,7 @@ final class ExportHeaders {
         return token;
     }
 
-    private static UnusableException unusable(Path file, String problem) {
-        return new UnusableException(file + " " + problem + "; check token_file");
+    private static IOException unusable(Path file, String problem) {
+        return new IOException(file + " " + problem + "; check token_file");
     }
 }
