@@ -1,16 +1,22 @@
 package io.openwit.node;
 
+import io.openwit.base.job.Job;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Loops;
+import io.openwit.base.process.StopSteps;
 import io.openwit.base.process.Wiring;
 import io.openwit.cluster.Drain;
 import io.openwit.cluster.OwnMember;
 import io.openwit.cluster.OwnState;
 import io.openwit.cluster.SecondNode;
+import io.openwit.cluster.control.ControlPlane;
 import io.openwit.cluster.control.ControlStore;
+import io.openwit.cluster.control.ControlTables;
+import io.openwit.cluster.control.Thresholds;
+import io.openwit.config.ClusterSettings;
 import io.openwit.config.rules.GossipRules;
 import io.openwit.follower.metastore.ArchiveTables;
 import java.io.IOException;
@@ -27,7 +33,6 @@ final class ClusterComponent {
     private static final Duration GATEWAY_QUIET = Duration.ofSeconds(5);
 
     private final Wiring wiring;
-    private final Loops.Group following;
     private final Drain drain;
     private final OwnState state;
     private final Optional<GossipComponent> gossip;
@@ -45,7 +50,6 @@ final class ClusterComponent {
     /// Joins the cluster without an epoch, so that this process replaces no other one yet.
     ClusterComponent(Wiring wiring) throws CommandException, IOException {
         this.wiring = wiring;
-        following = wiring.threads();
         drain = new Drain(
                 wiring.get(NodeSettings.NODE_ID_KEY),
                 wiring.directory().resolve("drain"),
@@ -91,21 +95,20 @@ final class ClusterComponent {
     /// ready, so that load balancers leave it out.
     ///
     /// @param postgres empty if this process uses none
-    void follow(Optional<MetadataComponent> postgres) {
+    /// @return the thread that follows the commands
+    Loops.Group follow(Optional<MetadataComponent> postgres) {
         if (gossip.isPresent() && GossipRules.sharesPostgres(wiring.config())) {
-            store = postgres.map(MetadataComponent::control);
-            archives = postgres.map(shared -> node -> shared.archive(node, 0));
+            store = postgres.map(shared -> new ControlTables(shared.database()));
+            archives = postgres.map(shared -> node -> new ArchiveTables(shared.database(), node, 0));
         }
         drain.onChange(_ -> {
             state.publishReadiness();
             announce();
         });
         drain.follow(store, view);
-        following.start("drain", drain.job());
-    }
-
-    void stopFollowing() {
-        following.stop();
+        Loops.Group thread = wiring.threads();
+        thread.start("drain", drain.job());
+        return thread;
     }
 
     /// Whether this node can lead the control plane. Call this after [#follow].
@@ -114,12 +117,34 @@ final class ClusterComponent {
     }
 
     /// Takes part in the control plane. Call this only if [#canLead].
-    ControlComponent startControl() {
-        ControlComponent control =
-                ControlComponent.start(wiring, store.orElseThrow(), gossip.orElseThrow(), state.epoch());
-        state.announcePlan(control.plane()::plan);
-        wakeControl = control.job()::runSoon;
-        return control;
+    ///
+    /// @return ends that part
+    StopSteps.Step startControl() {
+        String start = wiring.get(NodeSettings.NODE_ID_KEY) + "." + state.epoch() + "."
+                + Integer.toHexString(wiring.random().nextInt());
+        ControlPlane plane = new ControlPlane(
+                start,
+                store.orElseThrow(),
+                view,
+                new Thresholds(
+                        wiring.get(ClusterSettings.QUEUE_WARNING),
+                        wiring.get(ClusterSettings.QUEUE_CRITICAL),
+                        wiring.get(ClusterSettings.MEMORY_PERCENT)),
+                ControlPlane.LEASE,
+                Duration.ofSeconds(wiring.get(ClusterSettings.CONTROL_INTERVAL)),
+                wiring.clocks(),
+                wiring.telemetry());
+        Job job = Job.every(ControlPlane.INTERVAL, wiring.clocks(), plane::step);
+        Loops.Group thread = wiring.threads();
+        thread.start("control", job);
+        state.announcePlan(plane::plan);
+        wakeControl = job::runSoon;
+        return () -> {
+            if (thread.stop()) {
+                plane.stop();
+                announce();
+            }
+        };
     }
 
     /// Lets the page show no share for the ingest nodes that the gateway of this process cannot use.

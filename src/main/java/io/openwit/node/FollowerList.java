@@ -30,6 +30,7 @@ import io.openwit.follower.loss.LossFollowing;
 import io.openwit.follower.metastore.ArchiveTables;
 import io.openwit.follower.metastore.Metastore;
 import io.openwit.follower.metastore.MetastoreFollowing;
+import io.openwit.follower.metastore.NodeBatches;
 import io.openwit.follower.metastore.NodeStart;
 import io.openwit.follower.metastore.PostgresEraser;
 import io.openwit.follower.output.OutputConfig;
@@ -117,12 +118,12 @@ final class FollowerList {
                         wiring.config(), name, started, wiring.clocks(), wiring.telemetry()),
                 letters);
         Optional<StorageFollowing> storage = StorageFollowing.open(wiring, disk, node, target, letters);
-        ArchiveTables index = metadata.archive(node.node(), node.epoch());
+        ArchiveTables index = new ArchiveTables(metadata.database(), node.node(), node.epoch());
         Following archive = ArchiveFollowing.open(wiring, disk, wal, config.maxBytes(), ofArchive, index);
         Optional<CopyFollowing> copy = CopyFollowing.open(wiring, disk, ofCopy, node, storage, outputs);
         Follower toPostgres = wal.follower(MetastoreFollowing.NAME, false);
         LossFollowing losses = new LossFollowing(
-                wiring, disk, node, hadWal, metadata.history(node.node(), node.epoch()),
+                wiring, disk, node, hadWal, new NodeBatches(metadata.database(), node.node(), node.epoch()),
                 copy.map(CopyFollowing::recovery));
         if (storage.isPresent()) {
             Optional<Path> ownToken = Optional.of(wiring.directory().resolve(Credentials.OWN_TOKEN_FILE));
@@ -150,7 +151,7 @@ final class FollowerList {
                 frame -> storage.map(own -> own.followerOf(frame)).orElse(WatchedPosition.ALL_OUTPUTS),
                 letters::failed, outputs.gaps(), wiring.clocks(), wiring.randomOfOneThread(), wiring.telemetry());
         all.add(new MetastoreFollowing(
-                wiring, metastore, new PostgresEraser(metadata.tenantRows(), wal, toPostgres), metadata::isStarting));
+                wiring, metastore, new PostgresEraser(metadata.database(), wal, toPostgres), metadata::isStarting));
         if (wiring.config().isIsolated()) {
             all.add(CutOffFollowing.besides(all, wal));
         }

@@ -41,13 +41,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The gateway of this process: its workers, the OTLP doors, and the connections to the ingest nodes.
+/// The gateway of this process: its workers and the OTLP doors.
 final class GatewayComponent {
     private static final long LOOK_MILLIS = 2;
 
     private final Wiring wiring;
     private final Gateway gateway;
-    private final IngestNodes nodes;
     private final ReloadedRules reloaded;
     private final Loops.Group working;
     private final Loops.Group accessCheck;
@@ -56,23 +55,8 @@ final class GatewayComponent {
 
     /// Starts the workers of a gateway. Opens no door yet.
     ///
-    /// @param nodes owned by the gateway, and closed if this throws
-    static GatewayComponent start(
-            Wiring wiring,
-            Optional<Tokens> tokens,
-            Supplier<Map<TenantId, Quota>> quotas,
-            Rejects rejects,
-            IngestNodes nodes)
-            throws CommandException {
-        try {
-            return new GatewayComponent(wiring, tokens, quotas, rejects, nodes);
-        } catch (CommandException | RuntimeException e) {
-            nodes.close();
-            throw e;
-        }
-    }
-
-    private GatewayComponent(
+    /// @param nodes the caller closes them, after this component
+    GatewayComponent(
             Wiring wiring,
             Optional<Tokens> tokens,
             Supplier<Map<TenantId, Quota>> quotas,
@@ -80,7 +64,6 @@ final class GatewayComponent {
             IngestNodes nodes)
             throws CommandException {
         this.wiring = wiring;
-        this.nodes = nodes;
         working = wiring.threads();
         accessCheck = wiring.threads();
         reloaded = new ReloadedRules(wiring.config());
@@ -191,7 +174,6 @@ final class GatewayComponent {
             Thread.currentThread().interrupt();
         }
         working.stop();
-        nodes.close();
     }
 
     private static void close(OtlpDoor door, Duration drain) {

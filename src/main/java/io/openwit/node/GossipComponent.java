@@ -58,7 +58,7 @@ final class GossipComponent {
             return Optional.empty();
         }
         try {
-            GossipComponent component = open(wiring, listen.get(), own);
+            GossipComponent component = new GossipComponent(wiring, listen.get(), own);
             component.join();
             return Optional.of(component);
         } catch (CommandException e) {
@@ -71,26 +71,22 @@ final class GossipComponent {
         }
     }
 
-    private static GossipComponent open(Wiring wiring, HostPort listen, OwnMember own) throws CommandException {
+    private GossipComponent(Wiring wiring, HostPort listen, OwnMember own) throws CommandException {
         HostPort advertised = GossipRules.advertised(wiring.config(), listen);
         List<String> seeds = wiring.get(ClusterSettings.GOSSIP_SEEDS).stream().map(HostPort::toString).toList();
         Supplier<SharedSecret> secret = secret(wiring);
         AtomicReference<Membership> opened = new AtomicReference<>();
         wiring.doors().open("gossip", ClusterSettings.GOSSIP_LISTEN, listen.host(), listen.port(), () -> {
-            Membership membership = new Membership(
+            Membership bound = new Membership(
                     listen, advertised, seeds, own.joining(), secret, wiring.clocks(), wiring.random(),
                     wiring.telemetry(),
                     new HostAddresses(InetAddress::getAllByName, wiring.virtualThreads(), wiring.clocks()));
-            opened.set(membership);
-            return membership.port();
+            opened.set(bound);
+            return bound.port();
         });
-        return new GossipComponent(wiring, own, Objects.requireNonNull(opened.get()));
-    }
-
-    private GossipComponent(Wiring wiring, OwnMember own, Membership membership) {
         this.wiring = wiring;
         this.own = own;
-        this.membership = membership;
+        membership = Objects.requireNonNull(opened.get());
         file = new MemberFile(wiring.directory().resolve("members"), membership::knownAddresses);
         receiving = wiring.threads();
         announcing = wiring.threads();

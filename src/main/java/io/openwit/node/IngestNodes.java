@@ -48,10 +48,6 @@ record IngestNodes(
     /// connection is open stay here, and not on the node that gets their retries.
     private static final Duration FIRST_CONNECTIONS = Duration.ofSeconds(2);
 
-    void close() {
-        closing.run();
-    }
-
     /// The ingest nodes of a standalone node. Call this when the door for gateways is open.
     ///
     /// @param cluster the members that gossip knows; empty if this node belongs to no cluster

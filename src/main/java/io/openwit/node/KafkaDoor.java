@@ -1,7 +1,20 @@
 package io.openwit.node;
 
+import io.openwit.base.deadletter.InputLetters;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Loops;
+import io.openwit.base.process.Wiring;
+import io.openwit.config.rules.KafkaRules;
+import io.openwit.door.kafka.KafkaClient;
+import io.openwit.door.kafka.KafkaFailure;
+import io.openwit.door.kafka.KafkaSettings;
+import io.openwit.door.kafka.KafkaSource;
 import io.openwit.door.kafka.KafkaStatus;
+import io.openwit.door.kafka.TopicRule;
+import io.openwit.gateway.Gateway;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -9,37 +22,40 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads Kafka while the node takes work. A node that drains leaves its consumer group, so that others read its
 /// partitions. Thread-safe.
-final class KafkaDoor {
+public final class KafkaDoor {
     private static final Logger LOG = Logger.getLogger(KafkaDoor.class.getName());
 
-    /// Joins the consumer group.
-    @FunctionalInterface
-    interface Opening {
-        KafkaComponent open() throws CommandException;
-    }
+    /// The name of the thread that reads Kafka.
+    public static final String LOOP = "kafka";
 
-    private final Opening opening;
+    private final Wiring wiring;
+    private final Gateway gateway;
+    private final InputLetters letters;
 
     /// Null while the node drains. Guarded by `this`.
-    private @Nullable KafkaComponent reader;
+    private @Nullable Reader reader;
 
     /// Guarded by `this`.
-    private boolean stopped;
+    private boolean isStopped;
 
-    /// @throws CommandException the configuration has a mistake
-    KafkaDoor(Opening opening, boolean drains) throws CommandException {
-        this.opening = opening;
-        reader = drains ? null : opening.open();
+    private record Reader(KafkaSource source, Loops.Group thread) {}
+
+    /// @throws CommandException the configuration has a mistake; the message says what to change
+    KafkaDoor(Wiring wiring, Gateway gateway, InputLetters letters, boolean drains) throws CommandException {
+        this.wiring = wiring;
+        this.gateway = gateway;
+        this.letters = letters;
+        reader = drains ? null : join();
     }
 
     synchronized void drain(boolean wanted) {
-        KafkaComponent open = reader;
+        Reader open = reader;
         if (wanted && open != null) {
             reader = null;
-            open.stop();
-        } else if (!wanted && open == null && !stopped) {
+            leave(open);
+        } else if (!wanted && open == null && !isStopped) {
             try {
-                reader = opening.open();
+                reader = join();
             } catch (CommandException e) {
                 LOG.log(Level.SEVERE, "Kafka is not read again until the node is restarted", e);
             }
@@ -48,11 +64,55 @@ final class KafkaDoor {
 
     /// Empty while the node drains.
     synchronized Optional<KafkaStatus> status() {
-        return Optional.ofNullable(reader).map(KafkaComponent::status);
+        return Optional.ofNullable(reader).map(open -> open.source.status());
     }
 
     synchronized void stop() {
-        stopped = true;
+        isStopped = true;
         drain(true);
+    }
+
+    private Reader join() throws CommandException {
+        List<TopicRule> topics = KafkaRules.topics(wiring.config());
+        Map<String, String> properties = KafkaRules.properties(wiring.config());
+        try {
+            KafkaClient client = wiring.get(KafkaSettings.KAFKA_CLIENT).open(properties, topics);
+            KafkaSource source = new KafkaSource(
+                    wiring.config(),
+                    topics,
+                    client,
+                    gateway,
+                    letters,
+                    wiring.clocks(),
+                    wiring.telemetry(),
+                    wiring.virtualThreads());
+            Loops.Group thread = wiring.threads();
+            thread.start(LOOP, source);
+            return new Reader(source, thread);
+        } catch (KafkaFailure e) {
+            throw CommandException.usage("ingestion.kafka: " + e.getMessage(), e);
+        }
+    }
+
+    /// Settles the records in flight and leaves the group. If the client does not end in time, the node ends without
+    /// it, and the group notices that after a while.
+    private void leave(Reader open) {
+        // A broker that is away must leave time for the other doors and for the followers of the WAL.
+        Duration limit = wiring.stopTimeout().dividedBy(2);
+        if (!open.thread.stop(limit)) {
+            return;
+        }
+        Thread closing = Thread.ofPlatform().daemon().name("stop-kafka").start(open.source::close);
+        try {
+            if (!closing.join(limit)) {
+                LOG.log(
+                        Level.WARNING,
+                        "the Kafka client does not end: waited_ms={0}; the group reassigns its partitions after"
+                                + " session.timeout.ms",
+                        limit.toMillis());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 }

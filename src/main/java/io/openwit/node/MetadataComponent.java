@@ -8,15 +8,10 @@ import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.base.postgres.address.AddressException;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Wiring;
-import io.openwit.cluster.control.ControlStore;
-import io.openwit.cluster.control.ControlTables;
 import io.openwit.config.rules.PostgresRules;
-import io.openwit.follower.metastore.ArchiveTables;
 import io.openwit.follower.metastore.BatchTables;
 import io.openwit.follower.metastore.NodeBacklogs;
-import io.openwit.follower.metastore.NodeBatches;
 import io.openwit.follower.metastore.StartQueries;
-import io.openwit.follower.metastore.TenantRows;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,23 +30,28 @@ public final class MetadataComponent {
     private final BatchTables batches;
     private final StartQueries queries;
 
-    /// Does not connect yet. An embedded Postgres starts at its first use, or at [#beginEmbedded].
-    static MetadataComponent start(Wiring wiring) throws CommandException {
+    /// Does not connect yet. An embedded Postgres starts at its first use, or at [MetadataStart#begin].
+    MetadataComponent(Wiring wiring) throws CommandException {
+        this.wiring = wiring;
         long maxBytes = maxBytes(wiring);
-        if (wiring.config().isIsolated()
-                && wiring.config().beforeIsolation().get(PostgresSettings.POSTGRES).isPresent()) {
-            // An embedded Postgres would take the batches and the erasures that are owed to the external one.
-            return new MetadataComponent(
-                    wiring, null, MetadataDatabase.absent("the node runs with --isolated"), maxBytes);
-        }
-        if (wiring.get(PostgresSettings.POSTGRES).isEmpty()) {
-            MetadataStart embedded = new MetadataStart(wiring);
-            return new MetadataComponent(wiring, embedded, embedded.database(), maxBytes);
+        // With --isolated, an embedded Postgres would take the batches and erasures that are owed to the external one.
+        boolean isExternal = wiring.config().beforeIsolation().get(PostgresSettings.POSTGRES).isPresent();
+        embedded = isExternal ? null : new MetadataStart(wiring);
+        database = embedded == null ? external(wiring) : embedded.database();
+        batches = new BatchTables(database, wiring.get(PostgresSettings.METADATA_DAYS), maxBytes);
+        queries = new StartQueries(database, wiring.telemetry().alarms());
+        wiring.stopWatch().watch(
+                "Postgres", () -> database.calls().isWaiting(), () -> database.calls().answers(),
+                () -> database.calls().abort());
+    }
+
+    private static MetadataDatabase external(Wiring wiring) throws CommandException {
+        if (wiring.config().isIsolated()) {
+            return MetadataDatabase.absent("the node runs with --isolated");
         }
         try {
-            MetadataDatabase database = new MetadataDatabase(
+            return new MetadataDatabase(
                     PostgresRules.address(wiring.config()), wiring.get(PostgresSettings.POSTGRES_CONNECTIONS));
-            return new MetadataComponent(wiring, null, database, maxBytes);
         } catch (AddressException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);
         }
@@ -79,25 +79,8 @@ public final class MetadataComponent {
         }
     }
 
-    private MetadataComponent(
-            Wiring wiring, @Nullable MetadataStart embedded, MetadataDatabase database, long maxBytes) {
-        this.wiring = wiring;
-        this.embedded = embedded;
-        this.database = database;
-        batches = new BatchTables(database, wiring.get(PostgresSettings.METADATA_DAYS), maxBytes);
-        queries = new StartQueries(database, wiring.telemetry().alarms());
-        wiring.stopWatch().watch(
-                "Postgres", () -> database.calls().isWaiting(), () -> database.calls().answers(),
-                () -> database.calls().abort());
-    }
-
     MetadataDatabase database() {
         return database;
-    }
-
-    /// What the control nodes share.
-    ControlStore control() {
-        return new ControlTables(database);
     }
 
     /// Waits for Postgres as long as it takes.
@@ -135,20 +118,9 @@ public final class MetadataComponent {
         return embedded != null && embedded.isStarting();
     }
 
-    /// Begins to start the embedded Postgres, if there is one.
-    void beginEmbedded() {
-        if (embedded != null) {
-            embedded.begin();
-        }
-    }
-
-    /// Waits until the embedded Postgres runs, if there is one.
-    ///
-    /// @throws CommandException it does not start
-    void awaitEmbedded() throws CommandException, InterruptedException {
-        if (embedded != null) {
-            embedded.await();
-        }
+    /// Empty if Postgres is external.
+    Optional<MetadataStart> embedded() {
+        return Optional.ofNullable(embedded);
     }
 
     /// The last epoch of the node that Postgres knows, or a higher one; see [StartQueries#lastEpoch].
@@ -186,22 +158,8 @@ public final class MetadataComponent {
         return new NodeBacklogs(database);
     }
 
-    TenantRows tenantRows() {
-        return new TenantRows(database);
-    }
-
     BatchTables batches() {
         return batches;
-    }
-
-    /// @param epoch of the node's current start; 0 if the caller only reads
-    ArchiveTables archive(NodeId node, long epoch) {
-        return new ArchiveTables(database, node, epoch);
-    }
-
-    /// @param epoch of the node's current start
-    NodeBatches history(NodeId node, long epoch) {
-        return new NodeBatches(database, node, epoch);
     }
 
     void stop() throws IOException {

@@ -130,9 +130,9 @@ public final class NodeRuntime {
     ///
     /// @throws CommandException Postgres does not start; the message says why
     public void awaitEmbeddedPostgres() throws CommandException, InterruptedException {
-        Optional<MetadataComponent> used = postgres;
+        Optional<MetadataStart> used = postgres.flatMap(MetadataComponent::embedded);
         if (used.isPresent()) {
-            used.get().awaitEmbedded();
+            used.get().await();
         }
     }
 

@@ -20,6 +20,8 @@ import io.openwit.door.DoorSettings;
 import io.openwit.follower.Following;
 import io.openwit.gateway.access.Tokens;
 import io.openwit.gateway.limits.Quota;
+import io.openwit.storage.LakeThreads;
+import io.openwit.storage.lake.Lake;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
@@ -126,11 +128,9 @@ final class Startup {
                 startGateway(IngestNodes.ofStandalone(wiring, ingest.node(), cluster.members()), cluster, refused);
         storage.ifPresent(own -> own.receiveFrom(gateway.gateway()));
         Optional<KafkaDoor> kafka = openClientDoors(cluster, gateway, refused);
-        metadata.beginEmbedded();
+        metadata.embedded().ifPresent(MetadataStart::begin);
         replacePredecessor(cluster, ingest);
-        if (cluster.canLead()) {
-            startControl(cluster);
-        }
+        startControl(cluster);
         watchForSuccessor(cluster, ingest, kafka);
         storage.ifPresent(StorageComponent::openSqlInBackground);
         return cluster;
@@ -139,7 +139,7 @@ final class Startup {
     private ClusterComponent gatewayNode() throws CommandException, IOException, InterruptedException {
         ClusterComponent cluster = joinCluster();
         cluster.refuseSecondNode();
-        followDrain(cluster, Optional.empty());
+        stops.add("drain", cluster.follow(Optional.empty())::stop);
         RefusedInput refused = openRefusedInput();
         showAdminPages(cluster);
         stops.add("refused input", refused::stop);
@@ -168,7 +168,7 @@ final class Startup {
         ClusterComponent cluster = joinCluster();
         startStorage(cluster, Optional.empty()).openSql();
         cluster.refuseSecondNode();
-        followDrain(cluster, Optional.empty());
+        stops.add("drain", cluster.follow(Optional.empty())::stop);
         showAdminPages(cluster);
         replacePredecessor(cluster);
         return cluster;
@@ -178,20 +178,18 @@ final class Startup {
         MetadataComponent metadata = beginMetadata();
         ClusterComponent cluster = joinCluster();
         cluster.refuseSecondNode();
-        followDrain(cluster, Optional.of(metadata));
+        stops.add("drain", cluster.follow(Optional.of(metadata))::stop);
         showAdminPages(cluster);
         if (cluster.canLead()) {
             metadata.awaitPostgres();
         }
         replacePredecessor(cluster);
-        if (cluster.canLead()) {
-            startControl(cluster);
-        }
+        startControl(cluster);
         return cluster;
     }
 
     private MetadataComponent beginMetadata() throws CommandException {
-        MetadataComponent metadata = MetadataComponent.start(wiring);
+        MetadataComponent metadata = new MetadataComponent(wiring);
         stops.add("metadata", metadata::stop);
         postgres = Optional.of(metadata);
         return metadata;
@@ -221,22 +219,26 @@ final class Startup {
     /// @param ownToken operators restore batches to the storage of this process with it
     private StorageComponent startStorage(ClusterComponent cluster, Optional<String> ownToken)
             throws CommandException, IOException {
-        Optional<LakeComponent> lake = LakeRules.isOn(wiring.config()) ? Optional.of(startLake()) : Optional.empty();
-        StorageComponent storage = StorageComponent.start(
-                wiring, memory, lake.map(LakeComponent::lake), credentials.ofSenders(ownToken), erasure);
-        stops.add("storage", storage::stop);
-        lake.ifPresent(its -> stops.add("lake-maintenance", its.maintainWith(storage.store(), erasure)::run));
-        admin.show(storage.node(), cluster);
-        lake.ifPresent(its -> admin.show(storage.node(), its.lake()));
+        if (!LakeRules.isOn(wiring.config())) {
+            return openStorage(cluster, ownToken, Optional.empty());
+        }
+        Lake lake = LakeOpening.open(wiring, objects, postgres.orElseThrow());
+        LakeThreads threads = new LakeThreads(wiring, lake);
+        stops.add("lake", threads::stop);
+        buckets.turnOn(Bucket.Kind.LAKE, lake.objects());
+        threads.start();
+        StorageComponent storage = openStorage(cluster, ownToken, Optional.of(lake));
+        stops.add("lake-maintenance", threads.maintainWith(storage.store(), erasure::add)::run);
+        admin.show(storage.node(), lake);
         return storage;
     }
 
-    private LakeComponent startLake() throws CommandException {
-        LakeComponent lake = new LakeComponent(wiring, objects, postgres.orElseThrow());
-        stops.add("lake", lake::stop);
-        buckets.turnOn(Bucket.Kind.LAKE, lake.lake().objects());
-        lake.start();
-        return lake;
+    private StorageComponent openStorage(ClusterComponent cluster, Optional<String> ownToken, Optional<Lake> lake)
+            throws CommandException, IOException {
+        StorageComponent storage = new StorageComponent(wiring, memory, lake, credentials.ofSenders(ownToken), erasure);
+        stops.add("storage", storage::stop);
+        admin.show(storage.node(), cluster);
+        return storage;
     }
 
     /// @param storage empty if batches go to the configured endpoints
@@ -256,13 +258,8 @@ final class Startup {
         cluster.drain().onChange(ingest.node()::drain);
         cluster.drain().waitFor(() -> ingest.node().waiting() == 0 && ingest.followers().areDrained());
         cluster.drain().nameLaggards(() -> ingest.followers().collect(Following::laggards));
-        followDrain(cluster, Optional.of(ingest.metadata()));
+        stops.add("drain", cluster.follow(Optional.of(metadata))::stop);
         return ingest;
-    }
-
-    private void followDrain(ClusterComponent cluster, Optional<MetadataComponent> metadata) {
-        cluster.follow(metadata);
-        stops.add("drain", cluster::stopFollowing);
     }
 
     private RefusedInput openRefusedInput() throws IOException {
@@ -293,7 +290,8 @@ final class Startup {
 
     private GatewayComponent startGateway(IngestNodes nodes, ClusterComponent cluster, RefusedInput refused)
             throws CommandException {
-        GatewayComponent gateway = GatewayComponent.start(wiring, clients, quotas, refused, nodes);
+        stops.add("gateway", nodes.closing()::run);
+        GatewayComponent gateway = new GatewayComponent(wiring, clients, quotas, refused, nodes);
         stops.add("gateway", gateway::stop);
         refused.redriveThrough(gateway.gateway());
         admin.show(gateway);
@@ -318,8 +316,7 @@ final class Startup {
             return Optional.empty();
         }
         Drain drain = cluster.drain();
-        KafkaDoor door =
-                new KafkaDoor(() -> new KafkaComponent(wiring, gateway.gateway(), refused.records()), drain.drains());
+        KafkaDoor door = new KafkaDoor(wiring, gateway.gateway(), refused.records(), drain.drains());
         stops.add("kafka", door::stop);
         admin.show(door);
         drain.onChange(door::drain);
@@ -329,7 +326,9 @@ final class Startup {
     }
 
     private void startControl(ClusterComponent cluster) {
-        stops.add("control plane", cluster.startControl()::stop);
+        if (cluster.canLead()) {
+            stops.add("control plane", cluster.startControl());
+        }
     }
 
     private void watchForSuccessor(ClusterComponent cluster, IngestComponent ingest, Optional<KafkaDoor> kafka) {

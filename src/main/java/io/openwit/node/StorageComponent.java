@@ -46,10 +46,11 @@ final class StorageComponent {
     /// Recovers the data of earlier runs, and opens the Flight door.
     ///
     /// @param tokens accepts the tokens of senders; empty if every sender may send
-    static StorageComponent start(
+    StorageComponent(
             Wiring wiring, MemoryPlan memory, Optional<Lake> lake, Optional<Predicate<String>> tokens,
             ErasureComponent erasure)
             throws IOException, CommandException {
+        this.wiring = wiring;
         HostPort bind = wiring.get(StorageSettings.STORAGE_BIND);
         HostPort at = lake.isEmpty()
                 ? bind
@@ -59,17 +60,16 @@ final class StorageComponent {
                 RetentionRules.ofStorage(wiring.config()), StorageConfig.Limits.of(wiring.config()),
                 wiring.tls().door(StorageSettings.STORAGE_TLS),
                 new PeerConfig(at.host(), at.port(), wiring.tls().toStorage(), PeerConfig.SILENCE));
-        StorageNode storage = new StorageNode(
+        storage = new StorageNode(
                 new FileDisk(), config, lake, tokens, wiring.clocks(), wiring.random(), wiring.telemetry(),
                 wiring.virtualThreads(), Thread.ofPlatform());
         erasure.add(storage);
         ForkJoinPool streams = new ForkJoinPool(MAX_STREAMS_INSIDE, StorageComponent::newStreamThread, null, true);
-        StorageComponent component = new StorageComponent(wiring, storage, storage.run(wiring, streams));
+        running = storage.run(wiring, streams);
         wiring.doors().open("flight", StorageSettings.STORAGE_BIND, bind.host(), bind.port(), () -> {
             storage.start();
             return storage.port();
         });
-        return component;
     }
 
     private static ForkJoinWorkerThread newStreamThread(ForkJoinPool pool) {
@@ -85,12 +85,6 @@ final class StorageComponent {
             LOG.warning("set lake.advertise_address, or other storage nodes cannot query this one: " + e.getMessage());
             return new HostPort("127.0.0.1", 0);
         }
-    }
-
-    private StorageComponent(Wiring wiring, StorageNode storage, Closeable running) {
-        this.wiring = wiring;
-        this.storage = storage;
-        this.running = running;
     }
 
     /// Returns when queries can be answered.

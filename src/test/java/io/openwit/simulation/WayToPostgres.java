@@ -12,7 +12,6 @@ import io.openwit.follower.metastore.FailedBatch;
 import io.openwit.follower.metastore.Metastore;
 import io.openwit.follower.metastore.NodeStart;
 import io.openwit.follower.metastore.SimulatedPostgres;
-import io.openwit.follower.metastore.SkippedBatches;
 import io.openwit.wal.Follower;
 import io.openwit.wal.Wal;
 import java.io.IOException;
@@ -74,14 +73,14 @@ final class WayToPostgres {
                 watched,
                 frame -> destinations.of(frame).follower(),
                 () -> letters.all().stream().map(WayToPostgres::failed).toList(),
-                SkippedBatches.NONE,
+                List::of,
                 clocks,
                 random,
                 newTelemetry));
     }
 
     private static FailedBatch failed(BatchLetter letter) {
-        return new FailedBatch(letter.batch(), letter.stage(), letter.reason(), letter.at());
+        return new FailedBatch(letter.batch(), Optional.empty(), letter.stage(), letter.reason(), letter.at());
     }
 
     boolean step() {

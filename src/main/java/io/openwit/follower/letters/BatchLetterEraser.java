@@ -6,6 +6,7 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.erase.Eraser;
 import io.openwit.base.erase.Erasure;
 import io.openwit.base.erase.Place;
+import io.openwit.base.job.Job;
 import io.openwit.base.model.Erased;
 import io.openwit.base.model.TenantId;
 import java.io.IOException;
@@ -20,14 +21,9 @@ import java.util.Optional;
 /// @param unused the directories with the letters of outputs that were removed
 /// @param afterUnused called when letters in those directories may have been deleted
 public record BatchLetterEraser(
-        Disk disk, List<BatchLetters> open, List<Path> unused, Erased erased, Reread afterUnused)
+        Disk disk, List<BatchLetters> open, List<Path> unused, Erased erased, Job.Task afterUnused)
         implements
             Eraser {
-    /// Reads the letters of removed outputs again.
-    public interface Reread {
-        void run() throws IOException;
-    }
-
     @Override
     public Place place() {
         return Place.BATCH_LETTERS;

@@ -12,7 +12,7 @@ public sealed interface LetterRoute {
     /// To Flight endpoints, which drop repeats. So the letters are also sent without an operator.
     ///
     /// @param connectionOf gives the connection to the endpoint that a letter is sent to
-    /// @param giveUpAfter as for [TimedRedrive]
+    /// @param giveUpAfter how long after its first refusal [TimedRedrive] sends a letter; 0 sends nothing
     /// @param onTaken is told of each letter that an endpoint has taken
     record Flight(
             Function<BatchLetter, HandoffConfig> connectionOf, Duration giveUpAfter, Consumer<BatchLetter> onTaken)

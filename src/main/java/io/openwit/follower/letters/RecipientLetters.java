@@ -56,8 +56,7 @@ public final class RecipientLetters {
         this.output = output;
         openedAt = Instant.ofEpochSecond(0, clocks.wallNanos());
         timed = route instanceof LetterRoute.Flight flight
-                ? Optional.of(new TimedRedrive(
-                        letters, flight.connectionOf(), flight.onTaken(), sending, flight.giveUpAfter(), clocks))
+                ? Optional.of(new TimedRedrive(letters, flight, sending, clocks))
                 : Optional.empty();
     }
 

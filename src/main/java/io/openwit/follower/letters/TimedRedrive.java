@@ -8,13 +8,10 @@ import io.openwit.base.model.Stepper;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.flight.FlightResender;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
-import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
@@ -46,10 +43,8 @@ public final class TimedRedrive implements Stepper {
     private static final long AWAY_PAUSE_NANOS = 10_000_000_000L;
 
     private final BatchLetters letters;
-    private final Function<BatchLetter, HandoffConfig> way;
-    private final Consumer<BatchLetter> onTaken;
+    private final LetterRoute.Flight route;
     private final Semaphore sending;
-    private final long giveUpAfterNanos;
     private final Clocks clocks;
 
     /// When each letter is sent next, by the wall clock.
@@ -62,23 +57,12 @@ public final class TimedRedrive implements Stepper {
     private volatile boolean stopped;
     private volatile @Nullable FlightResender current;
 
-    /// @param way says how the endpoint of a letter is reached
-    /// @param onTaken is told of each letter that the endpoint has taken
     /// @param sending one permit, held while letters are sent, also by an operator's redrive
-    /// @param giveUpAfter since the first refusal; 0 sends nothing
-    public TimedRedrive(
-            BatchLetters letters,
-            Function<BatchLetter, HandoffConfig> way,
-            Consumer<BatchLetter> onTaken,
-            Semaphore sending,
-            Duration giveUpAfter,
-            Clocks clocks) {
+    public TimedRedrive(BatchLetters letters, LetterRoute.Flight route, Semaphore sending, Clocks clocks) {
         this.letters = letters;
-        this.way = way;
-        this.onTaken = onTaken;
+        this.route = route;
         this.sending = sending;
         this.clocks = clocks;
-        giveUpAfterNanos = giveUpAfter.toNanos();
         restUntilNanos = clocks.monotonicNanos();
     }
 
@@ -120,14 +104,14 @@ public final class TimedRedrive implements Stepper {
     }
 
     private void send(BatchLetter letter) throws IOException, InterruptedException {
-        HandoffConfig config = way.apply(letter);
+        HandoffConfig config = route.connectionOf().apply(letter);
         try (FlightResender delivery = new FlightResender(config, clocks)) {
             current = delivery;
             if (stopped) {
                 return;
             }
             if (!LetterResend.of(delivery, letters, List.of(letter)).stored().isEmpty()) {
-                onTaken.accept(letter);
+                route.onTaken().accept(letter);
                 LOG.info("dead letter was taken: batch=" + letter.batch() + " endpoint=" + config.endpoint());
             }
         }
@@ -166,6 +150,7 @@ public final class TimedRedrive implements Stepper {
     private long dueAfter(BatchLetter letter, long wallNanos) {
         long first = letter.at().getEpochSecond() * 1_000_000_000L + letter.at().getNano();
         long due = first + nextAgeMinutes(Math.max(0, wallNanos - first) / MINUTE_NANOS) * MINUTE_NANOS;
+        long giveUpAfterNanos = route.giveUpAfter().toNanos();
         return letter.stage().equals(BatchLetter.TRANSFER) && due - first <= giveUpAfterNanos ? due : Long.MAX_VALUE;
     }
 

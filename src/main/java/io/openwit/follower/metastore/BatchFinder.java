@@ -115,7 +115,7 @@ public final class BatchFinder {
     /// @throws IOException Postgres cannot be reached, or failed
     public Optional<BatchInfo> find(BatchId id) throws IOException {
         return database.ask(connection -> Sql.of(connection, FIND, id.toString())
-                .first(row -> info(id, row, outputs(connection, id))));
+                .first(row -> info(connection, id, row)));
     }
 
     private static List<AtOutput> outputs(Connection connection, BatchId id) throws SQLException {
@@ -126,7 +126,7 @@ public final class BatchFinder {
                 row.getString("output"), OutputState.valueOf(row.getString("state")), failure(row)));
     }
 
-    private static BatchInfo info(BatchId id, ResultSet row, List<AtOutput> outputs) throws SQLException {
+    private static BatchInfo info(Connection connection, BatchId id, ResultSet row) throws SQLException {
         Instant arrival = Sql.instant(row, "arrival");
         Map<State, Instant> times = new EnumMap<>(State.class);
         times.put(State.WAL_WRITTEN, arrival);
@@ -147,13 +147,13 @@ public final class BatchFinder {
                 row.getLong("end_position"),
                 Optional.ofNullable(row.getObject("min_time", Long.class)),
                 Optional.ofNullable(row.getObject("max_time", Long.class)),
-                SourcesJson.parse(row.getString("sources")),
+                SourcesJson.parse(connection, row.getString("sources")),
                 arrival,
                 State.valueOf(row.getString("state")),
                 Map.copyOf(times),
                 time(row, "archived_at"),
                 failure,
-                outputs);
+                outputs(connection, id));
     }
 
     private static Optional<Failure> failure(ResultSet row) throws SQLException {

@@ -10,11 +10,6 @@ import java.util.Optional;
 /// @param stage the stage at which the batch failed
 /// @param message the error message of the endpoint
 public record FailedBatch(BatchId id, Optional<String> output, String stage, String message, Instant at) {
-    /// A batch that storage has refused.
-    public FailedBatch(BatchId id, String stage, String message, Instant at) {
-        this(id, Optional.empty(), stage, message, at);
-    }
-
     /// The `id` of its row in `openwit_batch_failures`. That of an output's letter equals no batch id, so it changes
     /// the state of no batch, also for earlier releases.
     String key() {

@@ -5,9 +5,6 @@ import java.util.List;
 
 /// The gaps of a node's outputs. Positions are in bytes since the WAL began. Called by the metastore's thread.
 public interface SkippedBatches {
-    /// For a node without outputs.
-    SkippedBatches NONE = List::of;
-
     /// Reads the ranges of one gap, which may be many.
     interface Bounds {
         /// @return the first position and the end of each range, ascending; at least one range

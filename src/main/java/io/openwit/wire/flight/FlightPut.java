@@ -9,6 +9,7 @@ import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.openwit.base.model.GrpcMethod;
+import io.openwit.base.net.LentBytes;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,30 +22,18 @@ import java.io.UncheckedIOException;
 public final class FlightPut {
     public static final String SERVICE = GrpcMethod.FLIGHT_PUT.service();
 
-    /// For a server, and for a sender in its process.
+    /// For a server. A sender in its process makes its messages with `streamRequest`.
     public static final MethodDescriptor<PutMessage, byte[]> METHOD = MethodDescriptor.newBuilder(
             new FlightData(), new PutResult())
             .setType(MethodType.BIDI_STREAMING)
             .setFullMethodName(GrpcMethod.FLIGHT_PUT.fullName())
             .build();
 
-    /// For a sender over the network, whose messages are the pieces of [JoinedMessages].
+    /// For a sender. Over the network, its messages are the pieces of [JoinedMessages].
     public static final MethodDescriptor<InputStream, byte[]> JOINED =
-            METHOD.toBuilder(new Pieces(), new PutResult()).build();
+            METHOD.toBuilder(LentBytes.MARSHALLER, new PutResult()).build();
 
     private FlightPut() {}
-
-    private static final class Pieces implements Marshaller<InputStream> {
-        @Override
-        public InputStream stream(InputStream piece) {
-            return piece;
-        }
-
-        @Override
-        public InputStream parse(InputStream message) {
-            throw new IllegalStateException("a server has received a piece instead of its messages");
-        }
-    }
 
     /// Carries a message through the process as an object, and refuses to be read.
     private static final class Passed extends InputStream implements KnownLength {

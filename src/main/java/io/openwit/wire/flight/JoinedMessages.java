@@ -1,8 +1,6 @@
 package io.openwit.wire.flight;
 
 import io.grpc.ChannelCredentials;
-import io.grpc.Drainable;
-import io.grpc.KnownLength;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalNettyChannelCredentials;
 import io.grpc.netty.InternalProtocolNegotiator.ClientFactory;
@@ -15,11 +13,10 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.util.AsciiString;
-import java.io.ByteArrayInputStream;
-import java.io.IOException;
+import io.openwit.base.net.LentBytes;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.function.Consumer;
 
 /// Sends many small messages of a gRPC call at the cost of a single one. Owned by one thread.
@@ -73,9 +70,7 @@ public final class JoinedMessages {
     void begin(int messageBytes) {
         long needed = (long) length + PREFIX_BYTES + messageBytes;
         if (needed > piece.length && piece.length < MAX_PIECE_BYTES) {
-            byte[] larger = new byte[(int) Math.min(MAX_PIECE_BYTES, 2 * needed)];
-            System.arraycopy(piece, 0, larger, 0, length);
-            piece = larger;
+            piece = Arrays.copyOf(piece, (int) Math.min(MAX_PIECE_BYTES, 2 * needed));
         }
         put(0);
         for (int shift = 24; shift >= 0; shift -= 8) {
@@ -109,33 +104,15 @@ public final class JoinedMessages {
         if (length == 1) {
             return;
         }
-        Piece sent = new Piece(piece, length);
+        LentBytes sent = new LentBytes(piece, 0, length);
         length = 1;
         call.accept(sent);
-        if (sent.available() > 0) {
-            // A call that is still connecting reads the piece later.
-            piece = new byte[piece.length];
-            piece[0] = MARK;
-        }
+        sent.endLoan();
     }
 
     /// Forgets the bytes that wait, because the call is cancelled.
     public void discard() {
         length = 1;
-    }
-
-    private static final class Piece extends ByteArrayInputStream implements Drainable, KnownLength {
-        Piece(byte[] bytes, int length) {
-            super(bytes, 0, length);
-        }
-
-        @Override
-        public synchronized int drainTo(OutputStream target) throws IOException {
-            int bytes = count - pos;
-            target.write(buf, pos, bytes);
-            pos = count;
-            return bytes;
-        }
     }
 
     private record Negotiators(ClientFactory plain) implements ClientFactory {

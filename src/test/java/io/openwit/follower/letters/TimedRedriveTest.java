@@ -61,7 +61,8 @@ class TimedRedriveTest {
     private void start() throws IOException {
         letters = new BatchLetters(new FileDisk(), dir, 10 << 20, telemetry);
         HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", storage.port()));
-        redrive = new TimedRedrive(letters, _ -> config, _ -> {}, sending, Duration.ofHours(5), clocks);
+        LetterRoute.Flight route = new LetterRoute.Flight(_ -> config, Duration.ofHours(5), _ -> {});
+        redrive = new TimedRedrive(letters, route, sending, clocks);
         redrive.step();
     }
 

@@ -253,7 +253,8 @@ class BatchTablesTest {
     @Test
     void aFailureOutranksThePositions() throws Exception {
         write(List.of(row(1, 0, 4096)), new PositionSample("handoff", 4096, SECOND));
-        FailedBatch failed = new FailedBatch(id(1), "transfer", "no such column", Instant.ofEpochSecond(60));
+        FailedBatch failed =
+                new FailedBatch(id(1), Optional.empty(), "transfer", "no such column", Instant.ofEpochSecond(60));
         known = tables.writeFailed(known, null, List.of(failed));
 
         BatchInfo info = finder.find(id(1)).orElseThrow();
@@ -365,7 +366,8 @@ class BatchTablesTest {
         int batches = BatchHistory.PAGE_BATCHES + 2;
         List<BatchRow> rows = LongStream.rangeClosed(1, batches).mapToObj(n -> row(n, n, n + 1)).toList();
         known = tables.write(known, batches + 1, rows, List.of(new PositionSample("handoff", 3, 0)));
-        tables.writeFailed(known, null, List.of(new FailedBatch(id(7), "storage", "refused", ARRIVAL)));
+        tables.writeFailed(
+                known, null, List.of(new FailedBatch(id(7), Optional.empty(), "storage", "refused", ARRIVAL)));
         BatchHistory history = new NodeBatches(database, NODE, 1);
 
         BatchHistory.Page first = history.before(BatchHistory.Cursor.END);

@@ -113,7 +113,7 @@ class MetastoreTest {
                 List.of(new WatchedPosition("handoff", stored::get)),
                 frame -> "handoff",
                 () -> failed,
-                SkippedBatches.NONE,
+                List::of,
                 clocks,
                 new Random(1),
                 telemetry);
@@ -178,7 +178,7 @@ class MetastoreTest {
         clocks.advanceMillis(60_000);
         BatchId second = wal.append(TestBatches.logs(ACME, "b", "b2"));
         BatchId third = wal.append(TestBatches.logs(new TenantId("globex"), "c"));
-        failed = List.of(new FailedBatch(second, "transfer", "no such column", NOON));
+        failed = List.of(new FailedBatch(second, Optional.empty(), "transfer", "no such column", NOON));
         stored.set(wal.endBytes());
         metastore.step();
         clocks.advanceMillis(1_000);
@@ -210,7 +210,7 @@ class MetastoreTest {
     @Test
     void aBatchIsFailedAsLongAsTheNodeSaysSo() throws Exception {
         BatchId id = wal.append(TestBatches.logs(ACME, "a"));
-        failed = List.of(new FailedBatch(id, "transfer", "no such column", NOON));
+        failed = List.of(new FailedBatch(id, Optional.empty(), "transfer", "no such column", NOON));
         metastore.step();
         BatchInfo info = finder.find(id).orElseThrow();
         assertThat(info.state()).isEqualTo(State.FAILED);
@@ -317,7 +317,7 @@ class MetastoreTest {
     @Test
     void aPostgresThatComesBackEmptyGetsItsTablesAndEverythingAgain() throws Exception {
         BatchId id = wal.append(TestBatches.logs(ACME, "a"));
-        failed = List.of(new FailedBatch(id, "transfer", "no such column", NOON));
+        failed = List.of(new FailedBatch(id, Optional.empty(), "transfer", "no such column", NOON));
         metastore.step();
 
         sql("drop schema public cascade", "create schema public");

@@ -30,10 +30,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -209,7 +211,8 @@ class OtlpWireTest {
             output.pass(100);
         }
 
-        assertThat(output.taken).containsExactlyInAnyOrder(rows("r", 5_000));
+        assertThat(output.taken).hasSize(5_000);
+        assertThat(new HashSet<>(output.taken)).isEqualTo(Set.of(rows("r", 5_000)));
         int fullRequests = passed.stream().mapToInt(Call::bytes).sum() / output.maxRequestBytes;
         assertThat(passed).hasSizeLessThan(2 * fullRequests);
     }

@@ -5,22 +5,18 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientStreamTracer;
-import io.grpc.Drainable;
-import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.openwit.base.model.GrpcMethod;
 import io.openwit.base.model.Signal;
+import io.openwit.base.net.LentBytes;
 import io.openwit.follower.handoff.otlp.Reply;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -31,7 +27,6 @@ import org.jspecify.annotations.Nullable;
 /// One call of OTLP/gRPC. gRPC reports its own failures with the same codes as a backend, so this class also watches
 /// what crosses the connection. gRPC's threads call it, one at a time.
 final class GrpcCall extends ClientCall.Listener<ByteString> {
-
     private static final Metadata.Key<byte[]> DETAILS =
             Metadata.Key.of("grpc-status-details-bin", Metadata.BINARY_BYTE_MARSHALLER);
     private static final Metadata.Key<String> RETRY_AFTER =
@@ -68,13 +63,14 @@ final class GrpcCall extends ClientCall.Listener<ByteString> {
 
     /// @param body compressed as the options say; borrowed until this returns
     void start(Channel channel, Signal signal, CallOptions options, Metadata headers, ByteBuffer body) {
-        MethodDescriptor<InputStream, ByteString> method = MethodDescriptor.newBuilder(new Request(), new Response())
+        MethodDescriptor<InputStream, ByteString> method = MethodDescriptor
+                .newBuilder(LentBytes.MARSHALLER, new Response())
                 .setType(MethodDescriptor.MethodType.UNARY)
                 .setFullMethodName(GrpcMethod.export(signal).fullName())
                 .build();
         ClientCall<InputStream, ByteString> call =
                 channel.newCall(method, options.withStreamTracerFactory(new Watch()));
-        LentBytes message = new LentBytes(body);
+        LentBytes message = new LentBytes(body.array(), body.arrayOffset() + body.position(), body.remaining());
         call.start(this, headers);
         call.request(1);
         call.sendMessage(message);
@@ -143,40 +139,6 @@ final class GrpcCall extends ClientCall.Listener<ByteString> {
                     backendTrailers = trailers;
                 }
             };
-        }
-    }
-
-    /// The bytes of a request. gRPC reads them at once if it has a connection, and otherwise later on another thread.
-    private static final class LentBytes extends ByteArrayInputStream implements Drainable, KnownLength {
-        LentBytes(ByteBuffer bytes) {
-            super(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
-        }
-
-        /// Copies what gRPC has not read yet.
-        synchronized void endLoan() {
-            buf = Arrays.copyOfRange(buf, pos, count);
-            count = buf.length;
-            pos = 0;
-        }
-
-        @Override
-        public synchronized int drainTo(OutputStream target) throws IOException {
-            int bytes = count - pos;
-            target.write(buf, pos, bytes);
-            pos = count;
-            return bytes;
-        }
-    }
-
-    private static final class Request implements MethodDescriptor.Marshaller<InputStream> {
-        @Override
-        public InputStream stream(InputStream message) {
-            return message;
-        }
-
-        @Override
-        public InputStream parse(InputStream message) {
-            return message;
         }
     }
 

@@ -5,9 +5,7 @@ import io.openwit.base.postgres.MetastoreConfigException;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Wiring;
 import io.openwit.config.rules.LakeRules;
-import io.openwit.storage.LakeThreads;
 import io.openwit.storage.config.LakeSettings;
-import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeConfig;
 import io.openwit.storage.lake.LakeTables;
@@ -17,19 +15,18 @@ import java.net.URI;
 import java.util.Optional;
 import java.util.logging.Logger;
 
-/// The lake of this process's storage, and the threads that keep its tables.
-final class LakeComponent {
-    private static final Logger LOG = Logger.getLogger(LakeComponent.class.getName());
+/// Opens the lake of this process's storage.
+final class LakeOpening {
+    private static final Logger LOG = Logger.getLogger(LakeOpening.class.getName());
 
-    private final Lake lake;
-    private final LakeThreads threads;
+    private LakeOpening() {}
 
     /// Ends the start if the warehouse, Postgres or the catalog refuses this node, but not if they are only away.
     ///
-    /// @param metadata the caller stops it, after this component
-    LakeComponent(Wiring wiring, ObjectsComponent objects, MetadataComponent metadata) throws CommandException {
+    /// @param metadata the caller stops it, after the lake
+    static Lake open(Wiring wiring, ObjectsComponent objects, MetadataComponent metadata) throws CommandException {
         LakeConfig config = LakeRules.lake(wiring.config());
-        lake = Lake.open(
+        Lake lake = Lake.open(
                 wiring.get(NodeSettings.NODE_ID_KEY), config, objects.open(LakeSettings.LAKE_WAREHOUSE),
                 metadata.database(), wiring.clocks());
         if (!metadata.isStarting()) {
@@ -38,7 +35,7 @@ final class LakeComponent {
         if (config.catalog().isPresent()) {
             checkCatalog(lake.tables(), config.catalog().get());
         }
-        threads = new LakeThreads(wiring, lake);
+        return lake;
     }
 
     private static void checkLedger(PostgresLedger ledger) throws CommandException {
@@ -64,21 +61,5 @@ final class LakeComponent {
         } catch (IOException e) {
             LOG.warning("the node starts although the catalog at " + address + " is out of reach: " + e.getMessage());
         }
-    }
-
-    Lake lake() {
-        return lake;
-    }
-
-    void start() {
-        threads.start();
-    }
-
-    Runnable maintainWith(Store store, ErasureComponent erasure) {
-        return threads.maintainWith(store, erasure::add);
-    }
-
-    void stop() throws IOException {
-        threads.stop();
     }
 }
