@@ -12,7 +12,6 @@ import io.openwit.storage.lake.erase.Rewriter;
 import io.openwit.storage.lake.erase.TenantDays;
 import io.openwit.storage.lake.erase.WatchedSteps;
 import io.openwit.storage.lake.maintenance.Maintenance;
-import io.openwit.storage.sql.SqlRowRemoval;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
@@ -42,8 +41,7 @@ public final class LakeThreads {
     public Runnable maintainWith(Store store, Consumer<LakeErasure.Parts> erasure) {
         boolean isExternal = wiring.get(LakeSettings.LAKE_MAINTENANCE) == MaintainedBy.EXTERNAL;
         Maintenance maintenance = new Maintenance(lake, store, isExternal, committer::holdsLease, wiring.random());
-        SqlRowRemoval foreign = new SqlRowRemoval(store.layout.disk(), store.layout.temporary());
-        Rewriter rewriter = new Rewriter(lake, committer, store, foreign, wiring.random());
+        Rewriter rewriter = new Rewriter(lake, committer, store, wiring.random());
         WatchedSteps tasks = new WatchedSteps(maintenance);
         WatchedSteps days = new WatchedSteps(new TenantDays(rewriter, committer::holdsLease, store.retention::dropped));
         erasure.accept(new LakeErasure.Parts(rewriter, store, List.of(tasks, days)));

@@ -25,8 +25,8 @@ import io.openwit.storage.maintenance.LocalConversion;
 import io.openwit.storage.maintenance.ParquetKeeper;
 import io.openwit.storage.maintenance.Scrub;
 import io.openwit.storage.peers.Announcer;
+import io.openwit.storage.peers.LakeReader;
 import io.openwit.storage.peers.LandedService;
-import io.openwit.storage.peers.Peers;
 import io.openwit.storage.publish.LakeConversion;
 import io.openwit.storage.publish.LakeWatch;
 import io.openwit.storage.publish.move.ImportLimits;
@@ -36,7 +36,6 @@ import io.openwit.storage.receive.FlightServers;
 import io.openwit.storage.receive.Lander;
 import io.openwit.storage.receive.SharedSenders;
 import io.openwit.storage.sql.ForeignBatches;
-import io.openwit.storage.sql.LakeReader;
 import io.openwit.storage.sql.LandedCopies;
 import io.openwit.storage.sql.SqlQuery;
 import io.openwit.storage.sql.SqlStore;
@@ -77,7 +76,7 @@ public final class StorageNode implements AutoCloseable {
         static LakeParts open(
                 Store store, Lake lake, LandedCopies copies, Stepper keeper, RandomGenerator random, Executor threads)
                 throws IOException {
-            LakeReader reader = new LakeReader(store, copies, lake, new Peers(store, lake, random, threads), threads);
+            LakeReader reader = new LakeReader(store, copies, lake, random, threads);
             LakeConversion publisher = new LakeConversion(store, lake, random, threads);
             LakeWatch watch = new LakeWatch(store, lake, publisher);
             store.known.publishTo(watch);

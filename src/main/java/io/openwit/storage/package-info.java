@@ -23,7 +23,7 @@
 /// | `sql` | queries |
 /// | `lake` | Iceberg tables, with their ledger, maintenance, scans, erasure and repair |
 /// | `publish` | the way of landed rows and local files into the lake |
-/// | `peers` | the landed rows of the other storage nodes of a lake |
+/// | `peers` | the sources of a query with a lake: its files, and the landed rows of all its storage nodes |
 @NullMarked
 package io.openwit.storage;
 

@@ -23,6 +23,7 @@ import io.openwit.storage.receive.Lander;
 import io.openwit.storage.sql.LandedCopies;
 import io.openwit.storage.sql.NeededTimes;
 import io.openwit.storage.sql.QueryFailedException;
+import io.openwit.storage.sql.QueryScope;
 import io.openwit.storage.sql.Snapshot;
 import io.openwit.storage.sql.Visible;
 import io.openwit.wire.flight.BatchMetadata;
@@ -131,7 +132,8 @@ public final class SteppedStore {
     }
 
     public Snapshot snapshot(Signal signal, NeededTimes times, Visible visible) throws QueryFailedException {
-        return Snapshot.take(store, copies, Map.of(signal, times), visible, store.clocks.monotonicNanos() + (1L << 50));
+        return Snapshot.take(store, copies,
+                new QueryScope(Map.of(signal, times), visible, store.clocks.monotonicNanos() + (1L << 50)));
     }
 
     public List<String> bodies(Snapshot snapshot) throws IOException {

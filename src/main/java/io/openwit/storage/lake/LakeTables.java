@@ -80,13 +80,17 @@ public final class LakeTables implements Closeable {
         try {
             return work.run();
         } catch (RuntimeException e) {
-            for (Throwable cause = e; cause != null; cause = cause.getCause()) {
-                if (cause instanceof IOException known && !(known instanceof NoSuchFileException)) {
-                    throw known;
-                }
-            }
-            throw new IOException(OneLine.of(Objects.requireNonNullElse(e.getMessage(), e.toString())), e);
+            throw failureOf(e);
         }
+    }
+
+    public static IOException failureOf(RuntimeException e) {
+        for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+            if (cause instanceof IOException known && !(known instanceof NoSuchFileException)) {
+                return known;
+            }
+        }
+        return new IOException(OneLine.of(Objects.requireNonNullElse(e.getMessage(), e.toString())), e);
     }
 
     /// Asks the catalog for the namespace, so that a start finds a wrong token and missing rights.

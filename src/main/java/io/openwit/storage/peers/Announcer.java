@@ -17,7 +17,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
@@ -45,9 +44,7 @@ public final class Announcer implements Stepper {
     private final String secret;
     private final Executor threads;
 
-    /// Held during each call to Postgres. Guards the four fields below it.
-    private final ReentrantLock lock = new ReentrantLock();
-
+    /// Guarded by this object, as are the three fields below it. Each call to Postgres holds that lock.
     private final Job job;
     private long calledNanos;
     private long forgetNanos;
@@ -59,7 +56,7 @@ public final class Announcer implements Stepper {
     /// @param random unpredictable
     public Announcer(Store store, Lake lake, RandomGenerator random, Executor threads) {
         this.store = store;
-        table = lake.queries().peers();
+        table = lake.ledger().peers();
         node = lake.node();
         byte[] bytes = new byte[SECRET_BYTES];
         random.nextBytes(bytes);
@@ -84,20 +81,13 @@ public final class Announcer implements Stepper {
         if (!peer.equals(self)) {
             self = peer;
             job.runSoon();
-            awaitBriefly(job::step);
+            awaitBriefly(this::step);
         }
     }
 
     @Override
-    public boolean step() {
-        if (lock.tryLock()) {
-            try {
-                job.step();
-            } finally {
-                lock.unlock();
-            }
-        }
-        return false;
+    public synchronized boolean step() {
+        return job.step();
     }
 
     private void announce() throws IOException {
@@ -127,7 +117,7 @@ public final class Announcer implements Stepper {
         }
     }
 
-    private void withdraw(Peer peer) {
+    private synchronized void withdraw(Peer peer) {
         try {
             table.withdraw(peer);
         } catch (IOException e) {
@@ -135,17 +125,9 @@ public final class Announcer implements Stepper {
         }
     }
 
-    /// Runs a call under the lock, on another thread.
+    /// Runs a call on another thread.
     private void awaitBriefly(Runnable call) {
-        FutureTask<Boolean> task = new FutureTask<>(() -> {
-            lock.lock();
-            try {
-                call.run();
-                return true;
-            } finally {
-                lock.unlock();
-            }
-        });
+        FutureTask<Boolean> task = new FutureTask<>(call, true);
         threads.execute(task);
         try {
             task.get(MAX_WAIT.toNanos(), TimeUnit.NANOSECONDS);

@@ -8,10 +8,11 @@ import io.grpc.Status;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.Wakeup;
 import io.openwit.storage.files.Store;
-import io.openwit.storage.peers.PeerMessages.Ticket;
+import io.openwit.storage.files.TaskResult;
 import io.openwit.storage.sql.LandedPart;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryFailedException.Reason;
+import io.openwit.storage.sql.QueryScope;
 import io.openwit.storage.sql.Snapshot;
 import io.openwit.storage.sql.SqlStore;
 import io.openwit.wire.flight.FlightGet.Piece;
@@ -23,7 +24,6 @@ import java.security.MessageDigest;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -102,7 +102,7 @@ public final class LandedService implements ServerCallHandler<byte[], Piece> {
             Status status = Status.INTERNAL;
             try {
                 call.sendHeaders(new Metadata());
-                sendCopies(Ticket.parse(ticket));
+                sendCopies(PeerMessages.parseTicket(ticket, deadlineNanos));
                 status = Status.OK;
             } catch (QueryFailedException e) {
                 status = failed(e.reason(), String.valueOf(e.getMessage()));
@@ -116,8 +116,8 @@ public final class LandedService implements ServerCallHandler<byte[], Piece> {
             }
         }
 
-        private void sendCopies(Ticket ticket) throws QueryFailedException, IOException {
-            try (Snapshot landed = take(ticket)) {
+        private void sendCopies(QueryScope scope) throws QueryFailedException, IOException {
+            try (Snapshot landed = take(scope)) {
                 for (String warning : landed.warning().stream().toList()) {
                     send(Piece.of(PeerMessages.WARNING + " " + warning));
                 }
@@ -130,29 +130,19 @@ public final class LandedService implements ServerCallHandler<byte[], Piece> {
         }
 
         /// Waits for the copies even if the caller has left, because they must be released.
-        private Snapshot take(Ticket ticket) throws QueryFailedException, IOException {
-            FutureTask<Snapshot> task =
-                    new FutureTask<>(() -> sql.takeLanded(ticket.needed(), ticket.visible(), deadlineNanos)) {
-                        @Override
-                        protected void done() {
-                            ready.wake();
-                        }
-                    };
-            threads.execute(task);
+        private Snapshot take(QueryScope scope) throws QueryFailedException, IOException {
+            FutureTask<Snapshot> task = new FutureTask<>(() -> sql.takeLanded(scope));
+            threads.execute(() -> {
+                task.run();
+                ready.wake();
+            });
             while (!task.isDone()) {
                 if (call.isReady()) {
                     call.sendMessage(Piece.of(PeerMessages.ALIVE));
                 }
                 ready.await(TimeUnit.MILLISECONDS.toNanos(ALIVE_MILLIS));
             }
-            if (task.state() == Future.State.SUCCESS) {
-                return task.resultNow();
-            }
-            switch (task.exceptionNow()) {
-                case QueryFailedException e -> throw e;
-                case IOException e -> throw e;
-                case Throwable e -> throw new IllegalStateException("landed rows cannot be copied", e);
-            }
+            return TaskResult.await(task, QueryFailedException.class);
         }
 
         private void sendBatches(List<LandedPart.Named> batches) throws IOException {

@@ -6,15 +6,16 @@ import io.openwit.base.model.Signal;
 import io.openwit.storage.files.OneLine;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.files.Store;
+import io.openwit.storage.files.TaskResult;
 import io.openwit.storage.lake.ledger.PeerTable.Peer;
 import io.openwit.storage.parquet.FileTimes;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.peers.PeerCall.SilentException;
 import io.openwit.storage.sql.LandedPart;
 import io.openwit.storage.sql.LandedPart.Named;
-import io.openwit.storage.sql.OtherLandings;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryFailedException.Reason;
+import io.openwit.storage.sql.QueryScope;
 import io.openwit.wire.flight.FlightGet.Piece;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -23,9 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.logging.Level;
@@ -34,7 +33,7 @@ import java.util.random.RandomGenerator;
 
 /// The answers of all other storage nodes to one ticket. Each node is read by a thread of its own, which writes the
 /// copies to `tmp/`. Its methods are called by one thread.
-final class PeerAnswers implements OtherLandings.Asked {
+final class PeerAnswers implements AutoCloseable {
     /// The copies of one query on this disk.
     private static final long MAX_BYTES = 1L << 30;
 
@@ -48,48 +47,42 @@ final class PeerAnswers implements OtherLandings.Asked {
 
     private final Store store;
     private final RandomGenerator random;
-    private final long deadlineNanos;
+    private final QueryScope scope;
     private final List<Reader> readers = new ArrayList<>();
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicLong batches = new AtomicLong();
 
     /// @param random thread-safe; for the names of files
-    /// @param deadlineNanos monotonic time at which the query has taken too long
-    PeerAnswers(Store store, RandomGenerator random, long deadlineNanos) {
+    PeerAnswers(Store store, RandomGenerator random, QueryScope scope) {
         this.store = store;
         this.random = random;
-        this.deadlineNanos = deadlineNanos;
+        this.scope = scope;
     }
 
-    void ask(Peer peer, String ticket, Executor threads) {
-        Reader reader = new Reader(peer, ticket);
+    void ask(Peer peer, Executor threads) {
+        Reader reader = new Reader(peer);
         readers.add(reader);
         threads.execute(reader::run);
     }
 
-    @Override
-    public List<LandedPart> await() throws QueryFailedException {
+    /// Waits until each node has answered or is silent.
+    ///
+    /// @throws QueryFailedException a node has needed rows and cannot read them, or the time is up
+    List<LandedPart> await() throws QueryFailedException, IOException {
         try {
             for (Reader reader : readers) {
-                reader.ended.get(deadlineNanos - store.clocks.monotonicNanos(), TimeUnit.NANOSECONDS);
+                long left = scope.deadlineNanos() - store.clocks.monotonicNanos();
+                TaskResult.await(reader.ended, left, QueryFailedException.class);
             }
         } catch (TimeoutException e) {
             throw new QueryFailedException(Reason.TOO_LARGE, "the query has used up its time while it waited for the"
                     + " newest rows of the other storage nodes", e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new QueryFailedException(Reason.FAILED, "the query was interrupted", e);
-        } catch (ExecutionException e) {
-            if (e.getCause() instanceof QueryFailedException failure) {
-                throw failure;
-            }
-            throw new IllegalStateException("the answer of a storage node cannot be read", e.getCause());
         }
         return readers.stream().flatMap(reader -> reader.parts.stream()).toList();
     }
 
-    @Override
-    public List<String> warnings() {
+    /// Why the answer may lack rows, after [#await].
+    List<String> warnings() {
         List<String> warnings = new ArrayList<>();
         List<String> silent = readers.stream().filter(reader -> !reader.ended.resultNow())
                 .map(reader -> reader.peer.node().toString()).toList();
@@ -126,7 +119,6 @@ final class PeerAnswers implements OtherLandings.Asked {
     /// Reads the answer of one node. Other threads look at the lists only after [#ended].
     private final class Reader {
         final Peer peer;
-        final String ticket;
         final List<LandedPart> parts = new ArrayList<>();
         final List<String> warnings = new ArrayList<>();
         final List<Path> files = new ArrayList<>();
@@ -138,9 +130,8 @@ final class PeerAnswers implements OtherLandings.Asked {
         volatile boolean isWanted = true;
         private long written;
 
-        Reader(Peer peer, String ticket) {
+        Reader(Peer peer) {
             this.peer = peer;
-            this.ticket = ticket;
         }
 
         void run() {
@@ -158,7 +149,7 @@ final class PeerAnswers implements OtherLandings.Asked {
         }
 
         private boolean read() throws IOException, QueryFailedException, InterruptedException {
-            try (PeerCall call = new PeerCall(peer, store.config.peers(), ticket)) {
+            try (PeerCall call = new PeerCall(peer, store.config.peers(), PeerMessages.ticket(scope))) {
                 for (Optional<Piece> piece = call.next(); piece.isPresent() && isWanted; piece = call.next()) {
                     take(piece.get());
                 }

@@ -9,6 +9,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.storage.sql.LandedPart.Named;
 import io.openwit.storage.sql.NeededTimes;
 import io.openwit.storage.sql.NeededTimes.Period;
+import io.openwit.storage.sql.QueryScope;
 import io.openwit.storage.sql.Visible;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -55,53 +56,50 @@ final class PeerMessages {
 
     private PeerMessages() {}
 
-    /// The rows that a query needs.
-    record Ticket(Map<Signal, NeededTimes> needed, Visible visible) {
-        String encode() {
-            StringBuilder text = new StringBuilder(COPIES);
-            if (visible instanceof Visible.Only only) {
-                text.append('\n').append(TENANTS);
-                only.tenants().forEach(tenant -> text.append(' ').append(tenant));
-            }
-            needed.forEach((signal, times) -> {
-                text.append('\n').append(signal.label());
-                times.periods().forEach((column, period) -> text.append(
-                        " " + column + " " + period.from() + " " + period.to()));
-            });
-            return text.toString();
+    static String ticket(QueryScope scope) {
+        StringBuilder text = new StringBuilder(COPIES);
+        if (scope.visible() instanceof Visible.Only only) {
+            text.append('\n').append(TENANTS);
+            only.tenants().forEach(tenant -> text.append(' ').append(tenant));
         }
+        scope.needed().forEach((signal, times) -> {
+            text.append('\n').append(signal.label());
+            times.periods().forEach((column, period) -> text.append(
+                    " " + column + " " + period.from() + " " + period.to()));
+        });
+        return text.toString();
+    }
 
-        /// @throws IllegalArgumentException the text is no ticket
-        static Ticket parse(String text) {
-            List<String> lines = text.lines().toList();
-            if (lines.isEmpty() || !lines.getFirst().equals(COPIES)) {
-                throw new IllegalArgumentException("the ticket is unknown");
-            }
-            Map<Signal, NeededTimes> needed = new EnumMap<>(Signal.class);
-            Visible visible = Visible.ALL;
-            for (String line : lines.subList(1, lines.size())) {
-                List<String> words = List.of(line.split(" ", -1));
-                List<String> rest = words.subList(1, words.size());
-                if (words.getFirst().equals(TENANTS)) {
-                    visible = new Visible.Only(rest.stream().map(TenantId::new).collect(Collectors.toSet()));
-                } else {
-                    needed.put(Signal.ofLabel(words.getFirst()), timesOf(rest));
-                }
-            }
-            return new Ticket(needed, visible);
+    /// @throws IllegalArgumentException the text is no ticket
+    static QueryScope parseTicket(String text, long deadlineNanos) {
+        List<String> lines = text.lines().toList();
+        if (lines.isEmpty() || !lines.getFirst().equals(COPIES)) {
+            throw new IllegalArgumentException("the ticket is unknown");
         }
+        Map<Signal, NeededTimes> needed = new EnumMap<>(Signal.class);
+        Visible visible = Visible.ALL;
+        for (String line : lines.subList(1, lines.size())) {
+            List<String> words = List.of(line.split(" ", -1));
+            List<String> rest = words.subList(1, words.size());
+            if (words.getFirst().equals(TENANTS)) {
+                visible = new Visible.Only(rest.stream().map(TenantId::new).collect(Collectors.toSet()));
+            } else {
+                needed.put(Signal.ofLabel(words.getFirst()), timesOf(rest));
+            }
+        }
+        return new QueryScope(needed, visible, deadlineNanos);
+    }
 
-        private static NeededTimes timesOf(List<String> words) {
-            if (words.size() % 3 != 0) {
-                throw new IllegalArgumentException("a period of the ticket is incomplete");
-            }
-            Map<String, Period> periods = new HashMap<>();
-            for (int i = 0; i < words.size(); i += 3) {
-                periods.put(
-                        words.get(i), new Period(Long.parseLong(words.get(i + 1)), Long.parseLong(words.get(i + 2))));
-            }
-            return new NeededTimes(periods);
+    private static NeededTimes timesOf(List<String> words) {
+        if (words.size() % 3 != 0) {
+            throw new IllegalArgumentException("a period of the ticket is incomplete");
         }
+        Map<String, Period> periods = new HashMap<>();
+        for (int i = 0; i < words.size(); i += 3) {
+            periods.put(
+                    words.get(i), new Period(Long.parseLong(words.get(i + 1)), Long.parseLong(words.get(i + 2))));
+        }
+        return new NeededTimes(periods);
     }
 
     static String bearer(String secret) {

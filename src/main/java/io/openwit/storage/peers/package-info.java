@@ -1,5 +1,5 @@
-/// Brings the landed rows of the other storage nodes of a lake to a query. [io.openwit.storage.peers.PeerMessages] has
-/// the protocol, [io.openwit.storage.peers.Peers] asks, and [io.openwit.storage.peers.LandedService] answers.
+/// Finds the rows of a query on a node with a lake: [LakeSnapshot] has the published files, and the landed rows of all
+/// storage nodes. [PeerMessages] has the protocol between the nodes, [PeerAnswers] asks, and [LandedService] answers.
 @NullMarked
 package io.openwit.storage.peers;
 

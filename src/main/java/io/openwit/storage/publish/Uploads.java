@@ -4,12 +4,11 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
+import io.openwit.storage.files.TaskResult;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
 
@@ -42,22 +41,7 @@ public final class Uploads implements Closeable {
         }));
         threads.execute(inFlight.getLast());
         if (inFlight.size() >= MAX_IN_FLIGHT) {
-            awaitOldest();
-        }
-    }
-
-    private void awaitOldest() throws IOException {
-        try {
-            inFlight.remove().get();
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted during an upload");
-        } catch (ExecutionException e) {
-            switch (e.getCause()) {
-                case IOException failure -> throw failure;
-                case Error error -> throw error;
-                case null, default -> throw new IllegalStateException("an upload has failed", e.getCause());
-            }
+            TaskResult.await(inFlight.remove(), IOException.class);
         }
     }
 
@@ -68,7 +52,7 @@ public final class Uploads implements Closeable {
     public void close() throws IOException {
         if (!inFlight.isEmpty()) {
             try (Closeable _ = this) {
-                awaitOldest();
+                TaskResult.await(inFlight.remove(), IOException.class);
             }
         }
     }

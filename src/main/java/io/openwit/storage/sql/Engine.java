@@ -5,19 +5,17 @@ import static java.util.Objects.requireNonNull;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.Signal;
 import io.openwit.base.natives.UnpackedLibraries;
+import io.openwit.base.postgres.Sql;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.config.StorageSettings;
 import io.openwit.storage.files.ParquetFile;
-import io.openwit.storage.parquet.FileTimes;
 import io.openwit.storage.parquet.ParquetSchema;
 import io.openwit.storage.parquet.ParquetWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.DriverManager;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
@@ -63,14 +61,15 @@ final class Engine implements AutoCloseable {
         new UnpackedLibraries(Path.of(System.getProperty("java.io.tmpdir"))).removeLoaded(Path.of("/proc/self/maps"));
         try {
             Engine engine = new Engine(root);
-            execute(root, "set global TimeZone = 'UTC'");
-            execute(root, "set global max_expression_depth = " + MAX_EXPRESSION_DEPTH);
-            execute(root, "set allowed_directories = [" + text(parquet + "/") + ", " + text(temporary + "/") + "]");
-            execute(root, "set enable_external_access = false");
-            execute(root, "set allowed_configs = " + StreamedResult.SETTINGS.stream().map(Engine::text).toList());
-            execute(root, "set lock_configuration = true");
-            execute(root, SqlFunctions.MACROS);
-            execute(root, "create schema " + SCHEMA);
+            Sql.execute(root, "set global TimeZone = 'UTC'");
+            Sql.execute(root, "set global max_expression_depth = " + MAX_EXPRESSION_DEPTH);
+            Sql.execute(root,
+                    "set allowed_directories = [" + text(parquet + "/") + ", " + text(temporary + "/") + "]");
+            Sql.execute(root, "set enable_external_access = false");
+            Sql.execute(root, "set allowed_configs = " + StreamedResult.SETTINGS.stream().map(Engine::text).toList());
+            Sql.execute(root, "set lock_configuration = true");
+            Sql.execute(root, SqlFunctions.MACROS);
+            Sql.execute(root, "create schema " + SCHEMA);
             for (Signal signal : Signal.values()) {
                 engine.createShape(signal, temporary.resolve("shape" + ParquetFile.SUFFIX));
             }
@@ -89,8 +88,8 @@ final class Engine implements AutoCloseable {
         settings.setProperty("temp_directory", "");
         DuckDBConnection engine = (DuckDBConnection) DriverManager.getConnection("jdbc:duckdb:", settings);
         try {
-            execute(engine, "set " + allowance + " = [" + text(path) + "]");
-            execute(engine, "set enable_external_access = false");
+            Sql.execute(engine, "set " + allowance + " = [" + text(path) + "]");
+            Sql.execute(engine, "set enable_external_access = false");
             return engine;
         } catch (SQLException e) {
             engine.close();
@@ -116,14 +115,10 @@ final class Engine implements AutoCloseable {
             out.finish(Map.of());
         }
         Map<String, String> types = new LinkedHashMap<>();
-        try (Statement statement = root.createStatement();
-                ResultSet rows = statement.executeQuery("describe from read_parquet(" + text(empty.toString()) + ")")) {
-            while (rows.next()) {
-                types.put(rows.getString(1), rows.getString(2).replace("TIMESTAMPTZ_NS", "TIMESTAMP_NS"));
-            }
-        }
+        Sql.of(root, "describe from read_parquet(" + text(empty.toString()) + ")").forEach(
+                row -> types.put(row.getString(1), row.getString(2).replace("TIMESTAMPTZ_NS", "TIMESTAMP_NS")));
         Files.delete(empty);
-        execute(root, "create table " + shape(signal) + " ("
+        Sql.execute(root, "create table " + shape(signal) + " ("
                 + types.entrySet().stream()
                         .map(column -> '"' + column.getKey() + "\" " + column.getValue())
                         .collect(Collectors.joining(", "))
@@ -143,18 +138,12 @@ final class Engine implements AutoCloseable {
         return all.toString();
     }
 
-    /// The statement that creates the view of a signal.
-    ///
-    /// @param files the files with the rows that the query may see
-    /// @param needed the view may leave out rows with other times
-    String viewStatement(Signal signal, Map<Path, FileTimes> files, NeededTimes needed) {
-        return viewStatement(signal, rows(signal).queries(files, needed));
-    }
-
     ParquetRows rows(Signal signal) {
         return new ParquetRows(signal, requireNonNull(columns.get(signal)));
     }
 
+    /// The statement that creates the view of a signal.
+    ///
     /// @param queries of [#rows]; the view has the rows of all
     String viewStatement(Signal signal, List<String> queries) {
         List<String> parts = new ArrayList<>();
@@ -173,12 +162,6 @@ final class Engine implements AutoCloseable {
 
     static String text(String value) {
         return "'" + value.replace("'", "''") + "'";
-    }
-
-    static void execute(DuckDBConnection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(sql);
-        }
     }
 
     /// Whether the error has made the whole database unusable.

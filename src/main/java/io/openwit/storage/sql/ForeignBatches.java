@@ -3,7 +3,6 @@ package io.openwit.storage.sql;
 import io.openwit.base.model.BatchId;
 import io.openwit.storage.files.OneLine;
 import io.openwit.storage.files.ParquetFile;
-import io.openwit.storage.lake.repair.BatchColumn;
 import io.openwit.storage.parquet.RowRemoval;
 import java.io.Closeable;
 import java.io.IOException;
@@ -18,19 +17,27 @@ import java.sql.Statement;
 import java.time.LocalDate;
 import java.util.Optional;
 
-/// Reads the column `batch_id` of a file with a DuckDB of its own, which may read only that file. Thread-safe.
-public final class ForeignBatches implements BatchColumn {
+/// Reads which batches have rows in a Parquet file of another engine, which lists none in its footer. Each call has a
+/// DuckDB of its own, which may read only that file. Thread-safe.
+public final class ForeignBatches {
     /// A file that needs more fails the repair.
     private static final long MEMORY_BYTES = 128L << 20;
 
     private final Path temporary;
+
+    /// Takes one batch with its day.
+    public interface Receiver {
+        void take(BatchId batch, LocalDate day) throws IOException;
+    }
 
     /// @param temporary takes one downloaded file at a time
     public ForeignBatches(Path temporary) {
         this.temporary = temporary;
     }
 
-    @Override
+    /// Skips the rows whose `batch_id` is no id of a batch, because OpenWit has not written them.
+    ///
+    /// @param content the whole file; the caller closes it
     public void read(InputStream content, Receiver receiver) throws IOException {
         Path file = Files.createTempFile(temporary, "repair-", ParquetFile.SUFFIX);
         String name = Engine.text(file.toString());

@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import java.util.logging.Level;
@@ -68,32 +69,13 @@ public final class LandedCopies implements AutoCloseable {
     private record Key(long landing, Signal signal, Visible visible) {}
 
     /// A file with the rows of some batches of a landing file.
-    static final class Copy {
-        private final Path file;
-        private final int first;
-        private final int end;
-        private final long rows;
-        private final FileTimes times;
-        private final List<LandedBatch> written;
-        private final Set<DayPartition> leftOut;
-
-        /// The queries that read it, and one for [#copies] while it is there.
-        private int users = 1;
-
-        /// @param first the first of the batches of its [Key] that it covers
-        /// @param leftOut the partitions of those batches that could not be written
-        private Copy(
-                Path file, int first, int end, long rows, FileTimes times, List<LandedBatch> written,
-                Set<DayPartition> leftOut) {
-            this.file = file;
-            this.first = first;
-            this.end = end;
-            this.rows = rows;
-            this.times = times;
-            this.written = written;
-            this.leftOut = Set.copyOf(leftOut);
-        }
-
+    ///
+    /// @param first the first of the batches of its [Key] that it covers
+    /// @param leftOut the partitions of those batches that could not be written
+    /// @param users the queries that read it, and one for [#copies] while it is there
+    record Copy(
+            Path file, int first, int end, long rows, FileTimes times, List<LandedBatch> written,
+            Set<DayPartition> leftOut, AtomicInteger users) {
         /// A copy without rows has no file.
         boolean hasRows() {
             return rows > 0;
@@ -106,14 +88,6 @@ public final class LandedCopies implements AutoCloseable {
         LandedPart asPart(Signal signal) {
             return new LandedPart(signal, file, times,
                     written.stream().map(batch -> new LandedPart.Named(batch.id(), batch.origin())).toList());
-        }
-
-        Path file() {
-            return file;
-        }
-
-        FileTimes times() {
-            return times;
         }
     }
 
@@ -175,7 +149,7 @@ public final class LandedCopies implements AutoCloseable {
 
     private synchronized List<Copy> holdExisting(Key key) {
         List<Copy> held = new ArrayList<>(copies.getOrDefault(key, List.of()));
-        held.forEach(copy -> copy.users++);
+        held.forEach(copy -> copy.users.incrementAndGet());
         return held;
     }
 
@@ -216,7 +190,7 @@ public final class LandedCopies implements AutoCloseable {
                 fresh.stream().filter(isWritten.negate()).map(LandedBatch::partition).collect(toSet());
         drop(held.subList(kept, held.size()));
         held.add(new Copy(file, first, batches.size(), footer.map(ParquetFooter::rows).orElse(0L), times,
-                fresh.stream().filter(isWritten).toList(), leftOut));
+                fresh.stream().filter(isWritten).toList(), leftOut, new AtomicInteger(1)));
     }
 
     /// The converter opens the gap. It gets the file at once, because only then can the batch be restored.
@@ -285,7 +259,7 @@ public final class LandedCopies implements AutoCloseable {
     /// shared.
     private synchronized void publish(Key key, LandedFile landing, List<Copy> held) {
         if (catalogue.isPending(landing.number()) && !landing.damaged()) {
-            held.forEach(copy -> copy.users++);
+            held.forEach(copy -> copy.users.incrementAndGet());
             List<Copy> old = copies.put(key, List.copyOf(held));
             release(old == null ? List.of() : old);
         }
@@ -299,7 +273,7 @@ public final class LandedCopies implements AutoCloseable {
 
     synchronized void release(List<Copy> held) {
         for (Copy copy : held) {
-            if (--copy.users == 0) {
+            if (copy.users.decrementAndGet() == 0) {
                 delete(copy.file);
             }
         }

@@ -32,7 +32,7 @@ public record LandedPart(Signal signal, Path file, FileTimes times, List<Named> 
     /// which an ingest node has removed rows.
     ///
     /// @return the chosen batches of each file that has any
-    static Map<Path, Set<BatchId>> choose(List<LandedPart> parts, Set<BatchId> claimed) {
+    public static Map<Path, Set<BatchId>> choose(List<LandedPart> parts, Set<BatchId> claimed) {
         Set<BatchId> taken = new HashSet<>(claimed);
         Map<Path, Set<BatchId>> chosen = new HashMap<>();
         for (boolean whole : new boolean[] {true, false}) {

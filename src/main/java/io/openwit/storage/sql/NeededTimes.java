@@ -38,7 +38,7 @@ public record NeededTimes(Map<String, Period> periods) {
 
     /// The first day whose batches may have needed rows. No row is younger than the day of its batch, by the time that
     /// `NewestTime` looks at.
-    LocalDate firstDay(Signal signal) {
+    public LocalDate firstDay(Signal signal) {
         List<String> columns =
                 switch (signal) {
                     case LOGS -> List.of("time", ParquetRows.EVENT_TIME);

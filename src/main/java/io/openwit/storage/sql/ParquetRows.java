@@ -1,8 +1,10 @@
 package io.openwit.storage.sql;
 
+import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.storage.parquet.FileTimes;
 import io.openwit.storage.parquet.FileTimes.Range;
+import io.openwit.storage.parquet.ParquetSchema;
 import io.openwit.storage.parquet.TableColumn;
 import io.openwit.storage.sql.NeededTimes.Period;
 import java.nio.file.Path;
@@ -10,7 +12,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.StringJoiner;
+import java.util.stream.Collectors;
 
 /// Writes the queries that read Parquet files for a view. All files get the same types.
 ///
@@ -20,7 +24,7 @@ import java.util.StringJoiner;
 /// Therefore the limits that [TimeFilters] has found are also applied to the times as they are in the file.
 ///
 /// Files of the lake have their times as numbers, and are converted by [LakeColumns].
-final class ParquetRows {
+public final class ParquetRows {
     /// A column of the view of logs: `time`, or `observed_time` if the record has no time.
     static final String EVENT_TIME = "event_time";
 
@@ -53,7 +57,7 @@ final class ParquetRows {
     }
 
     /// The same for files of the lake.
-    ParquetRows ofLake() {
+    public ParquetRows ofLake() {
         return new ParquetRows(signal, types, true);
     }
 
@@ -67,7 +71,7 @@ final class ParquetRows {
     /// @param files files of the signal
     /// @return queries whose results together have all rows that are needed, and maybe others; none if no file has such
     ///     rows. Each ends with a condition, to which the caller may add
-    List<String> queries(Map<Path, FileTimes> files, NeededTimes needed) {
+    public List<String> queries(Map<Path, FileTimes> files, NeededTimes needed) {
         Map<Form, List<Path>> forms = new LinkedHashMap<>();
         files.forEach((file, times) -> {
             if (isNeeded(times, needed)) {
@@ -87,8 +91,24 @@ final class ParquetRows {
         return queries;
     }
 
+    public static String tenantCondition(Visible visible) {
+        return switch (visible) {
+            case Visible.All _ -> "";
+            case Visible.Only only when only.tenants().isEmpty() -> " and false";
+            case Visible.Only only -> only.tenants().stream()
+                    .map(tenant -> Engine.text(tenant.value()))
+                    .collect(Collectors.joining(", ", " and " + TableColumn.TENANT + " in (", ")"));
+        };
+    }
+
+    /// One text, because the engine plans a long list of literals slowly.
+    public static String batchCondition(Set<BatchId> batches) {
+        String ids = batches.stream().map(BatchId::toString).collect(Collectors.joining(" "));
+        return " and " + ParquetSchema.BATCH_ID + " in (select unnest(string_split(" + Engine.text(ids) + ", ' ')))";
+    }
+
     /// Whether a file with these times may have needed rows.
-    static boolean isNeeded(FileTimes times, NeededTimes needed) {
+    public static boolean isNeeded(FileTimes times, NeededTimes needed) {
         return needed.periods().entrySet().stream().allMatch(entry -> {
             Period period = entry.getValue();
             return sources(times, entry.getKey()).stream()

@@ -16,11 +16,7 @@ public final class QueryCsv implements RowSink {
 
     @Override
     public void columns(List<Column> columns) throws IOException {
-        StringBuilder line = new StringBuilder();
-        for (Column column : columns) {
-            line.append(line.isEmpty() ? "" : ",").append(field(column.name()));
-        }
-        out.append(line.append('\n'));
+        row(columns.stream().<@Nullable Object>map(Column::name).toList());
     }
 
     @Override

@@ -1,13 +1,19 @@
 package io.openwit.storage.sql;
 
 import io.openwit.base.model.Signal;
+import java.util.List;
 import java.util.Optional;
 
 /// The files that one query reads. They have each row once that was acknowledged before, and are kept until this is
 /// closed. Used by one thread.
-interface QuerySources extends AutoCloseable {
-    /// The statement that creates the view of a signal.
-    String viewStatement(Engine engine, Signal signal, NeededTimes times);
+public interface QuerySources extends AutoCloseable {
+    /// Finds the files of each query. Thread-safe.
+    interface Finder {
+        QuerySources take(QueryScope scope) throws QueryFailedException;
+    }
+
+    /// The queries whose rows together make the view of a signal.
+    List<String> queries(ParquetRows rows, Signal signal, NeededTimes times);
 
     /// Why the answer may lack rows.
     Optional<String> warning();

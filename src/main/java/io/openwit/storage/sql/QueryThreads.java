@@ -1,7 +1,8 @@
 package io.openwit.storage.sql;
 
+import io.openwit.storage.files.TaskResult;
 import java.io.IOException;
-import java.util.concurrent.Future;
+import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadFactory;
 
@@ -16,10 +17,6 @@ final class QueryThreads {
     /// touches take memory.
     private static final long STACK_BYTES = 64L << 20;
 
-    interface Query {
-        void run() throws QueryFailedException, IOException;
-    }
-
     private final ThreadFactory threads;
 
     QueryThreads(Thread.Builder.OfPlatform threads) {
@@ -27,23 +24,12 @@ final class QueryThreads {
     }
 
     /// Returns when the query has ended, and throws what it has thrown. An interrupt is passed on to the query.
-    void run(Query query) throws QueryFailedException, IOException {
-        FutureTask<Boolean> task = new FutureTask<>(() -> {
-            query.run();
-            return true;
-        });
+    <T> T run(Callable<T> query) throws QueryFailedException, IOException {
+        FutureTask<T> task = new FutureTask<>(query);
         Thread thread = threads.newThread(task);
         thread.start();
         awaitEnd(thread);
-        if (task.state() == Future.State.FAILED) {
-            switch (task.exceptionNow()) {
-                case QueryFailedException e -> throw e;
-                case IOException e -> throw e;
-                case RuntimeException e -> throw e;
-                case Error e -> throw e;
-                case Throwable e -> throw new IllegalStateException("a query threw an undeclared exception", e);
-            }
-        }
+        return TaskResult.await(task, QueryFailedException.class);
     }
 
     /// Waits even after an interrupt, because the query uses the caller's slot and sink until it ends.

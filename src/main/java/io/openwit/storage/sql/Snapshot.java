@@ -55,9 +55,7 @@ public final class Snapshot implements QuerySources {
 
     private final Store store;
     private final LandedCopies copies;
-    private final Map<Signal, NeededTimes> needed;
-    private final Visible visible;
-    private final long deadlineNanos;
+    private final QueryScope scope;
     private final boolean readsParquet;
 
     private final List<ParquetFile> files = new ArrayList<>();
@@ -66,31 +64,21 @@ public final class Snapshot implements QuerySources {
     private Catalogue.@Nullable View view;
     private boolean leavesOutParquet;
 
-    private Snapshot(
-            Store store, LandedCopies copies, Map<Signal, NeededTimes> needed, Visible visible, long deadlineNanos,
-            boolean readsParquet) {
-        this.readsParquet = readsParquet;
+    private Snapshot(Store store, LandedCopies copies, QueryScope scope, boolean readsParquet) {
         this.store = store;
         this.copies = copies;
-        this.needed = needed;
-        this.visible = visible;
-        this.deadlineNanos = deadlineNanos;
+        this.scope = scope;
+        this.readsParquet = readsParquet;
     }
 
-    /// @param needed the times of each signal that the query reads
-    /// @param deadlineNanos monotonic time at which the query has taken too long
     /// @throws QueryFailedException needed rows are missing or cannot be read, or there are too many files
-    public static Snapshot take(
-            Store store, LandedCopies copies, Map<Signal, NeededTimes> needed, Visible visible, long deadlineNanos)
-            throws QueryFailedException {
-        return take(() -> new Snapshot(store, copies, needed, visible, deadlineNanos, true));
+    public static Snapshot take(Store store, LandedCopies copies, QueryScope scope) throws QueryFailedException {
+        return take(() -> new Snapshot(store, copies, scope, true));
     }
 
     /// As [#take], with the landed rows alone, for a node with a lake.
-    public static Snapshot takeLanded(
-            Store store, LandedCopies copies, Map<Signal, NeededTimes> needed, Visible visible, long deadlineNanos)
-            throws QueryFailedException {
-        return take(() -> new Snapshot(store, copies, needed, visible, deadlineNanos, false));
+    public static Snapshot takeLanded(Store store, LandedCopies copies, QueryScope scope) throws QueryFailedException {
+        return take(() -> new Snapshot(store, copies, scope, false));
     }
 
     private static Snapshot take(Supplier<Snapshot> empty) throws QueryFailedException {
@@ -116,20 +104,20 @@ public final class Snapshot implements QuerySources {
     /// @return false if a gap has closed meanwhile. The snapshot may then have neither the damaged file nor the
     ///     restored rows.
     private boolean fill() throws IOException, QueryFailedException {
-        if (store.gaps.alarmFor(this::needs).isPresent()) {
-            store.closeSettledGaps(this::needs);
+        if (store.gaps.alarmFor(scope::needs).isPresent()) {
+            store.closeSettledGaps(scope::needs);
         }
         failAtGap();
         long closedGaps = store.gaps.closedCount();
-        try (OpenLandings landings = OpenLandings.of(store, this::needs)) {
+        try (OpenLandings landings = OpenLandings.of(store, scope::needs)) {
             Catalogue.View taken = landings.view();
             view = taken;
             list(taken);
             taken.keepOnly(files.stream().map(ParquetFile::path).collect(toSet()));
             for (OpenLandings.Open each : landings.files()) {
-                for (Signal signal : needed.keySet()) {
+                for (Signal signal : scope.needed().keySet()) {
                     landed.computeIfAbsent(signal, absent -> new ArrayList<>())
-                            .addAll(copies.hold(each.landing(), each.in(), signal, visible, nanosLeft()));
+                            .addAll(copies.hold(each.landing(), each.in(), signal, scope.visible(), nanosLeft()));
                 }
             }
         }
@@ -138,20 +126,15 @@ public final class Snapshot implements QuerySources {
         return store.gaps.closedCount() == closedGaps;
     }
 
-    /// Whether the partition may have rows that the query needs.
-    private boolean needs(DayPartition partition) {
-        NeededTimes times = needed.get(partition.signal());
-        return times != null && visible.sees(partition.tenant()) && times.mayBeIn(partition);
-    }
-
     private void list(Catalogue.View taken) throws IOException, QueryFailedException {
-        Collection<TenantId> tenants = visible instanceof Visible.Only only ? only.tenants() : store.layout.tenants();
+        Collection<TenantId> tenants =
+                scope.visible() instanceof Visible.Only only ? only.tenants() : store.layout.tenants();
         for (TenantId tenant : tenants) {
-            for (Map.Entry<Signal, NeededTimes> ofSignal : needed.entrySet()) {
+            for (Map.Entry<Signal, NeededTimes> ofSignal : scope.needed().entrySet()) {
                 for (DayPartition partition : store.layout.partitions(tenant, ofSignal.getKey())) {
-                    if (needs(partition) && readsParquet) {
+                    if (scope.needs(partition) && readsParquet) {
                         add(store.parquet.list(partition, taken), ofSignal.getValue());
-                    } else if (needs(partition) && hasParquet(partition)) {
+                    } else if (scope.needs(partition) && hasParquet(partition)) {
                         leavesOutParquet = true;
                         return;
                     }
@@ -212,7 +195,7 @@ public final class Snapshot implements QuerySources {
     }
 
     private void failAtGap() throws QueryFailedException {
-        Optional<Alarm> alarm = store.gaps.alarmFor(this::needs);
+        Optional<Alarm> alarm = store.gaps.alarmFor(scope::needs);
         if (alarm.isPresent()) {
             throw missing(alarm.get());
         }
@@ -233,7 +216,7 @@ public final class Snapshot implements QuerySources {
     }
 
     private long nanosLeft() throws QueryFailedException {
-        long left = deadlineNanos - store.clocks.monotonicNanos();
+        long left = scope.deadlineNanos() - store.clocks.monotonicNanos();
         if (left < 0) {
             throw new QueryFailedException(TOO_LARGE, "the query took longer than "
                     + store.config.queryTimeout().toSeconds() + " s to find and check its files; limit its time");
@@ -244,8 +227,8 @@ public final class Snapshot implements QuerySources {
     /// A warning if needed rows may be in batches that cannot be converted, or in Parquet files that are left out.
     @Override
     public Optional<String> warning() {
-        Predicate<DayPartition> wanted = partition -> needs(partition) && !store.retention.drops(partition);
-        boolean lacksRows = !needed.isEmpty() && store.quarantine.mayHaveRowsOf(wanted)
+        Predicate<DayPartition> wanted = partition -> scope.needs(partition) && !store.retention.drops(partition);
+        boolean lacksRows = !scope.needed().isEmpty() && store.quarantine.mayHaveRowsOf(wanted)
                 || landed.values().stream().flatMap(List::stream).anyMatch(copy -> copy.lacksRowsOf(wanted));
         return Stream.of(lacksRows ? SET_ASIDE : "", leavesOutParquet ? NOT_IMPORTED : "")
                 .filter(text -> !text.isEmpty())
@@ -253,14 +236,14 @@ public final class Snapshot implements QuerySources {
     }
 
     @Override
-    public String viewStatement(Engine engine, Signal signal, NeededTimes times) {
-        return engine.viewStatement(signal, files(signal), times);
+    public List<String> queries(ParquetRows rows, Signal signal, NeededTimes times) {
+        return rows.queries(files(signal), times);
     }
 
     /// The copies of landed batches that may have needed rows.
     public List<LandedPart> landedParts() {
         List<LandedPart> parts = new ArrayList<>();
-        needed.forEach((signal, times) -> landed.getOrDefault(signal, List.of()).stream()
+        scope.needed().forEach((signal, times) -> landed.getOrDefault(signal, List.of()).stream()
                 .filter(copy -> copy.hasRows() && ParquetRows.isNeeded(copy.times(), times))
                 .forEach(copy -> parts.add(copy.asPart(signal))));
         return parts;

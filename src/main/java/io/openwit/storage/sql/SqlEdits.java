@@ -108,10 +108,7 @@ final class SqlEdits {
 
     /// `#1` for the position 0.
     static Node columnAt(int position) {
-        return Node.of(
-                "class", "POSITIONAL_REFERENCE",
-                "type", "POSITIONAL_REFERENCE",
-                "index", new SqlTree.Digits("" + (position + 1)));
+        return Node.of("class", "POSITIONAL_REFERENCE", "type", "POSITIONAL_REFERENCE", "index", position + 1);
     }
 
     /// @param orNull whether the result is null if the value cannot be converted; otherwise the query fails

@@ -1,10 +1,6 @@
 package io.openwit.storage.sql;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
+import io.openwit.base.postgres.MetadataDatabase;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -17,7 +13,7 @@ import java.util.stream.Collectors;
 /// Functions that a later version of the engine adds are refused until they are added to the list.
 final class SqlFunctions {
     /// The statements that add OpenWit's own functions to an engine.
-    static final String MACROS = read("macros.sql");
+    static final String MACROS = MetadataDatabase.script("/sql/macros.sql");
 
     private static final Set<String> OWN = Pattern.compile("create macro (\\w+)")
             .matcher(MACROS)
@@ -36,19 +32,7 @@ final class SqlFunctions {
     private SqlFunctions() {}
 
     private static Set<String> names(String file) {
-        return Set.of(read(file).strip().split("\\s+"));
-    }
-
-    private static String read(String file) {
-        String path = "/sql/" + file;
-        try (InputStream in = SqlFunctions.class.getResourceAsStream(path)) {
-            if (in == null) {
-                throw new IllegalStateException("missing on the class path: " + path);
-            }
-            return new String(in.readAllBytes(), UTF_8);
-        } catch (IOException e) {
-            throw new UncheckedIOException(path + " cannot be read", e);
-        }
+        return Set.of(MetadataDatabase.script("/sql/" + file).strip().split("\\s+"));
     }
 
     static boolean allows(String name) {

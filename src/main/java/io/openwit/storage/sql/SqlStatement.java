@@ -1,8 +1,8 @@
 package io.openwit.storage.sql;
 
 import io.openwit.base.model.Signal;
+import io.openwit.base.postgres.Sql;
 import io.openwit.storage.sql.SqlTree.Node;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -106,20 +106,12 @@ record SqlStatement(
     }
 
     private static Node parse(DuckDBConnection connection, String sql) throws SQLException, QueryFailedException {
-        return SqlTree.parse(evaluate(connection, "select json_serialize_sql(?::varchar)", sql));
+        return SqlTree.parse(
+                Sql.of(connection, "select json_serialize_sql(?::varchar)", sql).one(row -> row.getString(1)));
     }
 
     private static String write(DuckDBConnection connection, Node tree) throws SQLException {
-        return evaluate(connection, "select json_deserialize_sql(?::json)", SqlTree.write(tree));
-    }
-
-    private static String evaluate(DuckDBConnection connection, String call, String argument) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(call)) {
-            statement.setString(1, argument);
-            try (ResultSet result = statement.executeQuery()) {
-                result.next();
-                return result.getString(1);
-            }
-        }
+        return Sql.of(connection, "select json_deserialize_sql(?::json)", SqlTree.write(tree))
+                .one(row -> row.getString(1));
     }
 }

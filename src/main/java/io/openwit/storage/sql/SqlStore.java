@@ -10,6 +10,7 @@ import static java.util.Objects.requireNonNull;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.natives.LoadFailure;
+import io.openwit.base.postgres.Sql;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.storage.config.StorageConfig;
@@ -29,7 +30,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.regex.Pattern;
@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Runs SQL over the Parquet files and the landing files. Thread-safe.
 ///
-/// Each query reads one [Snapshot] or [LakeSnapshot], and so sees each row once.
+/// Each query reads one set of [QuerySources], and so sees each row once.
 public final class SqlStore implements SqlQuery, AutoCloseable {
     private static final Logger LOG = Logger.getLogger(SqlStore.class.getName());
     /// Maximum length of a statement. The engine's parser recurses without a limit, and a stack overflow ends the
@@ -61,17 +61,14 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     private final Store store;
     private final Metrics metrics;
     private final LandedCopies copies;
-    private final Optional<LakeReader> lake;
+    private final Optional<QuerySources.Finder> lake;
     private final StorageConfig config;
     private final Clocks clocks;
     private final BufferAllocator allocator;
     private final Semaphore slots;
     private final QueryThreads threads;
 
-    /// Guards the engine.
-    private final ReentrantLock lock = new ReentrantLock();
-
-    /// Null until its first use, because it takes a second to load.
+    /// Null until its first use, because it takes a second to load. Guarded by this object.
     private @Nullable Engine engine;
 
     private boolean closed;
@@ -79,7 +76,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
 
     /// @param lake has the rows in place of the Parquet files of the store
     public SqlStore(
-            Store store, LandedCopies copies, Optional<LakeReader> lake, BufferAllocator allocator,
+            Store store, LandedCopies copies, Optional<QuerySources.Finder> lake, BufferAllocator allocator,
             Thread.Builder.OfPlatform threads) {
         this.lake = lake;
         this.store = store;
@@ -95,17 +92,13 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     }
 
     /// Copies the landed rows for the query of another storage node. The caller closes the result.
-    public Snapshot takeLanded(Map<Signal, NeededTimes> needed, Visible visible, long deadlineNanos)
-            throws QueryFailedException, IOException {
-        List<Snapshot> taken = new ArrayList<>();
+    public Snapshot takeLanded(QueryScope scope) throws QueryFailedException, IOException {
         // On a virtual thread, the encoding would keep the node's other calls from their carrier.
-        threads.run(() -> taken.add(Snapshot.takeLanded(store, copies, needed, visible, deadlineNanos)));
-        return taken.getFirst();
+        return threads.run(() -> Snapshot.takeLanded(store, copies, scope));
     }
 
     /// Opens the engine, unless it is open or this store is closed. Queries wait meanwhile.
-    public void openEngine() throws IOException {
-        lock.lock();
+    public synchronized void openEngine() throws IOException {
         try {
             if (engine == null && !closed) {
                 engine = Engine.open(config, store.layout.parquet(), store.layout.temporary());
@@ -116,8 +109,6 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
             loadFailure = loadFailure.or(() -> LoadFailure.explain(e));
             store.telemetry.alarms().raise(Alarm.STORAGE_SQL_FAILED, loadFailure.orElse(e.toString()));
             throw new IOException("the SQL engine of storage failed: " + loadFailure.orElse(e.getMessage()), e);
-        } finally {
-            lock.unlock();
         }
     }
 
@@ -155,7 +146,10 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         takeSlot();
         metrics.queriesRunning.inc();
         try {
-            threads.run(() -> run(current(), sql, visible, deadline, sink, false));
+            threads.run(() -> {
+                run(current(), sql, visible, deadline, sink, false);
+                return true;
+            });
         } finally {
             metrics.queriesRunning.dec();
             slots.release();
@@ -173,12 +167,12 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
                 Map<Signal, NeededTimes> needed = new EnumMap<>(Signal.class);
                 Map<Signal, NeededTimes> limited = statement.needed(connection);
                 statement.views().forEach(signal -> needed.put(signal, limited.getOrDefault(signal, NeededTimes.ALL)));
-                try (QuerySources snapshot = lake.isPresent()
-                        ? lake.get().take(statement, needed, visible, deadline)
-                        : Snapshot.take(store, copies, needed, visible, deadline)) {
+                try (QuerySources snapshot = sourcesOf(statement, new QueryScope(needed, visible, deadline))) {
                     try {
                         for (Map.Entry<Signal, NeededTimes> view : needed.entrySet()) {
-                            Engine.execute(connection, snapshot.viewStatement(current, view.getKey(), view.getValue()));
+                            Signal signal = view.getKey();
+                            List<String> queries = snapshot.queries(current.rows(signal), signal, view.getValue());
+                            Sql.execute(connection, current.viewStatement(signal, queries));
                         }
                         if (hasFailed) {
                             long nanosLeft = deadline - clocks.monotonicNanos();
@@ -201,6 +195,16 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         }
     }
 
+    private QuerySources sourcesOf(SqlStatement statement, QueryScope scope) throws QueryFailedException {
+        if (lake.isEmpty()) {
+            return Snapshot.take(store, copies, scope);
+        }
+        // A plan shows how many rows the files have, and a file of the lake has rows of other tenants too.
+        boolean hidesFiles = statement.isExplain() && scope.visible() instanceof Visible.Only;
+        QueryScope nothing = new QueryScope(Map.of(), scope.visible(), scope.deadlineNanos());
+        return lake.get().take(hidesFiles || statement.isDescribe() ? nothing : scope);
+    }
+
     private static void findDamage(QuerySources snapshot, SQLException e) throws QueryFailedException {
         String message = String.valueOf(e.getMessage());
         if (READ_ERROR.matcher(message).find()) {
@@ -220,8 +224,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
                 BUSY, config.limits().queries() + " queries are already running; try again later");
     }
 
-    private Engine current() throws QueryFailedException {
-        lock.lock();
+    private synchronized Engine current() throws QueryFailedException {
         try {
             if (closed) {
                 throw new QueryFailedException(FAILED, "storage is stopping");
@@ -231,8 +234,6 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         } catch (IOException e) {
             LOG.log(Level.SEVERE, "SQL engine cannot be opened: {0}", e.getMessage());
             throw new QueryFailedException(FAILED, "the SQL engine cannot be opened; the log of the node says why", e);
-        } finally {
-            lock.unlock();
         }
     }
 
@@ -290,21 +291,9 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
                 INVALID, mayNeedNumber ? message + " (number(x) is the number in a text x)" : message, e);
     }
 
-    private void replaceIfLost(Engine lost, SQLException e) {
-        if (Engine.isFatal(e)) {
-            lock.lock();
-            try {
-                replace(lost, e);
-            } finally {
-                lock.unlock();
-            }
-        }
-    }
-
-    /// Called under the lock. Queries that run in the old engine may still finish, and its memory is freed with the
-    /// last of them.
-    private void replace(Engine lost, SQLException cause) {
-        if (engine != lost || closed) {
+    /// Queries that run in the old engine may still finish, and its memory is freed with the last of them.
+    private synchronized void replaceIfLost(Engine lost, SQLException cause) {
+        if (!Engine.isFatal(cause) || engine != lost || closed) {
             return;
         }
         LOG.log(Level.WARNING, "SQL engine replaced: cause={0}", OneLine.of(cause));
@@ -317,16 +306,11 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     }
 
     @Override
-    public void close() throws SQLException {
-        lock.lock();
-        try {
-            boolean wasOpen = !closed;
-            closed = true;
-            if (wasOpen && engine != null) {
-                engine.close();
-            }
-        } finally {
-            lock.unlock();
+    public synchronized void close() throws SQLException {
+        boolean wasOpen = !closed;
+        closed = true;
+        if (wasOpen && engine != null) {
+            engine.close();
         }
     }
 }

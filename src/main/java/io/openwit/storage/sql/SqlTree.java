@@ -3,13 +3,12 @@ package io.openwit.storage.sql;
 import static io.openwit.storage.sql.QueryFailedException.Reason.INVALID;
 
 import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.google.common.base.Ascii;
 import io.openwit.base.model.Signal;
 import java.io.IOException;
-import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -34,9 +33,12 @@ final class SqlTree {
                     .build())
             .build();
 
+    private static final ObjectMapper MAPPER =
+            new ObjectMapper(JSON).registerModule(new SimpleModule().addAbstractTypeMapping(Map.class, Node.class));
+
     private SqlTree() {}
 
-    /// An object of the tree. Its values are nodes, lists, strings, booleans, [Digits] and null.
+    /// An object of the tree. Its values are nodes, lists, strings, booleans, numbers and null.
     static final class Node extends LinkedHashMap<String, @Nullable Object> {
         private static final long serialVersionUID = 1;
 
@@ -72,7 +74,7 @@ final class SqlTree {
 
         /// The number with this name as it is written, or an empty string.
         String digits(String name) {
-            return get(name) instanceof Digits(String text) ? text : "";
+            return get(name) instanceof Number number ? number.toString() : "";
         }
 
         /// The text with this name, or an empty string.
@@ -93,13 +95,9 @@ final class SqlTree {
         }
     }
 
-    /// A number, as it is written.
-    record Digits(String text) {}
-
     static Node parse(String json) throws QueryFailedException {
-        try (JsonParser in = JSON.createParser(json)) {
-            in.nextToken();
-            if (read(in) instanceof Node tree) {
+        try {
+            if (MAPPER.readValue(json, Object.class) instanceof Node tree) {
                 return tree;
             }
             throw new QueryFailedException(INVALID, "the statement cannot be read");
@@ -109,63 +107,11 @@ final class SqlTree {
         }
     }
 
-    private static @Nullable Object read(JsonParser in) throws IOException {
-        return switch (in.currentToken()) {
-            case START_OBJECT -> {
-                Node object = new Node();
-                while (in.nextToken() == JsonToken.FIELD_NAME) {
-                    String name = in.currentName();
-                    in.nextToken();
-                    object.put(name, read(in));
-                }
-                yield object;
-            }
-            case START_ARRAY -> {
-                List<@Nullable Object> array = new ArrayList<>();
-                while (in.nextToken() != JsonToken.END_ARRAY) {
-                    array.add(read(in));
-                }
-                yield array;
-            }
-            case VALUE_TRUE -> true;
-            case VALUE_FALSE -> false;
-            case VALUE_NULL -> null;
-            case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> new Digits(in.getText());
-            default -> in.getText();
-        };
-    }
-
     static String write(Node tree) {
-        StringWriter text = new StringWriter();
-        try (JsonGenerator out = JSON.createGenerator(text)) {
-            write(tree, out);
+        try {
+            return MAPPER.writeValueAsString(tree);
         } catch (IOException e) {
             throw new UncheckedIOException("a string cannot be written to", e);
-        }
-        return text.toString();
-    }
-
-    private static void write(@Nullable Object value, JsonGenerator out) throws IOException {
-        switch (value) {
-            case null -> out.writeNull();
-            case Map<?, ?> object -> {
-                out.writeStartObject();
-                for (Map.Entry<?, ?> member : object.entrySet()) {
-                    out.writeFieldName(String.valueOf(member.getKey()));
-                    write(member.getValue(), out);
-                }
-                out.writeEndObject();
-            }
-            case List<?> array -> {
-                out.writeStartArray();
-                for (Object item : array) {
-                    write(item, out);
-                }
-                out.writeEndArray();
-            }
-            case Boolean truth -> out.writeBoolean(truth);
-            case Digits number -> out.writeNumber(number.text());
-            default -> out.writeString(value.toString());
         }
     }
 
@@ -225,13 +171,6 @@ final class SqlTree {
 
     /// The name in the form in which the engine compares names: only ASCII letters are folded to lower case.
     static String folded(String name) {
-        StringBuilder folded = new StringBuilder(name);
-        for (int i = 0; i < folded.length(); i++) {
-            char c = folded.charAt(i);
-            if (c >= 'A' && c <= 'Z') {
-                folded.setCharAt(i, (char) (c + ('a' - 'A')));
-            }
-        }
-        return folded.toString();
+        return Ascii.toLowerCase(name);
     }
 }

@@ -15,6 +15,7 @@ import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.lake.ledger.PostgresLedger;
 import io.openwit.storage.lake.repair.LakeRepair;
+import io.openwit.storage.sql.ForeignBatches;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -143,7 +144,7 @@ class SoleWriterTest {
                 SteppedStore.drain(running.get(++pauses % running.size()));
             }
         };
-        new LakeRepair(second.lake, (_, _) -> {}, Runnable::run, waiting).run();
+        new LakeRepair(second.lake, new ForeignBatches(dir), Runnable::run, waiting).run();
     }
 
     private static void publish(TestLake installation, int batch) throws IOException {

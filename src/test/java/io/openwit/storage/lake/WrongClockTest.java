@@ -12,6 +12,7 @@ import io.openwit.storage.lake.ledger.NodeTable;
 import io.openwit.storage.lake.ledger.PeerTable;
 import io.openwit.storage.lake.ledger.PostgresLedger;
 import io.openwit.storage.lake.repair.LakeRepair;
+import io.openwit.storage.sql.ForeignBatches;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -67,7 +68,7 @@ class WrongClockTest {
     @Test
     void futureTimesInTheLedgerHoldNothingUp() throws IOException {
         PostgresLedger ledger = lake.lake.postgres();
-        PeerTable peers = lake.lake.queries().peers();
+        PeerTable peers = lake.lake.ledger().peers();
         NodeTable own = new NodeTable(ledger, new NodeId("own"));
         ledger.lease("killed", Committer.LEASE);
         peers.announce(new PeerTable.Peer(new NodeId("killed"), "127.0.0.1", 1, false, "secret"));
@@ -95,7 +96,7 @@ class WrongClockTest {
     void aRepairGoesAboveTheMarkOfAnEarlierOne() throws IOException {
         new TableRepair(lake.lake, Signal.TRACES).fence(System.currentTimeMillis() + Duration.ofDays(40).toMillis());
 
-        new LakeRepair(lake.lake, (_, _) -> {}, Runnable::run, RunningStorage.CLOCKS).run();
+        new LakeRepair(lake.lake, new ForeignBatches(dir), Runnable::run, RunningStorage.CLOCKS).run();
 
         commit(2);
         assertThat(lake.rows(Signal.LOGS)).isEqualTo(2);

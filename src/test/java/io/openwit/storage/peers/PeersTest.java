@@ -57,7 +57,7 @@ class PeersTest {
     @BeforeEach
     void start() throws Exception {
         nodes = new QueriedLake(dir);
-        table = nodes.lake.lake.queries().peers();
+        table = nodes.lake.lake.ledger().peers();
     }
 
     @AfterEach

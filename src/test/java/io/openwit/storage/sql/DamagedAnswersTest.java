@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.postgres.Sql;
 import io.openwit.guards.Effort;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
@@ -23,7 +24,6 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import org.duckdb.DuckDBConnection;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -83,7 +83,7 @@ class DamagedAnswersTest {
         String sql = "select sum(hash(body)) from " + StoredFiles.rows(file);
         byte[] whole = Files.readAllBytes(file);
         try (Connection connection = DriverManager.getConnection("jdbc:duckdb:")) {
-            Engine.execute((DuckDBConnection) connection, "set enable_external_file_cache = false");
+            Sql.execute(connection, "set enable_external_file_cache = false");
             String right = text(connection, sql);
             String column = " from parquet_metadata('" + file + "') where path_in_schema = 'body'";
             long start = Long.parseLong(text(connection, "select data_page_offset" + column));

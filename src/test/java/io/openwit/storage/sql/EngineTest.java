@@ -3,6 +3,7 @@ package io.openwit.storage.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.Signal;
+import io.openwit.base.postgres.Sql;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.StoredFiles;
 import io.openwit.storage.StoredIncident;
@@ -59,8 +60,9 @@ class EngineTest {
                 List<Path> files = RunningStorage.files(dir, "parquet").stream()
                         .filter(file -> file.toString().contains("signal=" + signal.label()))
                         .toList();
-                String view = engine.viewStatement(signal, StoredFiles.times(files), NeededTimes.ALL);
-                Engine.execute(connection, view.replace(" secure ", " "));
+                String view = engine.viewStatement(
+                        signal, engine.rows(signal).queries(StoredFiles.times(files), NeededTimes.ALL));
+                Sql.execute(connection, view.replace(" secure ", " "));
                 String time = signal == Signal.TRACES ? "start_time" : "time";
 
                 String plan = text(connection, "explain select * from " + signal.label() + " where " + time

@@ -20,6 +20,7 @@ import io.openwit.storage.StorageNodeTest;
 import io.openwit.storage.lake.TableShape;
 import io.openwit.storage.parquet.FileTimes;
 import io.openwit.storage.parquet.RowTime;
+import io.openwit.storage.peers.LakeSnapshot;
 import io.openwit.storage.sql.QueriedLake.Point;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.GivenRows;

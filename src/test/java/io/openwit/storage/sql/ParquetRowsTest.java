@@ -3,6 +3,7 @@ package io.openwit.storage.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.Signal;
+import io.openwit.base.postgres.Sql;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.StoredFiles;
 import io.openwit.storage.StoredIncident;
@@ -121,9 +122,10 @@ class ParquetRowsTest {
             connection.setAutoCommit(false);
             SqlStatement statement = SqlStatement.read(connection, sql);
             NeededTimes needed = statement.needed(connection).getOrDefault(Signal.LOGS, NeededTimes.ALL);
-            String view = engine.viewStatement(Signal.LOGS, StoredFiles.times(files), needed);
+            String view = engine.viewStatement(
+                    Signal.LOGS, engine.rows(Signal.LOGS).queries(StoredFiles.times(files), needed));
             // The plan of a secure view hides how the view reads its files, so this test makes it an ordinary view.
-            Engine.execute(connection, view.replace(" secure ", " "));
+            Sql.execute(connection, view.replace(" secure ", " "));
             try (Statement explain = connection.createStatement();
                     ResultSet rows = explain.executeQuery("explain analyze " + statement.text())) {
                 rows.next();

@@ -17,7 +17,7 @@ import io.openwit.storage.config.PeerConfig;
 import io.openwit.storage.files.LandingFile.Arrival;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.TestLake;
-import io.openwit.storage.lake.ledger.QueryLedger;
+import io.openwit.storage.lake.ledger.Ledger;
 import io.openwit.wire.columnar.Column;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -124,16 +124,17 @@ public final class QueriedLake implements AutoCloseable {
             return call.call();
         });
         Lake plain = Lake.open(new NodeId(node), lake.config, objects, lake.database, RunningStorage.CLOCKS);
-        QueryLedger queries = around(QueryLedger.class, plain.queries(), (method, _, call) -> {
-            pass(method.equals("read") ? Point.BEFORE_LEDGER : Point.BEFORE_LANDED);
+        Ledger ledger = around(Ledger.class, plain.ledger(), (method, _, call) -> {
+            if (method.equals("read") || method.equals("peers")) {
+                pass(method.equals("read") ? Point.BEFORE_LEDGER : Point.BEFORE_LANDED);
+            }
             Object result = call.call();
             if (method.equals("read")) {
                 pass(Point.AFTER_LEDGER);
             }
             return result;
         });
-        return new Lake(
-                plain.node(), plain.config(), objects, plain.ledger(), queries, plain.postgres(), plain.tables());
+        return new Lake(plain.node(), plain.config(), objects, ledger, plain.postgres(), plain.tables());
     }
 
     private static <T> T around(Class<T> type, T target, Around around) {

@@ -3,6 +3,7 @@ package io.openwit.storage.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.Signal;
+import io.openwit.base.postgres.Sql;
 import io.openwit.storage.sql.NeededTimes.Period;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -24,7 +25,7 @@ class TimeFiltersTest {
     @BeforeAll
     static void connect() throws SQLException {
         connection = (DuckDBConnection) DriverManager.getConnection("jdbc:duckdb:");
-        Engine.execute(connection, "set TimeZone = 'UTC'");
+        Sql.execute(connection, "set TimeZone = 'UTC'");
         connection.setAutoCommit(false);
     }
 

@@ -23,6 +23,7 @@ import io.openwit.storage.parquet.ParquetFilter;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.parquet.RowRemoval;
 import io.openwit.storage.parquet.RowRemoval.Choice;
+import io.openwit.storage.sql.SqlRowRemoval;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -57,7 +58,6 @@ public final class Rewriter {
     private final Store store;
 
     private final Committer committer;
-    private final RowRemoval foreign;
     private final RandomGenerator random;
     private final LakeMetrics metrics;
 
@@ -87,12 +87,10 @@ public final class Rewriter {
         record Blocked(String advice) implements Result {}
     }
 
-    /// @param foreign for the files of other engines, in the temporary directory of the store
-    public Rewriter(Lake lake, Committer committer, Store store, RowRemoval foreign, RandomGenerator random) {
+    public Rewriter(Lake lake, Committer committer, Store store, RandomGenerator random) {
         this.lake = lake;
         this.committer = committer;
         this.store = store;
-        this.foreign = foreign;
         this.random = random;
         clocks = store.clocks;
         alarms = store.telemetry.alarms();
@@ -218,7 +216,7 @@ public final class Rewriter {
         try {
             return ParquetFooter.read(disk, to).isMergeable(table.columns())
                     ? new ParquetFilter(disk, table.columns(), store::isStopping)
-                    : foreign;
+                    : new SqlRowRemoval(disk, store.layout.temporary());
         } catch (DamagedFileException e) {
             throw new DamagedFileException(url + " cannot be read: " + e.getMessage(), e);
         }

@@ -35,6 +35,18 @@ public interface Ledger {
     /// @param pruned files up to this number are no longer listed
     record FilesAbove(List<Entry> entries, long newest, long pruned) {}
 
+    /// The files of a signal that a query may need.
+    ///
+    /// @param mark of the snapshot that the query reads
+    /// @param buckets of the tenants that the query may see
+    record Above(Signal signal, long mark, LocalDate firstDay, Set<Integer> buckets) {}
+
+    /// The ledger at one moment, so a batch is claimed exactly if its file is published.
+    ///
+    /// @param isPruned whether files above one of the marks are not listed any more
+    /// @param isSetBack whether the ledger is known or seen to be older than the tables or a node
+    record Moment(List<LakeFile> files, Set<BatchId> claimed, boolean isPruned, boolean isSetBack) {}
+
     /// Those of the names that are claimed, on any day.
     ///
     /// @throws LakeSetBackException the ledger is known to be set back
@@ -63,4 +75,10 @@ public interface Ledger {
 
     /// Makes all nodes stop, until the ledger is repaired. The first finding stays.
     void noteSetBack(String finding) throws IOException;
+
+    /// @param names those whose claims are read
+    /// @param maxFiles further files are left out
+    Moment read(List<Above> wanted, Collection<BatchId> names, int maxFiles) throws IOException;
+
+    PeerTable peers();
 }

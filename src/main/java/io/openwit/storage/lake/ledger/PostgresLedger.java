@@ -158,6 +158,16 @@ public final class PostgresLedger implements Ledger {
         update("update openwit_lake set set_back = ? where set_back is null", finding);
     }
 
+    @Override
+    public Moment read(List<Above> wanted, Collection<BatchId> names, int maxFiles) throws IOException {
+        return transaction(connection -> MomentQuery.read(connection, wanted, names, maxFiles));
+    }
+
+    @Override
+    public PeerTable peers() {
+        return new PeerTable(this);
+    }
+
     /// The last claimed name of each run.
     public List<BatchId> lastClaims() throws IOException {
         return transaction(connection -> new ClaimTable(connection).lastOfEachRun());

@@ -14,6 +14,7 @@ import io.openwit.storage.lake.ledger.LakeSetBackException;
 import io.openwit.storage.lake.ledger.LedgerRepair;
 import io.openwit.storage.lake.ledger.LedgerRepair.ListedFile;
 import io.openwit.storage.lake.ledger.PostgresLedger;
+import io.openwit.storage.sql.ForeignBatches;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -44,7 +45,7 @@ public final class LakeRepair {
 
     private final Lake lake;
     private final PostgresLedger ledger;
-    private final BatchColumn column;
+    private final ForeignBatches column;
     private final Executor threads;
     private final Clocks clocks;
     private final ReentrantLock running = new ReentrantLock();
@@ -65,7 +66,7 @@ public final class LakeRepair {
     public record Changes(String finding, List<Signal> registered, long tableFiles, long keptFiles) {}
 
     /// @param threads download footers
-    public LakeRepair(Lake lake, BatchColumn column, Executor threads, Clocks clocks) {
+    public LakeRepair(Lake lake, ForeignBatches column, Executor threads, Clocks clocks) {
         this.lake = lake;
         this.column = column;
         this.threads = threads;

@@ -6,6 +6,7 @@ import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.ledger.LedgerRepair;
+import io.openwit.storage.sql.ForeignBatches;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -34,7 +35,7 @@ final class TableClaims {
 
     private final ObjectStore objects;
     private final LedgerRepair ledger;
-    private final BatchColumn column;
+    private final ForeignBatches column;
     private final Executor threads;
 
     private final ArrayDeque<Reading> inFlight = new ArrayDeque<>();
@@ -42,7 +43,7 @@ final class TableClaims {
 
     private record Reading(ObjectUrl url, FutureTask<Optional<FileBatches>> footer) {}
 
-    TableClaims(ObjectStore objects, LedgerRepair ledger, BatchColumn column, Executor threads) {
+    TableClaims(ObjectStore objects, LedgerRepair ledger, ForeignBatches column, Executor threads) {
         this.objects = objects;
         this.ledger = ledger;
         this.column = column;

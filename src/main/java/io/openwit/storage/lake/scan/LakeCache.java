@@ -8,9 +8,11 @@ import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.LakeMetrics;
 import io.openwit.base.telemetry.Metrics;
-import io.openwit.storage.lake.scan.ScanRefusedException.Cause;
+import io.openwit.storage.files.TaskResult;
 import io.openwit.storage.parquet.FileTimes;
 import io.openwit.storage.parquet.RowGroups.Guard;
+import io.openwit.storage.sql.QueryFailedException;
+import io.openwit.storage.sql.QueryFailedException.Reason;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
@@ -27,14 +29,12 @@ import java.util.SequencedMap;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.logging.Level;
@@ -81,7 +81,7 @@ public final class LakeCache implements Stepper {
         final ScanFile file;
         final Path copy;
         /// Held while the copy is written or verified.
-        final ReentrantLock loading = new ReentrantLock();
+        final Object loading = new Object();
 
         volatile boolean isLoaded;
         int users;
@@ -185,24 +185,21 @@ public final class LakeCache implements Stepper {
     ///
     /// @param deadlineNanos monotonic time at which the query has taken too long
     /// @throws BrokenFileException an object is missing or damaged
-    public Held hold(List<ScanFile> files, long deadlineNanos) throws IOException, ScanRefusedException {
-        boolean isComplete = false;
+    public Held hold(List<ScanFile> files, long deadlineNanos) throws IOException, QueryFailedException {
         Held held = new Held(reserve(files, deadlineNanos));
         try {
             awaitLoads(held, deadlineNanos);
-            isComplete = true;
             return held;
-        } finally {
-            if (!isComplete) {
-                held.close();
-            }
+        } catch (Throwable e) {
+            held.close();
+            throw e;
         }
     }
 
     private synchronized List<Entry> reserve(List<ScanFile> files, long deadlineNanos)
-            throws IOException, ScanRefusedException {
+            throws IOException, QueryFailedException {
         if (files.stream().mapToLong(ScanFile::bytes).sum() > maxBytes) {
-            throw new ScanRefusedException(Cause.TOO_LARGE, "the query needs more files of the lake than fit into"
+            throw new QueryFailedException(Reason.TOO_LARGE, "the query needs more files of the lake than fit into"
                     + " lake.query_cache_bytes (" + maxBytes + " bytes); " + LakeScan.ADVICE);
         }
         while (!makeRoom(files)) {
@@ -225,7 +222,7 @@ public final class LakeCache implements Stepper {
     }
 
     /// @return false if other queries hold the room
-    private boolean makeRoom(List<ScanFile> files) throws ScanRefusedException {
+    private boolean makeRoom(List<ScanFile> files) throws QueryFailedException {
         Set<ObjectUrl> wanted = files.stream().map(ScanFile::url).collect(Collectors.toSet());
         List<ScanFile> absent = files.stream().filter(file -> !entries.containsKey(file.url())).toList();
         if (absent.isEmpty()) {
@@ -238,16 +235,16 @@ public final class LakeCache implements Stepper {
         BooleanSupplier fits = () -> bytes + more <= limit && entries.size() + absent.size() <= MAX_FILES;
         deleteUnused(entry -> !fits.getAsBoolean() && !wanted.contains(entry.file.url()));
         if (!fits.getAsBoolean() && wanted.containsAll(entries.keySet())) {
-            throw new ScanRefusedException(Cause.TOO_LARGE, "the disk of this node has no room for the files of the"
+            throw new QueryFailedException(Reason.TOO_LARGE, "the disk of this node has no room for the files of the"
                     + " lake that the query needs; " + LakeScan.ADVICE);
         }
         return fits.getAsBoolean();
     }
 
-    private void awaitRelease(long deadlineNanos) throws InterruptedIOException, ScanRefusedException {
+    private void awaitRelease(long deadlineNanos) throws InterruptedIOException, QueryFailedException {
         long left = deadlineNanos - clocks.monotonicNanos();
         if (left <= 0) {
-            throw new ScanRefusedException(Cause.BUSY, "other queries fill lake.query_cache_bytes; try again later");
+            throw new QueryFailedException(Reason.BUSY, "other queries fill lake.query_cache_bytes; try again later");
         }
         try {
             TimeUnit.NANOSECONDS.timedWait(this, left);
@@ -257,7 +254,7 @@ public final class LakeCache implements Stepper {
         }
     }
 
-    private void awaitLoads(Held held, long deadlineNanos) throws IOException, ScanRefusedException {
+    private void awaitLoads(Held held, long deadlineNanos) throws IOException, QueryFailedException {
         if (held.held.isEmpty()) {
             return;
         }
@@ -268,24 +265,15 @@ public final class LakeCache implements Stepper {
             threads.execute(() -> held.loadSome(done, left));
         }
         try {
-            done.get(deadlineNanos - clocks.monotonicNanos(), TimeUnit.NANOSECONDS);
+            TaskResult.await(done, deadlineNanos - clocks.monotonicNanos(), IOException.class);
         } catch (TimeoutException _) {
-            throw new ScanRefusedException(Cause.TOO_LARGE, "the query has used up its time while it downloaded files"
+            throw new QueryFailedException(Reason.TOO_LARGE, "the query has used up its time while it downloaded files"
                     + " of the lake, which stay in the cache; try again, " + LakeScan.ADVICE);
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted during a download");
-        } catch (ExecutionException e) {
-            if (e.getCause() instanceof IOException failure) {
-                throw failure;
-            }
-            throw new IllegalStateException("a download has failed", e.getCause());
         }
     }
 
     private void load(Entry entry, boolean checksWhole, Guard guard) throws IOException {
-        entry.loading.lock();
-        try {
+        synchronized (entry.loading) {
             if (entry.isLoaded && isIntact(entry, checksWhole)) {
                 metrics.cacheReads.labelValues("cached").inc();
                 return;
@@ -296,8 +284,6 @@ public final class LakeCache implements Stepper {
             Download.run(objects, entry.file, disk, entry.copy, guard);
             entry.isLoaded = true;
             metrics.cacheReads.labelValues("downloaded").inc();
-        } finally {
-            entry.loading.unlock();
         }
     }
 

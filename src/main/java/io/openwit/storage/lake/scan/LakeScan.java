@@ -6,26 +6,29 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.Alarm;
+import io.openwit.storage.files.TaskResult;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.TableShape;
 import io.openwit.storage.lake.ledger.LakeFile;
 import io.openwit.storage.lake.ledger.LakeSetBackException;
+import io.openwit.storage.lake.ledger.Ledger.Above;
+import io.openwit.storage.lake.ledger.Ledger.Moment;
 import io.openwit.storage.lake.ledger.PeerTable;
-import io.openwit.storage.lake.ledger.QueryLedger.Above;
-import io.openwit.storage.lake.ledger.QueryLedger.Moment;
-import io.openwit.storage.lake.scan.ScanRefusedException.Cause;
 import io.openwit.storage.parquet.ColumnBounds;
-import io.openwit.storage.parquet.FileTimes;
 import io.openwit.storage.parquet.TableColumn;
+import io.openwit.storage.sql.NeededTimes;
+import io.openwit.storage.sql.ParquetRows;
+import io.openwit.storage.sql.QueryFailedException;
+import io.openwit.storage.sql.QueryFailedException.Reason;
+import io.openwit.storage.sql.QueryScope;
+import io.openwit.storage.sql.Visible;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
-import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -35,19 +38,15 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.iceberg.DataFile;
 import org.apache.iceberg.FileFormat;
 import org.apache.iceberg.FileScanTask;
-import org.apache.iceberg.Table;
 import org.apache.iceberg.exceptions.NotFoundException;
 import org.apache.iceberg.expressions.Expression;
 import org.apache.iceberg.expressions.Expressions;
@@ -76,12 +75,6 @@ public final class LakeScan {
     private final Executor threads;
     private final Clocks clocks;
 
-    /// What a query needs of a table.
-    ///
-    /// @param firstDay no batch of an earlier day has needed rows
-    /// @param times whether a file with these times may have needed rows
-    public record Needs(Signal signal, LocalDate firstDay, Predicate<FileTimes> times) {}
-
     /// @param files have the needed rows of all batches that were published at one moment, and rows of other tenants
     /// @param claimed the names that were claimed at the same moment
     /// @param isSetBack whether the ledger is older than the lake, so that files or claims may be missing
@@ -94,24 +87,19 @@ public final class LakeScan {
         this.clocks = clocks;
     }
 
-    /// The storage nodes that may have landed rows.
-    public List<PeerTable.Peer> peers(long deadlineNanos) throws IOException {
-        try {
-            return call("Postgres", answerDeadline(deadlineNanos), lake.queries().peers()::all);
-        } catch (ScanRefusedException e) {
-            throw new IllegalStateException("only a plan is refused", e);
-        }
+    /// The other storage nodes that may have landed rows.
+    public List<PeerTable.Peer> otherNodes(long deadlineNanos) throws IOException, QueryFailedException {
+        return call("Postgres", answerDeadline(deadlineNanos), lake.ledger().peers()::all).stream()
+                .filter(peer -> !peer.node().equals(lake.node()))
+                .toList();
     }
 
-    /// @param tenants empty for all tenants
     /// @param landed the names of landed batches, which the caller has collected before this call
-    /// @param deadlineNanos monotonic time at which the query has taken too long
     /// @throws IOException Postgres, the catalog or the bucket fails or is silent
-    public Plan plan(List<Needs> needs, Optional<Set<TenantId>> tenants, Collection<BatchId> landed, long deadlineNanos)
-            throws IOException, ScanRefusedException {
+    public Plan plan(QueryScope scope, Collection<BatchId> landed) throws IOException, QueryFailedException {
         for (int attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
             try {
-                Optional<Plan> plan = attempt(needs, tenants, landed, deadlineNanos);
+                Optional<Plan> plan = attempt(scope, landed);
                 if (plan.isPresent()) {
                     return plan.get();
                 }
@@ -131,75 +119,75 @@ public final class LakeScan {
     }
 
     /// @return empty if the ledger is pruned beyond a mark
-    private Optional<Plan> attempt(
-            List<Needs> needs, Optional<Set<TenantId>> tenants, Collection<BatchId> landed, long deadlineNanos)
-            throws IOException, ScanRefusedException {
-        Set<Integer> buckets = tenants.map(some -> some.stream().map(TableShape::bucketOf))
-                .orElseGet(() -> IntStream.range(0, TableShape.BUCKETS).boxed())
-                .collect(Collectors.toSet());
+    private Optional<Plan> attempt(QueryScope scope, Collection<BatchId> landed)
+            throws IOException, QueryFailedException {
+        long deadlineNanos = scope.deadlineNanos();
+        Set<Integer> buckets = scope.visible() instanceof Visible.Only only
+                ? only.tenants().stream().map(TableShape::bucketOf).collect(Collectors.toSet())
+                : IntStream.range(0, TableShape.BUCKETS).boxed().collect(Collectors.toSet());
         List<ScanFile> files = new ArrayList<>();
         List<Above> above = new ArrayList<>();
-        for (Needs each : needs) {
+        for (Map.Entry<Signal, NeededTimes> view : scope.needed().entrySet()) {
+            Signal signal = view.getKey();
+            NeededTimes times = view.getValue();
             LakeTable table = call("the catalog or the warehouse", answerDeadline(deadlineNanos),
-                    () -> lake.tables().load(each.signal));
-            above.add(new Above(each.signal, LakeTables.checked(table::mark), each.firstDay, buckets));
-            files.addAll(call("the warehouse", deadlineNanos, () -> committed(table.iceberg(), each, tenants)));
+                    () -> lake.tables().load(signal));
+            above.add(new Above(signal, LakeTables.checked(table::mark), times.firstDay(signal), buckets));
+            files.addAll(call("the warehouse", deadlineNanos, () -> committed(table, times, scope.visible())));
         }
         Moment ledger = call("Postgres", answerDeadline(deadlineNanos),
-                () -> lake.queries().read(above, landed, MAX_FILES + 1));
+                () -> lake.ledger().read(above, landed, MAX_FILES + 1));
         if (ledger.isPruned()) {
             return Optional.empty();
         }
         checkCount(ledger.files());
-        for (Needs each : needs) {
-            ledger.files().stream()
-                    .filter(file -> file.partition().signal() == each.signal && mayHave(file, tenants))
-                    .map(file -> ScanFile.of(each.signal, file.url(), file.bytes(), file.rows(), file.bounds()))
-                    .filter(file -> each.times.test(file.times()))
-                    .forEach(files::add);
-        }
+        scope.needed().forEach((signal, times) -> ledger.files().stream()
+                .filter(file -> file.partition().signal() == signal && mayHave(file, scope.visible()))
+                .map(file -> ScanFile.of(signal, file.url(), file.bytes(), file.rows(), file.bounds()))
+                .filter(file -> ParquetRows.isNeeded(file.times(), times))
+                .forEach(files::add));
         checkCount(files);
         return Optional.of(new Plan(files, ledger.claimed(), ledger.isSetBack()));
     }
 
-    private static void checkCount(List<?> files) throws ScanRefusedException {
+    private static void checkCount(List<?> files) throws QueryFailedException {
         if (files.size() > MAX_FILES) {
-            throw new ScanRefusedException(
-                    Cause.TOO_LARGE, "the query needs more than " + MAX_FILES + " files of the lake; " + ADVICE);
+            throw new QueryFailedException(
+                    Reason.TOO_LARGE, "the query needs more than " + MAX_FILES + " files of the lake; " + ADVICE);
         }
     }
 
-    private static boolean mayHave(LakeFile file, Optional<Set<TenantId>> tenants) {
+    private static boolean mayHave(LakeFile file, Visible visible) {
         ColumnBounds bounds = file.bounds().get(TableColumn.TENANT);
         // The name of a tenant is ASCII, so signed bytes have the right order.
-        return bounds == null || tenants.isEmpty() || tenants.get().stream()
+        return bounds == null || !(visible instanceof Visible.Only only) || only.tenants().stream()
                 .map(tenant -> StandardCharsets.US_ASCII.encode(tenant.value()))
                 .anyMatch(name -> bounds.least().map(least -> least.compareTo(name) <= 0).orElse(true)
                         && bounds.most().map(most -> most.compareTo(name) >= 0).orElse(true));
     }
 
     /// The needed files of the table's snapshot.
-    private static List<ScanFile> committed(Table table, Needs needs, Optional<Set<TenantId>> tenants)
-            throws IOException, ScanRefusedException {
-        List<NestedField> times = table.schema().columns().stream()
+    private static List<ScanFile> committed(LakeTable table, NeededTimes needed, Visible visible)
+            throws IOException, QueryFailedException {
+        List<NestedField> times = table.iceberg().schema().columns().stream()
                 .filter(column -> column.name().endsWith(TableColumn.NANOS_SUFFIX))
                 .toList();
         Expression filter = Expressions.and(
-                Expressions.greaterThanOrEqual(TableColumn.BATCH_DAY, needs.firstDay.toString()),
-                tenants.<Expression>map(some -> Expressions.in(
-                        TableColumn.TENANT, some.stream().map(TenantId::value).toList()))
-                        .orElseGet(Expressions::alwaysTrue));
+                Expressions.greaterThanOrEqual(TableColumn.BATCH_DAY, needed.firstDay(table.signal()).toString()),
+                visible instanceof Visible.Only only
+                        ? Expressions.in(TableColumn.TENANT, only.tenants().stream().map(TenantId::value).toList())
+                        : Expressions.alwaysTrue());
         List<ScanFile> files = new ArrayList<>();
-        try (CloseableIterable<FileScanTask> tasks = table.newScan()
+        try (CloseableIterable<FileScanTask> tasks = table.iceberg().newScan()
                 .filter(filter)
                 .includeColumnStats(times.stream().map(NestedField::name).toList())
                 .planFiles()) {
             for (FileScanTask task : tasks) {
                 DataFile entry = task.file();
-                ScanFile file = ScanFile.of(needs.signal, ObjectUrl.parse(entry.location()), entry.fileSizeInBytes(),
+                ScanFile file = ScanFile.of(table.signal(), ObjectUrl.parse(entry.location()), entry.fileSizeInBytes(),
                         entry.recordCount(), boundsOf(entry, times));
-                if (needs.times.test(file.times())) {
-                    checkReadable(task, needs.signal);
+                if (ParquetRows.isNeeded(file.times(), needed)) {
+                    checkReadable(task, table.signal());
                     files.add(file);
                     checkCount(files);
                 }
@@ -226,10 +214,10 @@ public final class LakeScan {
         return Optional.ofNullable(values).map(all -> all.get(column.fieldId()));
     }
 
-    private static void checkReadable(FileScanTask task, Signal signal) throws ScanRefusedException {
+    private static void checkReadable(FileScanTask task, Signal signal) throws QueryFailedException {
         boolean isParquet = task.file().format() == FileFormat.PARQUET;
         if (!isParquet || !task.deletes().isEmpty()) {
-            throw new ScanRefusedException(Cause.UNSUPPORTED, "another engine has written "
+            throw new QueryFailedException(Reason.FAILED, "another engine has written "
                     + (isParquet ? "delete files" : "files that are not Parquet") + " to the table " + signal.label()
                     + ", which OpenWit cannot read; query with that engine, or let it compact the table");
         }
@@ -241,25 +229,15 @@ public final class LakeScan {
     }
 
     /// Runs a call on another thread, and interrupts it at the deadline.
-    private <T> T call(String callee, long deadlineNanos, Callable<T> call) throws IOException, ScanRefusedException {
+    private <T> T call(String callee, long deadlineNanos, Callable<T> call) throws IOException, QueryFailedException {
         FutureTask<T> task = new FutureTask<>(call);
         threads.execute(task);
         try {
-            return task.get(deadlineNanos - clocks.monotonicNanos(), TimeUnit.NANOSECONDS);
+            return TaskResult.await(task, deadlineNanos - clocks.monotonicNanos(), QueryFailedException.class);
         } catch (TimeoutException e) {
             throw new IOException(callee + " does not answer in time", e);
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted while the query waits for " + callee);
-        } catch (ExecutionException e) {
-            return switch (e.getCause()) {
-                case IOException failure -> throw failure;
-                case ScanRefusedException refusal -> throw refusal;
-                case RuntimeException ofIceberg -> LakeTables.checked(() -> {
-                    throw ofIceberg;
-                });
-                case null, default -> throw new IllegalStateException("a scan has failed", e.getCause());
-            };
+        } catch (RuntimeException ofIceberg) {
+            throw LakeTables.failureOf(ofIceberg);
         } finally {
             task.cancel(true);
         }

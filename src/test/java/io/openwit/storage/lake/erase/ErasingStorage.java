@@ -26,7 +26,6 @@ import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.TableShape;
 import io.openwit.storage.lake.TestLake;
 import io.openwit.storage.sql.QueryFailedException;
-import io.openwit.storage.sql.SqlRowRemoval;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -89,7 +88,7 @@ final class ErasingStorage implements AutoCloseable {
         Store store = storage.node.store();
         rewriter = new Rewriter(
                 withHookedCommits(), new Committer(lake, RunningStorage.CLOCKS, new SecureRandom(), storage.telemetry),
-                store, new SqlRowRemoval(new FileDisk(), store.layout.temporary()), new SecureRandom());
+                store, new SecureRandom());
         erasures = new Erasures(
                 new FileDisk(), dir.resolve(name + "-erasures"), RunningStorage.CLOCKS, storage.telemetry);
         storage.node.obey(erasures);
@@ -108,7 +107,7 @@ final class ErasingStorage implements AutoCloseable {
 
     private Lake withHookedCommits() {
         Catalog catalog = proxy(Catalog.class, (_, _, arguments) -> hooked(((TableIdentifier) arguments[0]).name()));
-        return new Lake(lake.node(), lake.config(), lake.objects(), lake.ledger(), lake.queries(), lake.postgres(),
+        return new Lake(lake.node(), lake.config(), lake.objects(), lake.ledger(), lake.postgres(),
                 new LakeTables(
                         lake.config(), () -> new LakeTables.OpenCatalog(catalog, () -> {}), lake.objects(),
                         RunningStorage.CLOCKS));

@@ -225,7 +225,7 @@ final class KeptLake implements AutoCloseable {
                 return hooked(call, test.lake.objects(), method, arguments);
             });
             Catalog catalog = proxy(Catalog.class, (_, _, arguments) -> load((TableIdentifier) arguments[0], objects));
-            Lake lake = new Lake(new NodeId(name), test.config, objects, test.lake.ledger(), test.lake.queries(),
+            Lake lake = new Lake(new NodeId(name), test.config, objects, test.lake.ledger(),
                     test.lake.postgres(),
                     new LakeTables(test.config, () -> new OpenCatalog(catalog, () -> {}), objects, clocks));
             upkeep = new Upkeep(lake, store, new SecureRandom(), () -> !holdsLease.get());

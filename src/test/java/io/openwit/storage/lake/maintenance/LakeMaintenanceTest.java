@@ -259,7 +259,7 @@ class LakeMaintenanceTest {
             }
             return method.invoke(real.ledger(), arguments);
         });
-        committer.set(new Committer(new Lake(real.node(), real.config(), real.objects(), slow, real.queries(),
+        committer.set(new Committer(new Lake(real.node(), real.config(), real.objects(), slow,
                 real.postgres(), real.tables()), lake.clocks, node.upkeep.random(), node.telemetry));
 
         while (heldAtAnswer.size() < 3) {

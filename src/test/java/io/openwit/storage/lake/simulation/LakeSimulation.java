@@ -110,7 +110,7 @@ final class LakeSimulation implements Life.Fate {
 
     private Lake lake(String node, ObjectStore store, Ledger reached, SimulatedCatalog.Pointers server) {
         SimulatedCatalog catalog = new SimulatedCatalog(server, store);
-        return new Lake(new NodeId(node), CONFIG, store, reached, real.queries(), real.postgres(),
+        return new Lake(new NodeId(node), CONFIG, store, reached, real.postgres(),
                 new LakeTables(CONFIG, () -> new LakeTables.OpenCatalog(catalog, catalog), store, clocks));
     }
 

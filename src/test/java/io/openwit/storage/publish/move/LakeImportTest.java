@@ -263,7 +263,7 @@ class LakeImportTest {
         node = new SteppedStore(new FileDisk(), RunningStorage.eager(dir.resolve("storage")), clocks, 1);
         Lake real = lake.lake;
         Lake hooked = new Lake(
-                new NodeId("s1"), real.config(), real.objects(), hooked(real.ledger()), real.queries(), real.postgres(),
+                new NodeId("s1"), real.config(), real.objects(), hooked(real.ledger()), real.postgres(),
                 real.tables());
         publisher = new LakeConversion(node.store, hooked, new SecureRandom(), Runnable::run);
         importer = new LakeImport(node.store, hooked, publisher, limits, new SecureRandom(), node.keeper);

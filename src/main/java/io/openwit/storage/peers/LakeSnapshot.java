@@ -1,22 +1,25 @@
-package io.openwit.storage.sql;
+package io.openwit.storage.peers;
 
 import static io.openwit.storage.sql.QueryFailedException.Reason.BUSY;
 import static io.openwit.storage.sql.QueryFailedException.Reason.FAILED;
-import static io.openwit.storage.sql.QueryFailedException.Reason.TOO_LARGE;
 
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.files.OneLine;
 import io.openwit.storage.lake.scan.BrokenFileException;
 import io.openwit.storage.lake.scan.LakeCache;
 import io.openwit.storage.lake.scan.LakeScan;
-import io.openwit.storage.lake.scan.ScanRefusedException;
 import io.openwit.storage.parquet.FileTimes;
-import io.openwit.storage.parquet.ParquetSchema;
-import io.openwit.storage.parquet.TableColumn;
+import io.openwit.storage.sql.LandedPart;
+import io.openwit.storage.sql.NeededTimes;
+import io.openwit.storage.sql.ParquetRows;
+import io.openwit.storage.sql.QueryFailedException;
+import io.openwit.storage.sql.QueryScope;
+import io.openwit.storage.sql.QuerySources;
+import io.openwit.storage.sql.Snapshot;
+import io.openwit.storage.sql.Visible;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -38,9 +41,9 @@ import java.util.stream.Collectors;
 /// A batch moves from a landing file to the ledger, and from there to the table. The landed batches are collected
 /// first, so a batch that has left its landing file by then is in the plan that follows. A batch that is in both has a
 /// claim in that plan, and its landed copies are left out.
-final class LakeSnapshot implements QuerySources {
-    static final String SET_BACK = "the answer may lack rows or have some twice, because Postgres is older than the"
-            + " lake; alarm " + Alarm.LAKE_SET_BACK + " tells the operator what to do";
+public final class LakeSnapshot implements QuerySources {
+    public static final String SET_BACK = "the answer may lack rows or have some twice, because Postgres is older than"
+            + " the lake; alarm " + Alarm.LAKE_SET_BACK + " tells the operator what to do";
 
     /// A further plan is needed only if a file has been replaced and deleted since the one before.
     private static final int MAX_PLANS = 4;
@@ -48,9 +51,7 @@ final class LakeSnapshot implements QuerySources {
     private static final Logger LOG = Logger.getLogger(LakeSnapshot.class.getName());
 
     private final LakeReader reader;
-    private final Map<Signal, NeededTimes> needed;
-    private final Visible visible;
-    private final long deadlineNanos;
+    private final QueryScope scope;
     private final Deque<Runnable> releases = new ArrayDeque<>();
     private final List<LandedPart> landed = new ArrayList<>();
     private final Set<String> warnings = new LinkedHashSet<>();
@@ -58,13 +59,9 @@ final class LakeSnapshot implements QuerySources {
     private Optional<LakeCache.Held> published = Optional.empty();
 
     /// Has no rows until [#fill].
-    ///
-    /// @param deadlineNanos monotonic time at which the query has taken too long
-    LakeSnapshot(LakeReader reader, Map<Signal, NeededTimes> needed, Visible visible, long deadlineNanos) {
+    LakeSnapshot(LakeReader reader, QueryScope scope) {
         this.reader = reader;
-        this.needed = needed;
-        this.visible = visible;
-        this.deadlineNanos = deadlineNanos;
+        this.scope = scope;
     }
 
     /// @throws QueryFailedException needed rows cannot be read; this snapshot is then closed
@@ -74,18 +71,10 @@ final class LakeSnapshot implements QuerySources {
             collectLanded();
             collectPublished();
             isFilled = true;
-        } catch (ScanRefusedException e) {
-            throw new QueryFailedException(
-                    switch (e.kind()) {
-                        case TOO_LARGE -> TOO_LARGE;
-                        case UNSUPPORTED -> FAILED;
-                        case BUSY -> BUSY;
-                    },
-                    String.valueOf(e.getMessage()), e);
         } catch (IOException e) {
             LOG.log(Level.WARNING, "a query cannot read the lake: {0}", e.getMessage());
             // The reason can name hosts, and files of other tenants.
-            throw new QueryFailedException(FAILED, "the lake cannot be read: " + (visible instanceof Visible.All
+            throw new QueryFailedException(FAILED, "the lake cannot be read: " + (scope.visible() instanceof Visible.All
                     ? OneLine.of(e)
                     : "Postgres, the catalog or the warehouse fails; the log of the node says why"), e);
         } finally {
@@ -96,9 +85,9 @@ final class LakeSnapshot implements QuerySources {
     }
 
     private void collectLanded() throws QueryFailedException, IOException {
-        OtherLandings.Asked others = reader.others.ask(needed, visible, deadlineNanos);
+        PeerAnswers others = reader.askOthers(scope);
         releases.push(others::close);
-        Snapshot own = Snapshot.takeLanded(reader.store, reader.copies, needed, visible, deadlineNanos);
+        Snapshot own = Snapshot.takeLanded(reader.store, reader.copies, scope);
         releases.push(own::close);
         landed.addAll(own.landedParts());
         own.warning().ifPresent(warnings::add);
@@ -106,22 +95,16 @@ final class LakeSnapshot implements QuerySources {
         warnings.addAll(others.warnings());
     }
 
-    private void collectPublished() throws IOException, ScanRefusedException, QueryFailedException {
-        List<LakeScan.Needs> needs = needed.entrySet().stream()
-                .map(view -> new LakeScan.Needs(view.getKey(), view.getValue().firstDay(view.getKey()),
-                        times -> ParquetRows.isNeeded(times, view.getValue())))
-                .toList();
-        Optional<Set<TenantId>> tenants =
-                visible instanceof Visible.Only only ? Optional.of(only.tenants()) : Optional.empty();
+    private void collectPublished() throws IOException, QueryFailedException {
         Set<BatchId> names = landed.stream()
                 .flatMap(part -> part.batches().stream())
                 .flatMap(LandedPart.Named::rivals)
                 .collect(Collectors.toSet());
         Set<ObjectUrl> failed = new HashSet<>();
         while (published.isEmpty()) {
-            LakeScan.Plan plan = reader.scan.plan(needs, tenants, names, deadlineNanos);
+            LakeScan.Plan plan = reader.scan.plan(scope, names);
             try {
-                LakeCache.Held held = reader.cache().hold(plan.files(), deadlineNanos);
+                LakeCache.Held held = reader.cache().hold(plan.files(), scope.deadlineNanos());
                 releases.push(held::close);
                 published = Optional.of(held);
             } catch (BrokenFileException e) {
@@ -129,7 +112,7 @@ final class LakeSnapshot implements QuerySources {
                 if (!failed.add(e.url())) {
                     throw reader.broken(e.url(), String.valueOf(e.getMessage()));
                 } else if (failed.size() == MAX_PLANS) {
-                    throw brokenOrBusy(e, reader.scan.plan(needs, tenants, names, deadlineNanos));
+                    throw brokenOrBusy(e, reader.scan.plan(scope, names));
                 }
                 continue;
             }
@@ -148,12 +131,12 @@ final class LakeSnapshot implements QuerySources {
     }
 
     @Override
-    public String viewStatement(Engine engine, Signal signal, NeededTimes times) {
-        ParquetRows rows = engine.rows(signal);
+    public List<String> queries(ParquetRows rows, Signal signal, NeededTimes times) {
         Map<Path, FileTimes> files = published.map(held -> held.files(signal)).orElse(Map.of());
         List<String> queries = new ArrayList<>();
         // A file of the lake has the rows of several tenants.
-        rows.ofLake().queries(files, times).forEach(query -> queries.add(query + tenantCondition()));
+        String ofTenants = ParquetRows.tenantCondition(scope.visible());
+        rows.ofLake().queries(files, times).forEach(query -> queries.add(query + ofTenants));
         Map<Path, FileTimes> complete = new LinkedHashMap<>();
         for (LandedPart part : landed) {
             Set<BatchId> batches = part.signal() == signal ? chosen.getOrDefault(part.file(), Set.of()) : Set.of();
@@ -161,27 +144,11 @@ final class LakeSnapshot implements QuerySources {
                 complete.put(part.file(), part.times());
             } else if (!batches.isEmpty()) {
                 rows.queries(Map.of(part.file(), part.times()), times)
-                        .forEach(query -> queries.add(query + batchCondition(batches)));
+                        .forEach(query -> queries.add(query + ParquetRows.batchCondition(batches)));
             }
         }
         queries.addAll(rows.queries(complete, times));
-        return engine.viewStatement(signal, queries);
-    }
-
-    private String tenantCondition() {
-        return switch (visible) {
-            case Visible.All _ -> "";
-            case Visible.Only only when only.tenants().isEmpty() -> " and false";
-            case Visible.Only only -> only.tenants().stream()
-                    .map(tenant -> Engine.text(tenant.value()))
-                    .collect(Collectors.joining(", ", " and " + TableColumn.TENANT + " in (", ")"));
-        };
-    }
-
-    /// One text, because the engine plans a long list of literals slowly.
-    private static String batchCondition(Set<BatchId> batches) {
-        String ids = batches.stream().map(BatchId::toString).collect(Collectors.joining(" "));
-        return " and " + ParquetSchema.BATCH_ID + " in (select unnest(string_split(" + Engine.text(ids) + ", ' ')))";
+        return queries;
     }
 
     @Override

@@ -1,6 +1,5 @@
-package io.openwit.storage.sql;
+package io.openwit.storage.peers;
 
-import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.config.LakeSettings;
@@ -9,15 +8,20 @@ import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.scan.LakeCache;
 import io.openwit.storage.lake.scan.LakeScan;
 import io.openwit.storage.lake.scan.ScanFile;
+import io.openwit.storage.sql.LandedCopies;
+import io.openwit.storage.sql.QueryFailedException;
+import io.openwit.storage.sql.QueryScope;
+import io.openwit.storage.sql.QuerySources;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import java.util.random.RandomGenerator;
 
 /// What the queries of a node with a lake share. Thread-safe.
-public final class LakeReader {
+public final class LakeReader implements QuerySources.Finder {
     /// The alarm names this many broken files at most.
     private static final int MAX_BROKEN = 16;
 
@@ -26,17 +30,20 @@ public final class LakeReader {
 
     final Store store;
     final LandedCopies copies;
-    final OtherLandings others;
     final LakeScan scan;
     private final LakeCache cache;
+    private final RandomGenerator random;
+    private final Executor threads;
 
     /// When a query has last failed at each file. Guarded by this object.
     private final Map<ObjectUrl, Long> brokenNanos = new HashMap<>();
 
-    /// @param threads run the calls to the lake, one thread for each
-    public LakeReader(Store store, LandedCopies copies, Lake lake, OtherLandings others, Executor threads)
+    /// @param random thread-safe
+    /// @param threads run the calls to the lake and to the other nodes, one thread for each
+    public LakeReader(Store store, LandedCopies copies, Lake lake, RandomGenerator random, Executor threads)
             throws IOException {
-        this.others = others;
+        this.random = random;
+        this.threads = threads;
         this.store = store;
         this.copies = copies;
         scan = new LakeScan(lake, threads, store.clocks);
@@ -50,15 +57,22 @@ public final class LakeReader {
         return cache;
     }
 
-    QuerySources take(SqlStatement statement, Map<Signal, NeededTimes> needed, Visible visible, long deadlineNanos)
-            throws QueryFailedException {
-        LakeSnapshot snapshot = new LakeSnapshot(this, needed, visible, deadlineNanos);
-        // A plan shows how many rows the files have, and a file of the lake has rows of other tenants too.
-        boolean hidesFiles = statement.isExplain() && visible instanceof Visible.Only;
-        if (!needed.isEmpty() && !hidesFiles && !statement.isDescribe()) {
+    @Override
+    public QuerySources take(QueryScope scope) throws QueryFailedException {
+        LakeSnapshot snapshot = new LakeSnapshot(this, scope);
+        if (!scope.needed().isEmpty()) {
             snapshot.fill();
         }
         return snapshot;
+    }
+
+    /// Begins to ask the other storage nodes for their landed batches.
+    ///
+    /// @throws IOException Postgres does not tell the nodes
+    PeerAnswers askOthers(QueryScope scope) throws IOException, QueryFailedException {
+        PeerAnswers answers = new PeerAnswers(store, random, scope);
+        scan.otherNodes(scope.deadlineNanos()).forEach(peer -> answers.ask(peer, threads));
+        return answers;
     }
 
     /// Raises the alarm. The message of the result names no file, because the file may be of another tenant.

@@ -4,7 +4,9 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.postgres.Sql;
 import io.openwit.storage.lake.ledger.ClaimTable.Page;
-import java.io.IOException;
+import io.openwit.storage.lake.ledger.Ledger.Above;
+import io.openwit.storage.lake.ledger.Ledger.Moment;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -12,12 +14,11 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// The [QueryLedger] in Postgres.
-public record PostgresQueryLedger(PostgresLedger ledger) implements QueryLedger {
+/// Reads the ledger for a query; see [Ledger#read].
+final class MomentQuery {
     /// One statement, because all of its parts then see the same publishes. It takes no lock for which a publish waits.
     private static final String READ = """
             with wanted (signal, mark, first_day, buckets) as (
@@ -37,35 +38,19 @@ public record PostgresQueryLedger(PostgresLedger ledger) implements QueryLedger 
             select 'set back', null, null, null, null, null, null, null, null, null, null
             from openwit_lake where set_back is not null or number < (select max(mark) from wanted)""";
 
-    @Override
-    public Moment read(List<Above> wanted, Collection<BatchId> names, int maxFiles) throws IOException {
-        Map<Page, List<BatchId>> pages = names.stream().collect(Collectors.groupingBy(Page::of));
-        return ledger.transaction(connection -> {
-            Sql select = Sql.of(connection, READ,
-                    wanted.stream().map(above -> above.signal().label()).toArray(String[]::new),
-                    wanted.stream().mapToLong(Above::mark).toArray(),
-                    wanted.stream().mapToLong(above -> above.firstDay().toEpochDay()).toArray(),
-                    wanted.stream().mapToLong(above -> bitsOf(above.buckets())).toArray(),
-                    maxFiles,
-                    pages.keySet().stream().map(Page::run).toArray(String[]::new),
-                    pages.keySet().stream().mapToLong(Page::number).toArray());
-            return momentOf(select, wanted, pages);
-        });
-    }
+    private MomentQuery() {}
 
-    @Override
-    public PeerTable peers() {
-        return new PeerTable(ledger);
-    }
-
-    private static long bitsOf(Set<Integer> buckets) {
-        return buckets.stream().mapToLong(bucket -> 1L << bucket).sum();
-    }
-
-    private static Moment momentOf(Sql select, List<Above> wanted, Map<Page, List<BatchId>> pages)
+    static Moment read(Connection connection, List<Above> wanted, Collection<BatchId> names, int maxFiles)
             throws SQLException {
-        Map<String, Signal> signals = wanted.stream().collect(
-                Collectors.toMap(above -> above.signal().label(), Above::signal));
+        Map<Page, List<BatchId>> pages = names.stream().collect(Collectors.groupingBy(Page::of));
+        Sql select = Sql.of(connection, READ,
+                wanted.stream().map(above -> above.signal().label()).toArray(String[]::new),
+                wanted.stream().mapToLong(Above::mark).toArray(),
+                wanted.stream().mapToLong(above -> above.firstDay().toEpochDay()).toArray(),
+                wanted.stream().mapToLong(above -> bitsOf(above.buckets())).toArray(),
+                maxFiles,
+                pages.keySet().stream().map(Page::run).toArray(String[]::new),
+                pages.keySet().stream().mapToLong(Page::number).toArray());
         List<LakeFile> files = new ArrayList<>();
         Set<BatchId> claimed = new HashSet<>();
         Set<String> kinds = new HashSet<>();
@@ -73,7 +58,7 @@ public record PostgresQueryLedger(PostgresLedger ledger) implements QueryLedger 
             String kind = row.getString("kind");
             kinds.add(kind);
             if (kind.equals("file")) {
-                files.add(FileTable.fileOf(Objects.requireNonNull(signals.get(row.getString("signal"))), row));
+                files.add(FileTable.fileOf(Signal.ofLabel(row.getString("signal")), row));
             } else if (kind.equals("claims")) {
                 BitSet bits = BitSet.valueOf(row.getBytes("bits"));
                 pages.getOrDefault(new Page(row.getString("run"), row.getLong("page")), List.of()).stream()
@@ -82,5 +67,9 @@ public record PostgresQueryLedger(PostgresLedger ledger) implements QueryLedger 
             }
         });
         return new Moment(files, claimed, kinds.contains("pruned"), kinds.contains("set back"));
+    }
+
+    private static long bitsOf(Set<Integer> buckets) {
+        return buckets.stream().mapToLong(bucket -> 1L << bucket).sum();
     }
 }
