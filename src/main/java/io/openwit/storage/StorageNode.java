@@ -54,6 +54,7 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
+import org.apache.arrow.util.AutoCloseables;
 
 /// The storage endpoint. It receives batches over Arrow Flight, acknowledges them when they are on its disk, and
 /// answers SQL queries. [io.openwit.storage.files.Layout] shows its files.
@@ -121,7 +122,7 @@ public final class StorageNode implements AutoCloseable {
             lander = new Lander(store, random);
             opened.push(lander);
             inLake.ifPresent(its -> its.watch.afterEachReport(lander::checkSettledInLake));
-            shared = new SharedSenders(store.layout, store.quarantine, clocks);
+            shared = new SharedSenders(store);
             BatchCheck check = new BatchCheck(allocator, config.limits().batchBytes());
             servers = new FlightServers(store, tokens, check, lander, shared);
             Conversion conversion = inLake.isPresent() ? inLake.get().publisher : new LocalConversion(store);
@@ -139,13 +140,8 @@ public final class StorageNode implements AutoCloseable {
 
     /// Closes in the reverse order of opening.
     private void closeAll(Exception cause) {
-        while (!opened.isEmpty()) {
-            try {
-                opened.pop().close();
-            } catch (Exception e) {
-                cause.addSuppressed(e);
-            }
-        }
+        AutoCloseables.close(cause, opened);
+        opened.clear();
     }
 
     /// Loads the SQL engine, which the first query does otherwise. May be called by any thread.

@@ -1,5 +1,6 @@
 package io.openwit.storage.files;
 
+import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.BatchId;
@@ -260,7 +261,7 @@ public final class BatchFilter {
             }
             return Page.empty();
         }
-        if (bytes.flip().remaining() < HEAD_BYTES || bytes.getInt() != LandingFile.checksum(bytes)) {
+        if (bytes.flip().remaining() < HEAD_BYTES || bytes.getInt() != Crc32cMath.of(bytes)) {
             distrust(file + " is damaged");
             delete(file);
             return Page.empty();
@@ -281,7 +282,7 @@ public final class BatchFilter {
         byte[] bits = page.bits.get(first, page.bits.length()).toByteArray();
         ByteBuffer bytes = ByteBuffer.allocate(HEAD_BYTES + bits.length);
         bytes.putInt(0).putLong(page.newestDay).putInt(first).put(bits);
-        return bytes.putInt(0, LandingFile.checksum(bytes.slice(Integer.BYTES, bytes.position() - Integer.BYTES)))
+        return bytes.putInt(0, Crc32cMath.of(bytes.slice(Integer.BYTES, bytes.position() - Integer.BYTES)))
                 .flip();
     }
 

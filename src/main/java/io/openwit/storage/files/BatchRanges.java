@@ -1,21 +1,17 @@
 package io.openwit.storage.files;
 
+import com.google.common.collect.Iterables;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Map.Entry;
-import java.util.Spliterator;
-import java.util.Spliterators;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 
 /// A set of batch ids, stored as ranges of consecutive sequence numbers. Each Parquet file lists its batches in this
 /// form. Not thread-safe.
@@ -45,12 +41,12 @@ public final class BatchRanges {
             return new Range(Run.of(id), id.sequence(), id.sequence());
         }
 
-        public BatchId firstId() {
-            return new BatchId(run.node(), run.incarnation(), run.epoch(), first);
+        public BatchId id(long sequence) {
+            return new BatchId(run.node(), run.incarnation(), run.epoch(), sequence);
         }
 
-        public BatchId lastId() {
-            return new BatchId(run.node(), run.incarnation(), run.epoch(), last);
+        private Iterable<BatchId> ids() {
+            return () -> LongStream.rangeClosed(first, last).mapToObj(this::id).iterator();
         }
 
         boolean meets(Range other) {
@@ -121,32 +117,9 @@ public final class BatchRanges {
         return all;
     }
 
-    /// Each id of the set. Unlike that of a `flatMap`, its iterator does not collect a range, which can have millions.
-    public Stream<BatchId> ids() {
-        return StreamSupport.stream(Spliterators.spliteratorUnknownSize(iterator(), Spliterator.ORDERED), false);
-    }
-
-    private Iterator<BatchId> iterator() {
-        return new Iterator<>() {
-            private final Iterator<Range> ranges = ranges().iterator();
-            private Iterator<BatchId> ids = Collections.emptyIterator();
-
-            @Override
-            public boolean hasNext() {
-                return ids.hasNext() || ranges.hasNext();
-            }
-
-            @Override
-            public BatchId next() {
-                if (!ids.hasNext()) {
-                    Range range = ranges.next();
-                    ids = LongStream.rangeClosed(range.first, range.last)
-                            .mapToObj(at -> new BatchId(range.run.node, range.run.incarnation, range.run.epoch, at))
-                            .iterator();
-                }
-                return ids.next();
-            }
-        };
+    /// Each id of the set. Unlike the iterator of a `flatMap`, this does not collect a range, which can have millions.
+    public Iterable<BatchId> ids() {
+        return Iterables.concat(Iterables.transform(ranges(), Range::ids));
     }
 
     /// For each run, one range from its first to its last batch.

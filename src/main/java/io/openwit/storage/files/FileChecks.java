@@ -1,5 +1,7 @@
 package io.openwit.storage.files;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import io.openwit.base.disk.CheckedText;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
@@ -11,10 +13,8 @@ import io.openwit.storage.parquet.ParquetFooter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
-import java.util.SequencedMap;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -38,8 +38,9 @@ public final class FileChecks {
     private final Disk disk;
     private final Clocks clocks;
 
-    /// When files of earlier releases were read whole, oldest first. Guarded by this object.
-    private final SequencedMap<Path, Long> verifiedNanos = new LinkedHashMap<>();
+    /// When files of earlier releases were read whole.
+    private final Cache<Path, Long> verifiedNanos =
+            CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(MAX_TRUSTED).build();
 
     /// The checksums of the end of a file, and of all its bytes.
     private record Noted(int end, int whole) {
@@ -104,20 +105,13 @@ public final class FileChecks {
                 PageCheck.verify(in, file, ParquetFile.batches(file, ParquetFooter.read(disk, file))::contains);
                 note(file, new Noted(end.ofEnd(), whole));
             }
-            trust(file);
-        }
-    }
-
-    private synchronized void trust(Path file) {
-        verifiedNanos.putLast(file, clocks.monotonicNanos());
-        if (verifiedNanos.size() > MAX_TRUSTED) {
-            verifiedNanos.pollFirstEntry();
+            verifiedNanos.put(file, clocks.monotonicNanos());
         }
     }
 
     /// Whether a large query may read the file after [#verifyPartly] alone.
-    public synchronized boolean isTrusted(ParquetFile file) {
-        Long verified = verifiedNanos.get(file.path());
+    public boolean isTrusted(ParquetFile file) {
+        Long verified = verifiedNanos.getIfPresent(file.path());
         return file.hasChecksums() || verified != null && clocks.monotonicNanos() - verified < TRUST_NANOS;
     }
 

@@ -1,11 +1,13 @@
 package io.openwit.storage.files;
 
+import com.google.common.collect.FluentIterable;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Origin;
 import io.openwit.storage.files.BatchRanges.Run;
 import java.io.IOException;
 import java.time.LocalDate;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -113,7 +115,8 @@ public final class KnownBatches {
             stored.addAll(parquet.batchesOf(parquet.list(partition, view), names.spans()));
         }
         if (published.isPresent()) {
-            published.get().claimed(names.ids().filter(name -> !stored.contains(name)).toList()).forEach(stored::add);
+            List<BatchId> others = FluentIterable.from(names.ids()).filter(name -> !stored.contains(name)).toList();
+            published.get().claimed(others).forEach(stored::add);
         }
         return stored.containsAll(names);
     }

@@ -1,5 +1,6 @@
 package io.openwit.storage.files;
 
+import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.DiskFile;
 import java.io.IOException;
@@ -64,7 +65,7 @@ public final class LandedRows {
                     place(batch) + " cannot be read: the file ends at " + (at + payload.position()));
         }
         payload.flip();
-        int checksum = LandingFile.checksum(payload);
+        int checksum = Crc32cMath.of(payload);
         if (checksum != batch.checksum()) {
             throw new DamagedFileException(
                     String.format("%s has crc %08x, expected %08x", place(batch), checksum, batch.checksum()));

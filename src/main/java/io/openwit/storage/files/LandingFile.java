@@ -2,6 +2,7 @@ package io.openwit.storage.files;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
+import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
@@ -13,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.logging.Level;
 import java.util.logging.Logger;
-import java.util.zip.CRC32C;
 
 /// Writes a file of batches, unchanged and in order of arrival. Little-endian; entries start at multiples of 8:
 ///
@@ -100,7 +100,7 @@ public final class LandingFile implements AutoCloseable {
     static ByteBuffer header(long nonce, long forcedBytes) {
         ByteBuffer header = ByteBuffer.allocate(FILE_HEAD_BYTES).order(LITTLE_ENDIAN);
         header.putLong(MAGIC).putLong(nonce).putLong(forcedBytes).putInt(0);
-        return header.putInt(checksum(header.slice(0, CHECKSUM_AT))).flip();
+        return header.putInt(Crc32cMath.of(header.slice(0, CHECKSUM_AT))).flip();
     }
 
     public Path path() {
@@ -121,12 +121,12 @@ public final class LandingFile implements AutoCloseable {
         long at = bytes;
         for (Arrival arrival : arrivals) {
             ByteBuffer json = ByteBuffer.wrap(arrival.json());
-            int payload = checksum(json, arrival.sealed());
+            int payload = Crc32cMath.of(json, arrival.sealed());
             int sealedBytes = arrival.sealed().remaining();
             ByteBuffer head = ByteBuffer.allocate(ENTRY_HEAD_BYTES + json.remaining()).order(LITTLE_ENDIAN);
             head.putLong(nonce).putInt(json.remaining()).putInt(sealedBytes).putLong(arrival.newestNanos());
             head.putInt(payload);
-            head.putInt(checksum(head.slice(0, CHECKSUM_AT), json)).put(arrival.json()).flip();
+            head.putInt(Crc32cMath.of(head.slice(0, CHECKSUM_AT), json)).put(arrival.json()).flip();
             pieces.add(head);
             pieces.add(arrival.sealed().duplicate());
             int padding = -arrival.bytes() & 7;
@@ -212,14 +212,5 @@ public final class LandingFile implements AutoCloseable {
         }
         disk.rename(draft, path);
         disk.syncDirectory(Layout.directoryOf(path));
-    }
-
-    /// The CRC32C of the bytes from position to limit of each piece. The pieces are not changed.
-    static int checksum(ByteBuffer... pieces) {
-        CRC32C crc = new CRC32C();
-        for (ByteBuffer piece : pieces) {
-            crc.update(piece.duplicate());
-        }
-        return (int) crc.getValue();
     }
 }

@@ -70,8 +70,12 @@ public final class ParquetFiles {
     }
 
     /// The number and the size of the files that the view sees.
-    public Usage.Held measure(DayPartition partition, Catalogue.View view) throws IOException {
-        return measure(partition, paths(partition, view));
+    public Usage.Held measure(List<DayPartition> partitions, Catalogue.View view) throws IOException {
+        Usage.Held held = Usage.Held.NOTHING;
+        for (DayPartition partition : partitions) {
+            held = held.plus(measure(partition, paths(partition, view)));
+        }
+        return held;
     }
 
     private Usage.Held measure(DayPartition partition, List<Path> files) throws IOException {
@@ -273,6 +277,11 @@ public final class ParquetFiles {
             return true;
         })
                 .isPresent();
+    }
+
+    /// Verifies a file whole, and reads its batches; empty if the file has become a gap.
+    public Optional<BatchRanges> verifiedBatches(ParquetFile file) throws IOException {
+        return verify(file, true) ? describe(file.partition(), file.path()).map(Described::batches) : Optional.empty();
     }
 
     /// A failed read may succeed later, so only wrong bytes and a missing file make a gap.

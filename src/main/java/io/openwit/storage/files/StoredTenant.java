@@ -25,10 +25,7 @@ public record StoredTenant(Store store, TenantId tenant) {
     public Size size() throws IOException {
         Catalogue.ViewWithLandings moment = store.catalogue.viewWithLandings(this::owns);
         try (Catalogue.View view = moment.view()) {
-            Usage.Held held = Usage.Held.NOTHING;
-            for (DayPartition partition : store.layout.partitions(tenant)) {
-                held = held.plus(store.parquet.measure(partition, view));
-            }
+            Usage.Held held = store.parquet.measure(store.layout.partitions(tenant), view);
             long landed = moment.pending().stream()
                     .flatMap(landing -> landing.batches().stream())
                     .filter(batch -> batch.tenant().equals(tenant))

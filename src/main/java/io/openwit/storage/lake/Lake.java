@@ -11,7 +11,8 @@ import io.openwit.storage.lake.ledger.PostgresLedger;
 ///
 /// @param postgres the same ledger, with the calls for repair, erasure and retention, which no simulation replaces
 public record Lake(
-        NodeId node, LakeConfig config, ObjectStore objects, Ledger ledger, PostgresLedger postgres, LakeTables tables) {
+        NodeId node, LakeConfig config, ObjectStore objects, Ledger ledger, PostgresLedger postgres,
+        LakeTables tables) {
     /// With the ledger, and by default the catalog, in this Postgres. Connects to nothing yet.
     public static Lake open(
             NodeId node, LakeConfig config, ObjectStore objects, MetadataDatabase database, Clocks clocks) {

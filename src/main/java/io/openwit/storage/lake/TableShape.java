@@ -2,10 +2,11 @@ package io.openwit.storage.lake;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.storage.parquet.ParquetSchema;
 import io.openwit.storage.parquet.TableColumn;
 import java.util.List;
 import java.util.function.Function;
+import org.apache.arrow.vector.types.pojo.ArrowType;
+import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.iceberg.PartitionSpec;
 import org.apache.iceberg.Schema;
 import org.apache.iceberg.transforms.Transforms;
@@ -31,7 +32,7 @@ public final class TableShape {
 
     /// The field ids are provisional, because a catalog assigns its own.
     static Schema schemaOf(Signal signal) {
-        return new Schema(new TableShape().fields(ParquetSchema.columnsOfLake(signal)));
+        return new Schema(new TableShape().fields(TableColumn.fieldsOf(signal)));
     }
 
     /// Never `day(event_time)`: a batch can have rows of several days, and engines would skip the older ones.
@@ -42,28 +43,33 @@ public final class TableShape {
                 .build();
     }
 
-    private List<NestedField> fields(List<TableColumn> columns) {
+    private List<NestedField> fields(List<Field> columns) {
         return columns.stream()
-                .map(column -> column.isRequired()
-                        ? NestedField.required(++lastId, column.name(), typeOf(column))
-                        : NestedField.optional(++lastId, column.name(), typeOf(column)))
+                .map(column -> column.isNullable()
+                        ? NestedField.optional(++lastId, TableColumn.nameOf(column), typeOf(column))
+                        : NestedField.required(++lastId, TableColumn.nameOf(column), typeOf(column)))
                 .toList();
     }
 
-    private Type typeOf(TableColumn column) {
-        List<NestedField> members = fields(column.members());
-        return switch (column.form()) {
-            case BOOLEAN -> Types.BooleanType.get();
-            case INT -> Types.IntegerType.get();
-            case LONG -> Types.LongType.get();
-            case DOUBLE -> Types.DoubleType.get();
-            case STRING -> Types.StringType.get();
-            case BINARY -> Types.BinaryType.get();
-            case DATE -> Types.DateType.get();
-            case TIMESTAMP -> Types.TimestampType.withZone();
-            case STRUCT -> Types.StructType.of(members);
-            case LIST -> listOf(members.getFirst());
-            case MAP -> mapOf(members.getFirst(), members.getLast());
+    /// Only types that every engine reads exactly.
+    private Type typeOf(Field column) {
+        return switch (column.getType()) {
+            case ArrowType.Bool _ -> Types.BooleanType.get();
+            case ArrowType.Int number when number.getBitWidth() == Long.SIZE -> Types.LongType.get();
+            case ArrowType.Int _ -> Types.IntegerType.get();
+            case ArrowType.FloatingPoint _ -> Types.DoubleType.get();
+            case ArrowType.Utf8 _ -> Types.StringType.get();
+            case ArrowType.FixedSizeBinary _ -> Types.BinaryType.get();
+            case ArrowType.Date _ -> Types.DateType.get();
+            case ArrowType.Timestamp _ when TableColumn.isNanos(column) -> Types.LongType.get();
+            case ArrowType.Timestamp _ -> Types.TimestampType.withZone();
+            case ArrowType.Struct _ -> Types.StructType.of(fields(column.getChildren()));
+            case ArrowType.List _ -> listOf(fields(column.getChildren()).getFirst());
+            case ArrowType.Map _ -> {
+                List<NestedField> entry = fields(column.getChildren().getFirst().getChildren());
+                yield mapOf(entry.getFirst(), entry.getLast());
+            }
+            default -> throw new IllegalStateException("no schema has a column of this type: " + column);
         };
     }
 

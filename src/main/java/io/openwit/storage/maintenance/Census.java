@@ -44,11 +44,7 @@ final class Census {
     private int count(TenantId tenant) throws IOException {
         try (Catalogue.View view = store.catalogue.viewToCount(tenant)) {
             List<DayPartition> partitions = store.layout.partitions(tenant);
-            Usage.Held found = Usage.Held.NOTHING;
-            for (DayPartition partition : partitions) {
-                found = found.plus(store.parquet.measure(partition, view));
-            }
-            usage.counted(tenant, found);
+            usage.counted(tenant, store.parquet.measure(partitions, view));
             return partitions.size();
         } catch (IOException e) {
             usage.markStale(List.of(tenant));

@@ -30,8 +30,6 @@ import java.util.logging.Logger;
 /// then [ParquetKeeper] deletes the sources. If a source is still there after the next start, [ParquetFiles] hides
 /// it, because younger files contain all of its batches.
 public final class Compaction {
-    public static final int ENOUGH = MergeChoice.ENOUGH;
-
     private static final Logger LOG = Logger.getLogger(Compaction.class.getName());
 
     private final Store store;
@@ -67,13 +65,11 @@ public final class Compaction {
             BatchRanges batches = new BatchRanges();
             for (ParquetFile source : sources) {
                 // Otherwise the new file would give damaged bytes a valid checksum.
-                Optional<ParquetFiles.Described> described = store.parquet.verify(source, true)
-                        ? store.parquet.describe(partition, source.path())
-                        : Optional.empty();
-                if (described.isEmpty()) {
+                Optional<BatchRanges> verified = store.parquet.verifiedBatches(source);
+                if (verified.isEmpty()) {
                     return true;
                 }
-                batches.addAll(described.get().batches());
+                batches.addAll(verified.get());
             }
             if (!sources.isEmpty()) {
                 merge(partition, sources, batches);

@@ -1,7 +1,6 @@
 package io.openwit.storage.maintenance;
 
 import io.openwit.base.disk.Attempts.Advice;
-import io.openwit.base.disk.CheckedText;
 import io.openwit.base.job.Job;
 import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Stepper;
@@ -10,6 +9,7 @@ import io.openwit.storage.files.Catalogue;
 import io.openwit.storage.files.DayPartition;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.files.ParquetFiles;
+import io.openwit.storage.files.StateFile;
 import io.openwit.storage.files.Store;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,7 +28,6 @@ public final class Scrub implements Stepper {
     static final long BYTES_PER_SECOND = 8L << 20;
 
     private static final Logger LOG = Logger.getLogger(Scrub.class.getName());
-    private static final String KIND = "scrub";
 
     /// A smaller file counts as this large, because the disk needs time to find it.
     private static final long MIN_FILE_BYTES = 128L << 10;
@@ -42,7 +41,7 @@ public final class Scrub implements Stepper {
     private static final long MAX_CATCH_UP_NANOS = 100_000_000;
 
     private final Store store;
-    private final Path progress;
+    private final StateFile progress;
     private final Job rebuild;
     private final Job checks;
 
@@ -63,7 +62,7 @@ public final class Scrub implements Stepper {
 
     public Scrub(Store store) {
         this.store = store;
-        progress = store.layout.root().resolve(KIND);
+        progress = new StateFile(store, "scrub", "scrub");
         Backoff minute = new Backoff(Duration.ofMinutes(1), Duration.ofMinutes(1));
         rebuild = Job.inRounds(Duration.ZERO, store.clocks, new FilterRebuild(store)::round).retrying(minute)
                 .saying(e -> "the index of batches is rebuilt further in a minute: " + e);
@@ -106,7 +105,7 @@ public final class Scrub implements Stepper {
         if (!runs.isEmpty()) {
             return checkPage();
         }
-        store.layout.disk().delete(progress);
+        store.layout.disk().delete(progress.path());
         tour = null;
         notBeforeNanos = now + Math.max(MINUTE_NANOS, PAUSE_FACTOR * passNanos);
         store.telemetry.metrics().storageScrubPasses.inc();
@@ -115,8 +114,8 @@ public final class Scrub implements Stepper {
 
     /// Begins a pass, or continues that of an earlier run.
     private void begin() throws IOException {
-        Optional<DayPartition> from = store.quarantine.readOrKeep(
-                progress, KIND, lines -> DayPartition.parse(lines.get(0)), "the scrub begins again");
+        Optional<DayPartition> from =
+                progress.read(lines -> DayPartition.parse(lines.get(0)), "the scrub begins again");
         Tour next = Tour.oldestFirst(store.layout, day -> from.isEmpty() || !day.isBefore(from.get().day()));
         while (from.isPresent()
                 && next.current().filter(partition -> partition.compareTo(from.get()) < 0).isPresent()) {
@@ -160,7 +159,8 @@ public final class Scrub implements Stepper {
         store.telemetry.metrics().storageScrubBytes.inc(file.get().bytes());
         for (Range span : file.get().spans()) {
             if (!store.retention.drops(partition)
-                    && !(store.filter.mayContain(span.firstId()) && store.filter.mayContain(span.lastId()))) {
+                    && !(store.filter.mayContain(span.id(span.first()))
+                            && store.filter.mayContain(span.id(span.last())))) {
                 store.filter.distrust(store.layout.known() + " lacks batches of " + path);
             }
         }
@@ -172,9 +172,9 @@ public final class Scrub implements Stepper {
         if (now - savedNanos >= MINUTE_NANOS) {
             savedNanos = now;
             try {
-                store.layout.disk().replace(progress, CheckedText.encode(KIND, List.of(partition.toString())));
+                progress.write(List.of(partition.toString()));
             } catch (IOException e) {
-                LOG.log(Level.FINE, "{0} cannot be written: {1}", new Object[] {progress, e.getMessage()});
+                LOG.log(Level.FINE, "{0} cannot be written: {1}", new Object[] {progress.path(), e.getMessage()});
             }
         }
     }

@@ -14,9 +14,11 @@ import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Chooses the days that the size limits drop at one moment. It changes nothing itself.
@@ -138,13 +140,9 @@ final class SizePlan {
     }
 
     private long bytesOf(TenantId tenant, LocalDate day) throws IOException {
-        long bytes = 0;
-        for (Signal signal : Signal.values()) {
-            DayPartition partition = new DayPartition(tenant, signal, day);
-            try (Catalogue.View view = store.catalogue.view(partition::equals)) {
-                bytes += store.parquet.measure(partition, view).bytes();
-            }
+        List<DayPartition> ofDay = Stream.of(Signal.values()).map(each -> new DayPartition(tenant, each, day)).toList();
+        try (Catalogue.View view = store.catalogue.view(ofDay::contains)) {
+            return store.parquet.measure(ofDay, view).bytes();
         }
-        return bytes;
     }
 }

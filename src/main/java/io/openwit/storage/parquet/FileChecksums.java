@@ -3,6 +3,7 @@ package io.openwit.storage.parquet;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.wire.columnar.bytes.LittleEndian;
@@ -149,17 +150,12 @@ public final class FileChecksums {
     }
 
     private static int footerChecksum(byte[] end) {
-        CRC32C crc = new CRC32C();
-        crc.update(end, 0, FOOTER_AT);
-        crc.update(end, BYTES, end.length - BYTES);
-        return (int) crc.getValue();
+        return Crc32cMath.of(ByteBuffer.wrap(end, 0, FOOTER_AT), ByteBuffer.wrap(end, BYTES, end.length - BYTES));
     }
 
     /// The CRC32C of the metadata and the bytes around it, as they are in the file.
     public int ofEnd() {
-        CRC32C crc = new CRC32C();
-        crc.update(end);
-        return (int) crc.getValue();
+        return Crc32cMath.of(ByteBuffer.wrap(end));
     }
 
     long fileBytes() {

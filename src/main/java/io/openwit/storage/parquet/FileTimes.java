@@ -1,19 +1,14 @@
 package io.openwit.storage.parquet;
 
 import io.openwit.base.disk.DamagedFileException;
-import io.openwit.wire.columnar.bytes.LittleEndian;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import org.apache.parquet.format.ColumnMetaData;
-import org.apache.parquet.format.FileMetaData;
 import org.apache.parquet.format.LogicalType;
-import org.apache.parquet.format.RowGroup;
 import org.apache.parquet.format.SchemaElement;
-import org.apache.parquet.format.Statistics;
-import org.jspecify.annotations.Nullable;
 
 /// What the metadata of a Parquet file says about its times.
 ///
@@ -30,7 +25,12 @@ public record FileTimes(boolean zoned, Map<String, Range> ranges) {
     /// @param first the earliest value; greater than `last` if there is no value
     /// @param complete whether each row has a value
     public record Range(long first, long last, boolean complete) {
-        private static final Range OF_NO_ROWS = new Range(Long.MAX_VALUE, Long.MIN_VALUE, true);
+        public static Range of(ColumnBounds bounds) {
+            return new Range(
+                    bounds.least().map(Range::number).orElse(Long.MAX_VALUE),
+                    bounds.most().map(Range::number).orElse(Long.MIN_VALUE),
+                    bounds.nulls() == 0);
+        }
 
         /// Whether a value may be in this period, which includes its ends.
         public boolean meets(long from, long to) {
@@ -42,8 +42,8 @@ public record FileTimes(boolean zoned, Map<String, Range> ranges) {
             return first > last || first >= from && last <= to;
         }
 
-        private Range and(Range other) {
-            return new Range(Math.min(first, other.first), Math.max(last, other.last), complete && other.complete);
+        private static long number(ByteBuffer bound) {
+            return bound.duplicate().order(ByteOrder.LITTLE_ENDIAN).getLong();
         }
     }
 
@@ -51,61 +51,25 @@ public record FileTimes(boolean zoned, Map<String, Range> ranges) {
     /// @throws IOException the metadata is incomplete
     public static FileTimes of(Path file, ParquetFooter footer) throws IOException {
         try {
-            return of(footer.content());
+            return of(footer);
         } catch (RuntimeException e) {
             // The library leaves missing parts null.
             throw new DamagedFileException(file + " has incomplete metadata: " + e, e);
         }
     }
 
-    private static FileTimes of(FileMetaData metadata) {
-        // The columns of a row group are the leaves of the schema, in the same order.
-        List<SchemaElement> leaves = metadata.getSchema().stream()
-                .filter(element -> !element.isSetNum_children())
-                .toList();
+    private static FileTimes of(ParquetFooter footer) {
         boolean zoned = false;
         Map<String, Range> ranges = new HashMap<>();
-        for (int i = 0; i < leaves.size(); i++) {
-            LogicalType type = leaves.get(i).getLogicalType();
-            if (type == null || !type.isSetTIMESTAMP()) {
-                continue;
-            }
-            zoned |= type.getTIMESTAMP().isIsAdjustedToUTC();
-            Range range = type.getTIMESTAMP().getUnit().isSetNANOS() ? range(metadata.getRow_groups(), i) : null;
-            if (range != null) {
-                ranges.put(leaves.get(i).getName(), range);
+        for (SchemaElement element : footer.content().getSchema()) {
+            LogicalType type = element.getLogicalType();
+            if (type != null && type.isSetTIMESTAMP()) {
+                zoned |= type.getTIMESTAMP().isIsAdjustedToUTC();
+                ColumnBounds.of(footer, element.getName())
+                        .filter(_ -> type.getTIMESTAMP().getUnit().isSetNANOS())
+                        .ifPresent(bounds -> ranges.put(element.getName(), Range.of(bounds)));
             }
         }
         return new FileTimes(zoned, ranges);
-    }
-
-    private static @Nullable Range range(List<RowGroup> groups, int column) {
-        Range all = Range.OF_NO_ROWS;
-        for (RowGroup group : groups) {
-            ColumnMetaData values = group.getColumns().get(column).getMeta_data();
-            Range range = values.getPath_in_schema().size() == 1 ? range(values) : null;
-            if (range == null) {
-                return null;
-            }
-            all = all.and(range);
-        }
-        return all;
-    }
-
-    private static @Nullable Range range(ColumnMetaData values) {
-        Statistics statistics = values.getStatistics();
-        if (statistics == null) {
-            return null;
-        }
-        if (statistics.isSetNull_count() && statistics.getNull_count() == values.getNum_values()) {
-            return new Range(Long.MAX_VALUE, Long.MIN_VALUE, values.getNum_values() == 0);
-        }
-        byte[] first = statistics.getMin_value();
-        byte[] last = statistics.getMax_value();
-        if (first == null || last == null || first.length != Long.BYTES || last.length != Long.BYTES) {
-            return null;
-        }
-        boolean complete = statistics.isSetNull_count() && statistics.getNull_count() == 0;
-        return new Range(LittleEndian.getLong(first, 0), LittleEndian.getLong(last, 0), complete);
     }
 }

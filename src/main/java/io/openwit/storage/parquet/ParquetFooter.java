@@ -12,26 +12,13 @@ import org.apache.parquet.format.FileMetaData;
 import org.apache.parquet.format.KeyValue;
 
 /// The metadata at the end of a Parquet file, of any writer.
-public final class ParquetFooter {
+///
+/// @param fileBytes the size of the whole file
+/// @param hasChecksums whether the file has [FileChecksums]. Files of earlier releases have none
+public record ParquetFooter(FileMetaData content, long fileBytes, boolean hasChecksums) {
     static final int MAGIC_BYTES = 4;
 
     private static final String CREATED_WITHOUT_CHECKSUMS = "OpenWit version 1";
-
-    private final FileMetaData content;
-    private final long fileBytes;
-    private final boolean hasChecksums;
-    private final Map<String, String> metadata = new HashMap<>();
-
-    ParquetFooter(FileMetaData content, long fileBytes, boolean hasChecksums) {
-        this.content = content;
-        this.fileBytes = fileBytes;
-        this.hasChecksums = hasChecksums;
-        if (content.isSetKey_value_metadata()) {
-            for (KeyValue pair : content.getKey_value_metadata()) {
-                metadata.put(pair.getKey(), pair.isSetValue() ? pair.getValue() : "");
-            }
-        }
-    }
 
     /// @throws DamagedFileException it is no complete Parquet file, or its footer has changed
     public static ParquetFooter read(Disk disk, Path file) throws IOException {
@@ -70,16 +57,6 @@ public final class ParquetFooter {
         }
     }
 
-    /// The size of the whole file.
-    public long fileBytes() {
-        return fileBytes;
-    }
-
-    /// Whether the file has [FileChecksums]. Files of earlier releases have none.
-    public boolean hasChecksums() {
-        return hasChecksums;
-    }
-
     /// Number of rows in the file.
     public long rows() {
         return content.getNum_rows();
@@ -92,6 +69,12 @@ public final class ParquetFooter {
 
     /// The file's key-value metadata.
     public Map<String, String> metadata() {
+        Map<String, String> metadata = new HashMap<>();
+        if (content.isSetKey_value_metadata()) {
+            for (KeyValue pair : content.getKey_value_metadata()) {
+                metadata.put(pair.getKey(), pair.isSetValue() ? pair.getValue() : "");
+            }
+        }
         return metadata;
     }
 
@@ -101,9 +84,5 @@ public final class ParquetFooter {
         return (ParquetWriter.CREATED_BY.equals(content.getCreated_by())
                 || CREATED_WITHOUT_CHECKSUMS.equals(content.getCreated_by()))
                 && schema.describes(content.getSchema());
-    }
-
-    FileMetaData content() {
-        return content;
     }
 }

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.model.Signal;
 import io.openwit.storage.parquet.Leaf.Content;
-import io.openwit.storage.parquet.TableColumn.Form;
 import io.openwit.wire.columnar.Schemas;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -57,7 +56,6 @@ public final class ParquetSchema {
 
     private final List<SchemaElement> elements = new ArrayList<>();
     private final List<Leaf> leaves = new ArrayList<>();
-    private final List<TableColumn> columns = new ArrayList<>();
     private final List<Field> dictionaryFields;
     private int nextId;
 
@@ -89,35 +87,17 @@ public final class ParquetSchema {
         return new ParquetSchema(signal, idsOfTable);
     }
 
-    /// The columns of the signal's table in the lake.
-    public static List<TableColumn> columnsOfLake(Signal signal) {
-        return List.copyOf(ofLake(signal, _ -> 0).columns);
-    }
-
     private ParquetSchema(Signal signal, @Nullable ToIntFunction<String> idsOfTable) {
         this.signal = signal;
         this.idsOfTable = idsOfTable;
-        SchemaElement root = new SchemaElement("schema");
-        elements.add(root);
-        List<Field> fields = Schemas.of(signal).getFields();
-        for (Field field : fields) {
-            nextId = (fields.indexOf(field) + 1) * IDS_PER_COLUMN;
-            columns.add(add(field, field.getName(), Around.NOTHING));
+        int sealed = Schemas.of(signal).getFields().size();
+        List<Field> fields = TableColumn.fieldsOf(signal);
+        int columns = isOfLake() ? fields.size() : sealed + 1;
+        elements.add(new SchemaElement("schema").setNum_children(columns));
+        for (int i = 0; i < columns; i++) {
+            nextId = i < sealed ? (i + 1) * IDS_PER_COLUMN : BATCH_ID_FIELD_ID;
+            add(fields.get(i), fields.get(i).getName(), Around.NOTHING);
         }
-        nextId = BATCH_ID_FIELD_ID;
-        text(addOwn(BATCH_ID, Content.BATCH_ID, Form.STRING, true));
-        if (isOfLake()) {
-            addOwn(TableColumn.EVENT_TIME, Content.EVENT_TIME, Form.TIMESTAMP, false)
-                    .setType(Type.INT64)
-                    .setConverted_type(ConvertedType.TIMESTAMP_MICROS)
-                    .setLogicalType(
-                            LogicalType.TIMESTAMP(new TimestampType(true, TimeUnit.MICROS(new MicroSeconds()))));
-            addOwn(TableColumn.BATCH_DAY, Content.BATCH_DAY, Form.DATE, true)
-                    .setType(Type.INT32)
-                    .setConverted_type(ConvertedType.DATE)
-                    .setLogicalType(LogicalType.DATE(new DateType()));
-        }
-        root.setNum_children(columns.size());
         dictionaryFields = leaves.stream()
                 .filter(Leaf::hasSealedDictionary)
                 .map(leaf -> leaf.fields().getLast())
@@ -164,66 +144,53 @@ public final class ParquetSchema {
         return leaves.stream().filter(leaf -> leaf.path().equals(path)).findFirst().orElseThrow();
     }
 
-    /// Adds a column that sealed rows do not have. The caller sets the type of the element.
-    private SchemaElement addOwn(String name, Content content, Form form, boolean isRequired) {
-        Leaf.Kind kind = kindOf(form);
-        leaves.add(new Leaf(
-                leaves.size(), List.of(name), content, List.of(), kind, width(kind), isRequired ? 0 : 1, 0,
-                isOfLake()));
-        columns.add(new TableColumn(name, form, isRequired, List.of()));
-        return addElement(name, isRequired, Around.NOTHING);
-    }
-
-    private SchemaElement addElement(String name, boolean isRequired, Around around) {
-        elements.add(new SchemaElement(name)
-                .setRepetition_type(isRequired ? FieldRepetitionType.REQUIRED : FieldRepetitionType.OPTIONAL)
-                .setField_id(idsOfTable == null ? nextId++ : idsOfTable.applyAsInt(around.inTable + name)));
-        return elements.getLast();
-    }
-
     /// Adds a field with its members.
-    private TableColumn add(Field field, String plainName, Around around) {
-        boolean isNanos = isOfLake() && field.getType() instanceof ArrowType.Timestamp;
-        String name = isNanos ? plainName + TableColumn.NANOS_SUFFIX : plainName;
-        SchemaElement element = addElement(name, !field.isNullable(), around);
+    private void add(Field field, String plainName, Around around) {
+        String name = isOfLake() && TableColumn.isNanos(field) ? TableColumn.nameOf(field) : plainName;
+        SchemaElement element = new SchemaElement(name)
+                .setRepetition_type(field.isNullable() ? FieldRepetitionType.OPTIONAL : FieldRepetitionType.REQUIRED)
+                .setField_id(idsOfTable == null ? nextId++ : idsOfTable.applyAsInt(around.inTable + name));
+        elements.add(element);
         Around here = around.enter(field, name);
-        List<TableColumn> members = new ArrayList<>();
-        Form form = switch (field.getType()) {
+        switch (field.getType()) {
             case ArrowType.Map _ -> {
                 element.setNum_children(1).setConverted_type(ConvertedType.MAP);
                 element.setLogicalType(LogicalType.MAP(new MapType()));
                 Field entry = field.getChildren().getFirst();
                 elements.add(repeated("key_value", 2));
                 Around inside = here.repeat("key_value", with(here.fields, entry));
-                members.add(add(entry.getChildren().getFirst(), "key", inside));
-                members.add(add(entry.getChildren().getLast(), "value", inside));
-                yield Form.MAP;
+                add(entry.getChildren().getFirst(), "key", inside);
+                add(entry.getChildren().getLast(), "value", inside);
             }
             case ArrowType.List _ -> {
                 element.setNum_children(1).setConverted_type(ConvertedType.LIST);
                 element.setLogicalType(LogicalType.LIST(new ListType()));
                 elements.add(repeated("list", 1));
-                members.add(add(field.getChildren().getFirst(), "element", here.repeat("list", here.fields)));
-                yield Form.LIST;
+                add(field.getChildren().getFirst(), "element", here.repeat("list", here.fields));
             }
             case ArrowType.Struct _ -> {
                 element.setNum_children(field.getChildren().size());
-                field.getChildren().forEach(member -> members.add(add(member, member.getName(), here)));
-                yield Form.STRUCT;
+                field.getChildren().forEach(member -> add(member, member.getName(), here));
             }
-            default -> addLeaf(field, element, here);
-        };
-        return new TableColumn(name, form, !field.isNullable(), List.copyOf(members));
+            default -> {
+                leaves.add(leafOf(field, here));
+                describe(field, leaves.getLast(), element);
+            }
+        }
     }
 
-    private Form addLeaf(Field field, SchemaElement element, Around here) {
-        Form form = describe(field, element);
-        Leaf.Kind kind = kindOf(form);
+    private Leaf leafOf(Field field, Around here) {
+        Content content = switch (here.path.getFirst()) {
+            case BATCH_ID -> Content.BATCH_ID;
+            case TableColumn.EVENT_TIME -> Content.EVENT_TIME;
+            case TableColumn.BATCH_DAY -> Content.BATCH_DAY;
+            default -> Content.SEALED;
+        };
+        Leaf.Kind kind = kindOf(field);
         int width = field.getType() instanceof ArrowType.FixedSizeBinary id ? id.getByteWidth() : width(kind);
-        leaves.add(new Leaf(
-                leaves.size(), here.path, Content.SEALED, here.fields, kind, width, here.definition, here.repetition,
-                isOfLake()));
-        return form;
+        return new Leaf(
+                leaves.size(), here.path, content, content == Content.SEALED ? here.fields : List.of(), kind, width,
+                here.definition, here.repetition, isOfLake());
     }
 
     private static SchemaElement repeated(String name, int children) {
@@ -232,15 +199,16 @@ public final class ParquetSchema {
                 .setNum_children(children);
     }
 
-    private static Leaf.Kind kindOf(Form form) {
-        return switch (form) {
-            case BOOLEAN -> Leaf.Kind.BOOLEAN;
-            case INT, DATE -> Leaf.Kind.INT32;
-            case LONG, TIMESTAMP -> Leaf.Kind.INT64;
-            case DOUBLE -> Leaf.Kind.DOUBLE;
-            case STRING -> Leaf.Kind.TEXT;
-            case BINARY -> Leaf.Kind.FIXED;
-            case LIST, MAP, STRUCT -> throw new IllegalArgumentException("not a leaf: " + form);
+    private static Leaf.Kind kindOf(Field field) {
+        return switch (field.getType()) {
+            case ArrowType.Bool _ -> Leaf.Kind.BOOLEAN;
+            case ArrowType.Int number -> number.getBitWidth() == Long.SIZE ? Leaf.Kind.INT64 : Leaf.Kind.INT32;
+            case ArrowType.Date _ -> Leaf.Kind.INT32;
+            case ArrowType.Timestamp _ -> Leaf.Kind.INT64;
+            case ArrowType.FloatingPoint _ -> Leaf.Kind.DOUBLE;
+            case ArrowType.Utf8 _ -> Leaf.Kind.TEXT;
+            case ArrowType.FixedSizeBinary _ -> Leaf.Kind.FIXED;
+            default -> throw new IllegalStateException("no schema has a column of this type: " + field);
         };
     }
 
@@ -254,57 +222,23 @@ public final class ParquetSchema {
     }
 
     /// Sets the type of a leaf's element.
-    private Form describe(Field field, SchemaElement element) {
-        if (field.getDictionary() != null) {
-            text(element);
-            return Form.STRING;
+    private void describe(Field field, Leaf leaf, SchemaElement element) {
+        element.setType(leaf.type());
+        if (leaf.isText()) {
+            element.setConverted_type(ConvertedType.UTF8).setLogicalType(LogicalType.STRING(new StringType()));
+        } else if (leaf.type() == Type.FIXED_LEN_BYTE_ARRAY) {
+            element.setType_length(leaf.width());
+        } else if (leaf.isUnsigned()) {
+            element.setConverted_type(leaf.type() == Type.INT64 ? ConvertedType.UINT_64 : ConvertedType.UINT_32);
+            element.setLogicalType(LogicalType.INTEGER(new IntType((byte) (leaf.width() * Byte.SIZE), false)));
+        } else if (leaf.content() == Content.BATCH_DAY) {
+            element.setConverted_type(ConvertedType.DATE).setLogicalType(LogicalType.DATE(new DateType()));
+        } else if (leaf.content() == Content.EVENT_TIME) {
+            element.setConverted_type(ConvertedType.TIMESTAMP_MICROS);
+            element.setLogicalType(LogicalType.TIMESTAMP(new TimestampType(true, TimeUnit.MICROS(new MicroSeconds()))));
+        } else if (TableColumn.isNanos(field) && !isOfLake()) {
+            element.setLogicalType(LogicalType.TIMESTAMP(new TimestampType(true, TimeUnit.NANOS(new NanoSeconds()))));
         }
-        return switch (field.getType()) {
-            case ArrowType.Utf8 _ -> {
-                text(element);
-                yield Form.STRING;
-            }
-            case ArrowType.Bool _ -> {
-                element.setType(Type.BOOLEAN);
-                yield Form.BOOLEAN;
-            }
-            case ArrowType.FloatingPoint _ -> {
-                element.setType(Type.DOUBLE);
-                yield Form.DOUBLE;
-            }
-            case ArrowType.FixedSizeBinary id -> {
-                if (isOfLake()) {
-                    element.setType(Type.BYTE_ARRAY);
-                } else {
-                    element.setType(Type.FIXED_LEN_BYTE_ARRAY).setType_length(id.getByteWidth());
-                }
-                yield Form.BINARY;
-            }
-            case ArrowType.Timestamp _ -> {
-                element.setType(Type.INT64);
-                if (!isOfLake()) {
-                    TimestampType utc = new TimestampType(true, TimeUnit.NANOS(new NanoSeconds()));
-                    element.setLogicalType(LogicalType.TIMESTAMP(utc));
-                }
-                yield Form.LONG;
-            }
-            case ArrowType.Int number -> {
-                boolean isLong = number.getBitWidth() == Long.SIZE;
-                element.setType(isLong ? Type.INT64 : Type.INT32);
-                if (!number.getIsSigned() && !isOfLake()) {
-                    element.setConverted_type(isLong ? ConvertedType.UINT_64 : ConvertedType.UINT_32);
-                    element.setLogicalType(LogicalType.INTEGER(new IntType((byte) number.getBitWidth(), false)));
-                }
-                yield isLong ? Form.LONG : Form.INT;
-            }
-            default -> throw new IllegalStateException("no schema has a column of this type: " + field);
-        };
-    }
-
-    private static void text(SchemaElement element) {
-        element.setType(Type.BYTE_ARRAY)
-                .setConverted_type(ConvertedType.UTF8)
-                .setLogicalType(LogicalType.STRING(new StringType()));
     }
 
     private static <T> List<T> with(List<T> all, T one) {

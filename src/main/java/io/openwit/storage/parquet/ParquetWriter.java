@@ -171,24 +171,18 @@ public final class ParquetWriter implements Closeable {
 
     /// Writes the footer. The caller must force the file after [#close].
     public ParquetFooter finish(Map<String, String> metadata) throws IOException {
-        int number = 0;
-        for (RowGroup group : groups) {
-            for (ColumnChunk column : group.getColumns()) {
-                ChunkBuilder.Chunk chunk = chunks.get(number++);
-                if (chunk.columnIndex().isSetNull_pages()) {
-                    long at = out.position();
-                    Util.writeColumnIndex(chunk.columnIndex(), out.out());
-                    column.setColumn_index_offset(at).setColumn_index_length((int) (out.position() - at));
-                }
+        List<ColumnChunk> columns = groups.stream().flatMap(group -> group.getColumns().stream()).toList();
+        for (int i = 0; i < columns.size(); i++) {
+            if (chunks.get(i).columnIndex().isSetNull_pages()) {
+                long at = out.position();
+                Util.writeColumnIndex(chunks.get(i).columnIndex(), out.out());
+                columns.get(i).setColumn_index_offset(at).setColumn_index_length((int) (out.position() - at));
             }
         }
-        number = 0;
-        for (RowGroup group : groups) {
-            for (ColumnChunk column : group.getColumns()) {
-                long at = out.position();
-                Util.writeOffsetIndex(chunks.get(number++).offsetIndex(), out.out());
-                column.setOffset_index_offset(at).setOffset_index_length((int) (out.position() - at));
-            }
+        for (int i = 0; i < columns.size(); i++) {
+            long at = out.position();
+            Util.writeOffsetIndex(chunks.get(i).offsetIndex(), out.out());
+            columns.get(i).setOffset_index_offset(at).setOffset_index_length((int) (out.position() - at));
         }
         FileMetaData footer = new FileMetaData(FORMAT_VERSION, schema.elements(), rows, groups);
         footer.setCreated_by(CREATED_BY);

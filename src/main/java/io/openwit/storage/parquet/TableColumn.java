@@ -1,11 +1,16 @@
 package io.openwit.storage.parquet;
 
+import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.Schemas;
+import java.util.ArrayList;
 import java.util.List;
+import org.apache.arrow.vector.types.DateUnit;
+import org.apache.arrow.vector.types.TimeUnit;
+import org.apache.arrow.vector.types.pojo.ArrowType;
+import org.apache.arrow.vector.types.pojo.Field;
 
-/// A column of a table of the lake, or a member of one.
-///
-/// @param members `element` of a list, `key` and `value` of a map, or those of a struct
-public record TableColumn(String name, Form form, boolean isRequired, List<TableColumn> members) {
+/// The columns of the tables of the lake, and their names.
+public final class TableColumn {
     public static final String TENANT = "tenant";
     public static final String SERVICE_NAME = "service_name";
 
@@ -18,18 +23,23 @@ public record TableColumn(String name, Form form, boolean isRequired, List<Table
     /// Ends the name of each time that is kept as nanoseconds since 1970.
     public static final String NANOS_SUFFIX = "_unix_nano";
 
-    /// The types that every engine reads exactly.
-    public enum Form {
-        BOOLEAN,
-        INT,
-        LONG,
-        DOUBLE,
-        STRING,
-        BINARY,
-        DATE,
-        TIMESTAMP,
-        LIST,
-        MAP,
-        STRUCT
+    private TableColumn() {}
+
+    /// The fields of sealed rows, and those that storage adds. Local files have only the first of the added ones.
+    public static List<Field> fieldsOf(Signal signal) {
+        List<Field> fields = new ArrayList<>(Schemas.of(signal).getFields());
+        fields.add(Field.notNullable(ParquetSchema.BATCH_ID, ArrowType.Utf8.INSTANCE));
+        fields.add(Field.nullable(EVENT_TIME, new ArrowType.Timestamp(TimeUnit.MICROSECOND, "UTC")));
+        fields.add(Field.notNullable(BATCH_DAY, new ArrowType.Date(DateUnit.DAY)));
+        return fields;
+    }
+
+    /// Whether the field is a time that a table has as a plain number.
+    public static boolean isNanos(Field field) {
+        return field.getType() instanceof ArrowType.Timestamp time && time.getUnit() == TimeUnit.NANOSECOND;
+    }
+
+    public static String nameOf(Field field) {
+        return field.getName() + (isNanos(field) ? NANOS_SUFFIX : "");
     }
 }

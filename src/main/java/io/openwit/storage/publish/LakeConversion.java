@@ -12,6 +12,7 @@ import io.openwit.storage.files.LandedBatch;
 import io.openwit.storage.files.LandedFile;
 import io.openwit.storage.files.Layout;
 import io.openwit.storage.files.ParquetFile;
+import io.openwit.storage.files.StateFile;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTable;
@@ -62,11 +63,12 @@ public final class LakeConversion implements Conversion {
     private final Lake lake;
     private final RandomGenerator random;
     private final Executor uploaders;
-    private final LastPublish last;
     private final LakeMetrics metrics;
 
     /// The attempts in a row that have uploaded files and could not publish them. Owned by the converter's thread.
     private int failedPublishes;
+
+    private volatile long lastPublish;
 
     /// @param random for the names of files; no other process draws the same numbers
     /// @param uploaders runs the uploads
@@ -75,12 +77,18 @@ public final class LakeConversion implements Conversion {
         this.lake = lake;
         this.random = random;
         this.uploaders = uploaders;
-        last = LastPublish.open(store);
+        lastPublish = fileOfLastPublish(store).read(lines -> Long.parseLong(lines.get(0)),
+                "this node cannot tell before its next publish whether Postgres was restored").orElse(0L);
         metrics = store.telemetry.metrics().lake;
     }
 
-    LastPublish last() {
-        return last;
+    static StateFile fileOfLastPublish(Store store) {
+        return new StateFile(store, "published", "published");
+    }
+
+    /// The number of this node's last publish, or 0. A ledger without it was restored from a backup. Thread-safe.
+    long lastPublish() {
+        return lastPublish;
     }
 
     @Override
@@ -155,12 +163,13 @@ public final class LakeConversion implements Conversion {
         }
         checkMounted(files);
         OptionalLong number =
-                lake.ledger().publish(new Publication(lake.node(), last.number(), unclaimed, claims, files));
+                lake.ledger().publish(new Publication(lake.node(), lastPublish, unclaimed, claims, files));
         if (number.isEmpty()) {
             discard(files);
             return false;
         }
-        last.save(number.getAsLong());
+        lastPublish = number.getAsLong();
+        fileOfLastPublish(store).write(List.of(Long.toString(lastPublish)));
         metrics.filesPublished.inc(files.size());
         store.telemetry.metrics().storageBytesWritten.labelValues("parquet")
                 .inc(files.stream().mapToLong(LakeFile::bytes).sum());

@@ -44,7 +44,7 @@ public final class LakeWatch implements PublishedBatches {
     private final Store store;
     private final Lake lake;
     private final NodeTable nodes;
-    private final LastPublish last;
+    private final LakeConversion conversion;
     private final long startNanos;
 
     /// For each run, the highest batch that was asked for in vain. Guarded by itself.
@@ -62,7 +62,7 @@ public final class LakeWatch implements PublishedBatches {
 
     /// For a storage without a lake.
     public static void warnOfFormerLake(Store store) throws IOException {
-        if (LastPublish.exists(store)) {
+        if (store.layout.disk().exists(LakeConversion.fileOfLastPublish(store).path())) {
             LOG.warning(store.layout.root() + " has published rows in a lake, but lake.warehouse is not set: queries"
                     + " lack those rows, new rows stay on this disk, and a repeat of a published batch is stored"
                     + " again");
@@ -74,7 +74,7 @@ public final class LakeWatch implements PublishedBatches {
         this.store = store;
         this.lake = lake;
         nodes = new NodeTable(lake.postgres(), lake.node());
-        last = conversion.last();
+        this.conversion = conversion;
         startNanos = store.clocks.monotonicNanos();
     }
 
@@ -94,7 +94,7 @@ public final class LakeWatch implements PublishedBatches {
     /// Reports at once, and raises or clears the alarm of a ledger that is set back.
     public void round() {
         try {
-            repair = nodes.report(last.number(), this::unpublished);
+            repair = nodes.report(conversion.lastPublish(), this::unpublished);
             store.telemetry.alarms().clear(Alarm.LAKE_SET_BACK, SUBJECT);
             afterReport.run();
         } catch (LakeSetBackException e) {

@@ -15,14 +15,19 @@ import io.openwit.storage.config.StorageConfig;
 import io.openwit.wire.flight.BatchLookup;
 import io.openwit.wire.flight.FlightGet;
 import io.openwit.wire.flight.FlightPut;
+import io.openwit.wire.flight.OtherEndpoints;
 import io.openwit.wire.flight.PutMessage;
 import io.openwit.wire.flight.SenderEpoch;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/// The part of Arrow Flight that a sender of batches needs: `DoPut`, and the action of [EpochService]. All other calls
+/// The part of Arrow Flight that a sender of batches needs: `DoPut`, and the action [SenderEpoch]. All other calls
 /// return UNIMPLEMENTED, except `DoGet` on a node with a lake.
 ///
 /// Implemented as a raw gRPC call, because the stock Flight server decodes each batch and does not give access to the
@@ -76,9 +81,8 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
         landed.ifPresent(handler -> methods.addMethod(FlightGet.METHOD, handler));
         return methods
                 .addMethod(FlightPut.METHOD, this)
-                .addMethod(
-                        SenderEpoch.METHOD,
-                        new EpochService((call, headers) -> sender(call, headers).isPresent(), lander, shared))
+                .addMethod(SenderEpoch.METHOD, (call, headers) -> withOneMessage(
+                        call, headers, told -> learn(call, told, OtherEndpoints.of(headers))))
                 .build();
     }
 
@@ -86,9 +90,55 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
     ServerServiceDefinition definition(LookupService lookup) {
         return ServerServiceDefinition.builder(GrpcMethod.FIND_MISSING.service())
                 .addMethod(BatchLookup.METHOD,
-                        (call, headers) -> sender(call, headers).isPresent() ? lookup.serve(call)
-                                : new ServerCall.Listener<>() {})
+                        (call, headers) -> withOneMessage(
+                        call, headers, question -> lookUp(call, lookup, question)))
                 .build();
+    }
+
+    /// Passes on the first message of a call, if its sender has access.
+    private <T> ServerCall.Listener<T> withOneMessage(ServerCall<T, ?> call, Metadata headers, Consumer<T> receiver) {
+        if (sender(call, headers).isEmpty()) {
+            return new ServerCall.Listener<>() {};
+        }
+        call.request(1);
+        return new ServerCall.Listener<>() {
+            @Override
+            public void onMessage(T message) {
+                receiver.accept(message);
+            }
+        };
+    }
+
+    /// A node that has started tells its epoch, and its earlier starts are refused from then on.
+    private void learn(ServerCall<?, byte[]> call, SenderEpoch told, List<String> otherEndpoints) {
+        lander.learn(told, answer -> {
+            switch (answer) {
+                case Lander.Highest(long epoch) -> {
+                    // A node that only asks, or that has been replaced, does not speak for the present endpoints.
+                    if (told.epoch() > 0 && told.epoch() == epoch) {
+                        shared.hear(told.sender(), otherEndpoints);
+                    }
+                    reply(call, Long.toString(epoch).getBytes(StandardCharsets.US_ASCII));
+                }
+                case Lander.NotNow(String why) -> call.close(Status.UNAVAILABLE.withDescription(why), new Metadata());
+            }
+        });
+    }
+
+    private static void lookUp(ServerCall<?, byte[]> call, LookupService lookup, byte[] question) {
+        try {
+            reply(call, lookup.answer(question));
+        } catch (IllegalArgumentException e) {
+            call.close(Status.INVALID_ARGUMENT.withDescription(e.getMessage()), new Metadata());
+        } catch (IOException e) {
+            call.close(Status.UNAVAILABLE.withDescription(e.getMessage()), new Metadata());
+        }
+    }
+
+    private static void reply(ServerCall<?, byte[]> call, byte[] answer) {
+        call.sendHeaders(new Metadata());
+        call.sendMessage(answer);
+        call.close(Status.OK, new Metadata());
     }
 
     /// The TLS of this door, if it uses any.

@@ -153,9 +153,7 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
 
     private void take(FlightMessage message) throws MalformedBatchException, IOException, InterruptedException {
         if (message.header().length == 0) {
-            if (signal == null) {
-                throw new MalformedBatchException("the stream must begin with a schema");
-            }
+            ofStream();
             // Flight allows messages that carry only metadata. They contain no batch, so there is nothing to answer.
             return;
         }

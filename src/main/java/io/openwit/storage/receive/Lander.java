@@ -28,16 +28,17 @@ import io.openwit.wire.flight.SenderEpoch;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.LocalDate;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -77,10 +78,12 @@ public final class Lander implements Stepper, AutoCloseable {
     private final Wakeup wakeup = new Wakeup();
     private final BlockingQueue<Told> told = new ArrayBlockingQueue<>(MAX_TOLD);
 
+    /// Limited by [#bytesInFlight].
+    private final Queue<Waiting> queue = new ConcurrentLinkedQueue<>();
+
     private final ReentrantLock lock = new ReentrantLock();
     private final FairLine line = new FairLine(lock);
     private final Condition converted = lock.newCondition();
-    private final ArrayDeque<Waiting> queue = new ArrayDeque<>();
     private long bytesInFlight;
 
     /// Streams that wait until rows have been converted to Parquet.
@@ -123,8 +126,8 @@ public final class Lander implements Stepper, AutoCloseable {
         known = store.known;
         retention = store.retention;
         telemetry = store.telemetry;
-        senders = Senders.open(store.layout, store.quarantine, "senders");
-        started = Senders.open(store.layout, store.quarantine, "started");
+        senders = new Senders(store, "senders");
+        started = new Senders(store, "started");
         lost = new LostBatches(known, senders, retention, telemetry);
         lostInLake = known.published().map(lake -> new LostInLake(known, lake, telemetry.alarms()));
         landings = new Landings(store, random);
@@ -193,12 +196,7 @@ public final class Lander implements Stepper, AutoCloseable {
     ///
     /// @param answer called once, on the lander's thread; the answers of one stream keep the order of its offers
     public void offer(Arrival arrival, Consumer<Verdict> answer) {
-        lock.lock();
-        try {
-            queue.add(new Waiting(arrival, answer));
-        } finally {
-            lock.unlock();
-        }
+        queue.add(new Waiting(arrival, answer));
         wakeup.wake();
     }
 
@@ -274,16 +272,11 @@ public final class Lander implements Stepper, AutoCloseable {
 
     private List<Waiting> takeGroup() {
         List<Waiting> group = new ArrayList<>();
-        lock.lock();
-        try {
-            long bytes = 0;
-            while (!queue.isEmpty() && group.size() < MAX_GROUP_BATCHES && bytes < MAX_GROUP_BYTES) {
-                Waiting next = queue.remove();
-                bytes += next.arrival().bytes();
-                group.add(next);
-            }
-        } finally {
-            lock.unlock();
+        long bytes = 0;
+        while (!queue.isEmpty() && group.size() < MAX_GROUP_BATCHES && bytes < MAX_GROUP_BYTES) {
+            Waiting next = queue.remove();
+            bytes += next.arrival().bytes();
+            group.add(next);
         }
         return group;
     }

@@ -1,8 +1,5 @@
 package io.openwit.storage.receive;
 
-import io.grpc.Metadata;
-import io.grpc.ServerCall;
-import io.grpc.Status;
 import io.openwit.base.model.BatchId;
 import io.openwit.storage.files.KnownBatches;
 import io.openwit.storage.files.PublishedBatches;
@@ -35,29 +32,11 @@ final class LookupService {
         return repair == 0 ? start : start + "-" + repair;
     }
 
-    /// Serves a call whose sender has access.
-    ServerCall.Listener<byte[]> serve(ServerCall<byte[], byte[]> call) {
-        call.request(1);
-        return new ServerCall.Listener<>() {
-            @Override
-            public void onMessage(byte[] question) {
-                call.close(answer(call, question), new Metadata());
-            }
-        };
-    }
-
-    private Status answer(ServerCall<byte[], byte[]> call, byte[] question) {
-        Set<BatchId> missing;
-        try {
-            missing = missing(BatchLookup.parseQuestion(question));
-        } catch (IllegalArgumentException e) {
-            return Status.INVALID_ARGUMENT.withDescription(e.getMessage());
-        } catch (IOException e) {
-            return Status.UNAVAILABLE.withDescription(e.getMessage());
-        }
-        call.sendHeaders(new Metadata());
-        call.sendMessage(BatchLookup.encode(new BatchLookup.Answer(start(), missing)));
-        return Status.OK;
+    /// @throws IllegalArgumentException the question is malformed
+    /// @throws IOException storage cannot tell at the moment
+    byte[] answer(byte[] question) throws IOException {
+        Set<BatchId> missing = missing(BatchLookup.parseQuestion(question));
+        return BatchLookup.encode(new BatchLookup.Answer(start(), missing));
     }
 
     private Set<BatchId> missing(List<Wanted> batches) throws IOException {

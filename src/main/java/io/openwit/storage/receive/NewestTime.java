@@ -14,13 +14,7 @@ import org.apache.arrow.vector.types.pojo.Field;
 /// The time of the newest row of a batch, which selects the day of its Parquet file. It is read without opening the
 /// batch: only columns with times are decompressed.
 final class NewestTime {
-    private final SealedColumns rows;
-    private final Signal signal;
-
-    private NewestTime(SealedColumns rows, Signal signal) {
-        this.rows = rows;
-        this.signal = signal;
-    }
+    private NewestTime() {}
 
     /// @param sealed the rows that are left after duplicates were removed: checked, or sealed by this program
     /// @return nanoseconds since 1970; 0 if no row has a time
@@ -32,16 +26,16 @@ final class NewestTime {
                 throw new MalformedBatchException(
                         "it has " + rows.rows() + " rows, its metadata says " + metadata.rows());
             }
-            return new NewestTime(rows, metadata.signal()).nanos();
+            return nanos(rows, metadata.signal());
         } catch (RuntimeException e) {
             throw new MalformedBatchException("the times of its rows cannot be read: " + e, e);
         }
     }
 
-    private long nanos() {
+    private static long nanos(SealedColumns rows, Signal signal) {
         RowTime columns = RowTime.of(signal);
-        Times first = new Times(columns.own());
-        Times second = !first.hasNulls ? first : new Times(columns.instead());
+        Times first = new Times(rows, signal, columns.own());
+        Times second = !first.hasNulls ? first : new Times(rows, signal, columns.instead());
         long newest = 0;
         for (int row = 0; row < rows.rows(); row++) {
             if (first.has(row)) {
@@ -54,12 +48,12 @@ final class NewestTime {
     }
 
     /// The values of one column.
-    private final class Times {
+    private static final class Times {
         private final boolean hasNulls;
         private final Bytes validity = new Bytes(0);
         private final Bytes values = new Bytes(0);
 
-        Times(String column) {
+        Times(SealedColumns rows, Signal signal, String column) {
             Field field = Schemas.of(signal).findField(column);
             hasNulls = rows.readValidity(field, validity);
             rows.read(field, 1, values);

@@ -1,12 +1,9 @@
 package io.openwit.storage.receive;
 
-import io.openwit.base.disk.CheckedText;
-import io.openwit.base.disk.Disk;
 import io.openwit.base.model.NodeId;
-import io.openwit.storage.files.Layout;
-import io.openwit.storage.files.StorageQuarantine;
+import io.openwit.storage.files.StateFile;
+import io.openwit.storage.files.Store;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,29 +13,18 @@ import java.util.TreeMap;
 /// The highest epoch seen of each sender, stored in the file `senders`. Storage rejects batches from senders with an
 /// older epoch.
 ///
-/// The file is a [CheckedText] with one line per sender, such as `n1 4`. It is replaced as a whole when a sender has a
+/// The file is a [StateFile] with one line per sender, such as `n1 4`. It is replaced as a whole when a sender has a
 /// new epoch. Owned by the lander.
 final class Senders {
-    private static final String KIND = "senders";
-
-    private final Disk disk;
-    private final Path file;
+    private final StateFile file;
     private final Map<NodeId, Long> epochs;
-
-    private Senders(Disk disk, Path file, Map<NodeId, Long> epochs) {
-        this.disk = disk;
-        this.file = file;
-        this.epochs = epochs;
-    }
 
     /// @param name of the file in the data directory
     /// @throws IOException the file cannot be read, or has another format
-    static Senders open(Layout layout, StorageQuarantine quarantine, String name) throws IOException {
-        Path file = layout.root().resolve(name);
-        Map<NodeId, Long> epochs = quarantine
-                .readOrKeep(file, KIND, Senders::parse, "a replaced sender may send until its successor does")
+    Senders(Store store, String name) throws IOException {
+        file = new StateFile(store, name, "senders");
+        epochs = file.read(Senders::parse, "a replaced sender may send until its successor does")
                 .orElseGet(TreeMap::new);
-        return new Senders(layout.disk(), file, epochs);
     }
 
     private static Map<NodeId, Long> parse(List<String> lines) {
@@ -65,7 +51,7 @@ final class Senders {
         higher.forEach((sender, epoch) -> all.merge(sender, epoch, Math::max));
         List<String> lines = new ArrayList<>();
         all.forEach((sender, epoch) -> lines.add(sender + " " + epoch));
-        disk.replace(file, CheckedText.encode(KIND, lines));
+        file.write(lines);
         epochs.putAll(all);
     }
 }

@@ -1,12 +1,10 @@
 package io.openwit.storage.receive;
 
-import io.openwit.base.disk.CheckedText;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.NodeId;
-import io.openwit.storage.files.Layout;
-import io.openwit.storage.files.StorageQuarantine;
+import io.openwit.storage.files.StateFile;
+import io.openwit.storage.files.Store;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +13,7 @@ import java.util.logging.Logger;
 
 /// The senders that this storage shares with other endpoints, and the addresses of those endpoints.
 ///
-/// The file `others` is a [CheckedText] with one line per sender: its name, when it was heard in nanoseconds since
+/// The file `others` is a [StateFile] with one line per sender: its name, when it was heard in nanoseconds since
 /// 1970, and the addresses. With it, a storage that starts before its senders knows the other endpoints. Thread-safe.
 public final class SharedSenders {
     /// A sender repeats its notice while it runs. One that is silent for this long counts as removed.
@@ -25,11 +23,9 @@ public final class SharedSenders {
     private static final Duration RENEW_AFTER = Duration.ofMinutes(5);
 
     private static final int MAX_SENDERS = 256;
-    private static final String KIND = "others";
     private static final Logger LOG = Logger.getLogger(SharedSenders.class.getName());
 
-    private final Layout layout;
-    private final Path file;
+    private final StateFile file;
     private final Clocks clocks;
 
     /// Replaced as a whole, so that a query does not wait for the disk.
@@ -45,12 +41,10 @@ public final class SharedSenders {
     /// Reads the file, if there is one.
     ///
     /// @throws IOException the file cannot be read, or has another format
-    public SharedSenders(Layout layout, StorageQuarantine quarantine, Clocks clocks) throws IOException {
-        this.layout = layout;
-        this.clocks = clocks;
-        file = layout.root().resolve(KIND);
-        notices = quarantine
-                .readOrKeep(file, KIND, SharedSenders::parse, "queries name other endpoints only after a sender has")
+    public SharedSenders(Store store) throws IOException {
+        clocks = store.clocks;
+        file = new StateFile(store, "others", "others");
+        notices = file.read(SharedSenders::parse, "queries name other endpoints only after a sender has")
                 .orElseGet(Map::of);
     }
 
@@ -93,9 +87,9 @@ public final class SharedSenders {
                         + String.join(" ", each.getValue().others))
                 .toList();
         try {
-            layout.disk().replace(file, CheckedText.encode(KIND, lines));
+            file.write(lines);
         } catch (IOException e) {
-            LOG.warning("the other endpoints of the senders cannot be recorded: file=" + file + " reason=" + e);
+            LOG.warning("the other endpoints of the senders cannot be recorded: file=" + file.path() + " reason=" + e);
         }
     }
 

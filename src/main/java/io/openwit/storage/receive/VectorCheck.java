@@ -1,6 +1,7 @@
 package io.openwit.storage.receive;
 
 import io.openwit.base.model.MalformedBatchException;
+import io.openwit.wire.columnar.bytes.Utf8;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.HashMap;
@@ -128,7 +129,7 @@ final class VectorCheck {
         }
         // If all bytes together are valid UTF-8 and each value starts at a character boundary, then each value is
         // valid.
-        int wrongAt = Utf8Check.firstWrong(bytes);
+        int wrongAt = firstMalformed(bytes);
         if (wrongAt >= 0) {
             throw wrong(text, "is not UTF-8 at byte " + wrongAt);
         }
@@ -138,6 +139,25 @@ final class VectorCheck {
                 throw wrong(text, "splits a character at the start of value " + i);
             }
         }
+    }
+
+    /// The index of the first sequence that is not UTF-8; -1 if there is none.
+    private static int firstMalformed(ByteBuffer bytes) {
+        byte[] piece = new byte[4096];
+        for (int from = 0; from < bytes.limit();) {
+            int end = Math.min(piece.length, bytes.limit() - from);
+            bytes.get(from, piece, 0, end);
+            int valid = 0;
+            for (int width = 1; valid < end && width > 0; valid += width) {
+                width = piece[valid] >= 0 ? 1 : Utf8.width(piece, valid, end);
+            }
+            if (valid == 0) {
+                return from;
+            }
+            // The end of the piece may have cut a character, so the next piece begins with it.
+            from += valid;
+        }
+        return -1;
     }
 
     private static boolean isAscii(ByteBuffer bytes) {

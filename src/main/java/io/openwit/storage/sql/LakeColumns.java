@@ -32,8 +32,7 @@ final class LakeColumns {
     }
 
     private static String nameInLake(Field field) {
-        boolean isTime = field.getType() instanceof ArrowType.Timestamp;
-        return '"' + field.getName() + (isTime ? TableColumn.NANOS_SUFFIX : "") + '"';
+        return '"' + TableColumn.nameOf(field) + '"';
     }
 
     /// @param depth the number of lists around the value

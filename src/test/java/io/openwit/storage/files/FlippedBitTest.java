@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.model.NodeId;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.guards.Effort;
@@ -81,7 +82,7 @@ class FlippedBitTest {
         ByteBuffer bytes = ByteBuffer.wrap(disk.content(file)).order(LITTLE_ENDIAN);
         for (LandedBatch batch : LandingScan.of(disk, file).batches()) {
             int at = (int) batch.offset();
-            bytes.putInt(at + 28, LandingFile.checksum(bytes.slice(at, 28)));
+            bytes.putInt(at + 28, Crc32cMath.of(bytes.slice(at, 28)));
         }
         bytes.put(7, (byte) '1');
         disk.replace(file, bytes.slice(0, 16), bytes.slice(32, bytes.limit() - 32));

@@ -13,6 +13,7 @@ import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.maintenance.Compaction;
+import io.openwit.storage.parquet.MergeChoice;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -84,17 +85,17 @@ class GapsTest {
 
     @Test
     void theSourcesOfAKilledMergeStayIfTheMergedFileIsDamaged() throws Exception {
-        for (int batch = 0; batch < Compaction.ENOUGH; batch++) {
+        for (int batch = 0; batch < MergeChoice.ENOUGH; batch++) {
             store(new Rows(batch, "acme", SealedLogs.MIDNIGHT, 1));
         }
         new Compaction(process.store).mergeSome(DayPartition.parse("tenant=acme/signal=logs/day=2026-01-01"), false);
         restart();
-        assertThat(parquetFiles()).hasSize(Compaction.ENOUGH + 1);
+        assertThat(parquetFiles()).hasSize(MergeChoice.ENOUGH + 1);
         disk.flip(parquetFiles().getLast(), 40, 1);
 
         assertThatThrownBy(process::bodies).hasMessageContaining(Alarm.STORAGE_PARQUET_DAMAGED.label());
 
-        assertThat(process.bodies()).hasSize(Compaction.ENOUGH).doesNotHaveDuplicates();
+        assertThat(process.bodies()).hasSize(MergeChoice.ENOUGH).doesNotHaveDuplicates();
         assertThat(process.alarms()).isEmpty();
     }
 

@@ -20,6 +20,7 @@ import io.openwit.storage.files.ExpectedFiles;
 import io.openwit.storage.files.LandedFile;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.parquet.FileTimes;
+import io.openwit.storage.parquet.MergeChoice;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.sql.RowSink;
 import io.openwit.storage.sql.Visible;
@@ -114,7 +115,7 @@ class CompactionTest {
 
     @Test
     void aCrashAtAnyStepOfAMergeLeavesEachRowOnce() throws Exception {
-        int batches = Compaction.ENOUGH;
+        int batches = MergeChoice.ENOUGH;
         Path small = dir.resolve("small");
         String rows;
         try (RunningStorage storage = start(small)) {
@@ -159,7 +160,7 @@ class CompactionTest {
     @Test
     void filesStayUntilTheQueryThatReadsThemHasEnded() throws Exception {
         try (RunningStorage storage = start(dir)) {
-            put(storage, 1, Compaction.ENOUGH);
+            put(storage, 1, MergeChoice.ENOUGH);
             storage.convertAll();
             List<Path> sources = parquet(dir);
             int[] seen = new int[1];
@@ -177,8 +178,8 @@ class CompactionTest {
                 }
             });
 
-            assertThat(seen[0]).isEqualTo(Compaction.ENOUGH * ROWS);
-            assertThat(parquet(dir)).hasSize(Compaction.ENOUGH + 1);
+            assertThat(seen[0]).isEqualTo(MergeChoice.ENOUGH * ROWS);
+            assertThat(parquet(dir)).hasSize(MergeChoice.ENOUGH + 1);
             compact(storage);
             assertThat(parquet(dir)).hasSize(1).doesNotContainAnyElementsOf(sources);
         }
@@ -187,8 +188,8 @@ class CompactionTest {
     @Test
     void aMergeThatFailsIsAnAlarmAndOtherDaysGoOn() throws Exception {
         try (RunningStorage storage = start(dir)) {
-            put(storage, 1, Compaction.ENOUGH);
-            put(storage, "other", 101, 100 + Compaction.ENOUGH);
+            put(storage, 1, MergeChoice.ENOUGH);
+            put(storage, "other", 101, 100 + MergeChoice.ENOUGH);
             storage.convertAll();
             Path unreadable = parquet(dir).getFirst();
             assertThat(unreadable.toString()).contains("tenant=acme");
@@ -204,7 +205,7 @@ class CompactionTest {
                     detail -> assertThat(detail).contains(unreadable.getParent().toString()));
             Files.delete(unreadable);
             Files.move(away, unreadable);
-            assertThat(parquet(dir.resolve("parquet/tenant=acme"))).hasSize(Compaction.ENOUGH);
+            assertThat(parquet(dir.resolve("parquet/tenant=acme"))).hasSize(MergeChoice.ENOUGH);
             assertThat(parquet(dir.resolve("parquet/tenant=other"))).hasSize(1);
 
             clocks.advanceMillis(60_000);
@@ -218,7 +219,7 @@ class CompactionTest {
     @Test
     void filesOfEarlierReleasesStayAsTheyAre() throws Exception {
         try (RunningStorage storage = start(dir)) {
-            put(storage, 1, Compaction.ENOUGH);
+            put(storage, 1, MergeChoice.ENOUGH);
             storage.convertAll();
         }
         List<Path> old = parquet(dir);
@@ -227,16 +228,16 @@ class CompactionTest {
         }
         List<Long> sizes = sizes(old);
         try (RunningStorage storage = start(dir)) {
-            put(storage, 101, 100 + Compaction.ENOUGH);
+            put(storage, 101, 100 + MergeChoice.ENOUGH);
             storage.convertAll();
 
             compact(storage);
             clocks.advanceMillis(Duration.ofHours(1).toMillis());
             compact(storage);
 
-            assertThat(parquet(dir)).hasSize(Compaction.ENOUGH + 1).containsAll(old);
+            assertThat(parquet(dir)).hasSize(MergeChoice.ENOUGH + 1).containsAll(old);
             assertThat(sizes(old)).isEqualTo(sizes);
-            assertThat(storage.number("select count(*) from logs")).isEqualTo(2L * Compaction.ENOUGH * ROWS);
+            assertThat(storage.number("select count(*) from logs")).isEqualTo(2L * MergeChoice.ENOUGH * ROWS);
         }
     }
 
@@ -286,8 +287,8 @@ class CompactionTest {
     void aQueryHoldsUpNeitherMergesNorTheDeletionOfFilesThatItDoesNotRead() throws Exception {
         StorageSetup patient = RunningStorage.eager(dir).withSql(256L << 20, 2, Duration.ofDays(1), 10_000);
         try (RunningStorage storage = new RunningStorage(patient, Optional.empty(), clocks)) {
-            put(storage, "acme", 1, Compaction.ENOUGH);
-            put(storage, "other", 101, 100 + Compaction.ENOUGH);
+            put(storage, "acme", 1, MergeChoice.ENOUGH);
+            put(storage, "other", 101, 100 + MergeChoice.ENOUGH);
             storage.convertAll();
             List<Path> read = parquet(dir.resolve("parquet/tenant=acme"));
             int[] seen = new int[1];
@@ -296,7 +297,7 @@ class CompactionTest {
                 @Override
                 public void columns(List<Column> columns) throws IOException {
                     for (int round = 1; round <= 3; round++) {
-                        put(storage, "acme", round * 1000, round * 1000 + Compaction.ENOUGH);
+                        put(storage, "acme", round * 1000, round * 1000 + MergeChoice.ENOUGH);
                         storage.convertAll();
                         clocks.advanceMillis(Duration.ofHours(1).toMillis());
                         compact(storage);
@@ -314,7 +315,7 @@ class CompactionTest {
                 }
             });
 
-            assertThat(seen[0]).isEqualTo(Compaction.ENOUGH * ROWS);
+            assertThat(seen[0]).isEqualTo(MergeChoice.ENOUGH * ROWS);
             compact(storage);
             assertThat(parquet(dir)).hasSize(2);
             assertThat(storage.telemetry.metrics().storageParquetFiles.get()).isEqualTo(2);

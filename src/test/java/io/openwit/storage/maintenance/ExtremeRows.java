@@ -12,6 +12,7 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.StorageNodeTest;
 import io.openwit.storage.StorageSetup;
+import io.openwit.storage.parquet.MergeChoice;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.RowSink;
 import io.openwit.storage.sql.Visible;
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /// A program that draws rows with extreme repetition and sizes, and takes them through a storage: the copies for
 /// queries, conversion, merge and queries. [ExtremeRowsTest] runs it with a small heap.
 final class ExtremeRows {
-    private static final int FILES = Compaction.ENOUGH;
+    private static final int FILES = MergeChoice.ENOUGH;
 
     /// Limits the expanded size of one batch, and so the time that a query needs to read all values.
     private static final long MAX_EXPANDED_BYTES = 320L << 20;

@@ -17,6 +17,7 @@ import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.files.KnownBatches;
 import io.openwit.storage.files.LandingFile.Arrival;
+import io.openwit.storage.parquet.MergeChoice;
 import io.openwit.storage.receive.Lander;
 import io.openwit.storage.sql.NeededTimes;
 import io.openwit.storage.sql.NeededTimes.Period;
@@ -152,7 +153,7 @@ class SetAsideTest {
 
     @Test
     void aMergeThatEndsEachProcessIsLeftOutAndItsRowsStay() throws Exception {
-        for (int batch = 0; batch < Compaction.ENOUGH; batch++) {
+        for (int batch = 0; batch < MergeChoice.ENOUGH; batch++) {
             process.land(new Rows(batch, "acme", SealedLogs.MIDNIGHT, 1));
         }
         SteppedStore.drain(process.converter);
@@ -166,8 +167,8 @@ class SetAsideTest {
 
         assertThat(process.alarms().get(Alarm.STORAGE_WORK_SET_ASIDE.label())).contains("a merge in", "tenant=acme",
                 "attempts");
-        assertThat(SteppedStore.files(disk, process.store.layout.parquet())).hasSize(Compaction.ENOUGH);
-        assertThat(process.bodies()).hasSize(Compaction.ENOUGH);
+        assertThat(SteppedStore.files(disk, process.store.layout.parquet())).hasSize(MergeChoice.ENOUGH);
+        assertThat(process.bodies()).hasSize(MergeChoice.ENOUGH);
     }
 
     @Test

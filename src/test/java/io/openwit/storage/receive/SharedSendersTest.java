@@ -66,6 +66,6 @@ class SharedSendersTest {
     }
 
     private SharedSenders start() throws IOException {
-        return new SharedSenders(store.layout, store.quarantine, clocks);
+        return new SharedSenders(store);
     }
 }

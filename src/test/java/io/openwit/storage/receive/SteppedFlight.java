@@ -15,7 +15,7 @@ public final class SteppedFlight {
     public static ServerCallHandler<PutMessage, byte[]> of(SteppedStore process) throws IOException {
         Store store = process.store;
         BatchCheck check = new BatchCheck(new RootAllocator(), store.config.limits().batchBytes());
-        SharedSenders shared = new SharedSenders(store.layout, store.quarantine, store.clocks);
+        SharedSenders shared = new SharedSenders(store);
         return new FlightService(store.config, Optional.empty(), 1, check, process.lander, shared, store.telemetry);
     }
 }

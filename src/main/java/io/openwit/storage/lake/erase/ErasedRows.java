@@ -1,6 +1,5 @@
 package io.openwit.storage.lake.erase;
 
-import io.openwit.base.disk.CheckedText;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Erased;
 import io.openwit.base.model.NodeId;
@@ -8,11 +7,12 @@ import io.openwit.base.model.TenantId;
 import io.openwit.storage.files.BatchRanges.Run;
 import io.openwit.storage.files.Catalogue;
 import io.openwit.storage.files.LandedBatch;
+import io.openwit.storage.files.Layout;
+import io.openwit.storage.files.StateFile;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.ledger.PostgresLedger;
 import io.openwit.storage.parquet.RowRemoval;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -101,10 +101,8 @@ public final class ErasedRows implements RowRemoval.Choice {
 
     /// Call this when the lander takes no more batches of the tenant.
     static ErasedRows open(Cuts order, Erased erased, Store store, PostgresLedger ledger) throws IOException {
-        Path directory = store.layout.root().resolve(KIND);
-        Path file = directory.resolve(order.tenant.value());
-        Optional<Limits> saved = store.quarantine.readOrKeep(
-                file, KIND, Limits::parse, "the erasure takes all rows of senders without a cut");
+        StateFile file = new StateFile(store, KIND + "/" + order.tenant.value(), KIND);
+        Optional<Limits> saved = file.read(Limits::parse, "the erasure takes all rows of senders without a cut");
         if (saved.isPresent() && saved.get().ordered.equals(order.ordered)) {
             return within(saved.get(), order.tenant, erased);
         }
@@ -114,8 +112,8 @@ public final class ErasedRows implements RowRemoval.Choice {
         had.addAll(ledger.lastClaims());
         Limits limits = new Limits(
                 order.ordered, order.cuts, order.cuts.stream().filter(cut -> !earlier.contains(cut)).toList(), had);
-        store.layout.disk().createDirectories(directory);
-        store.layout.disk().replace(file, CheckedText.encode(KIND, limits.lines()));
+        store.layout.disk().createDirectories(Layout.directoryOf(file.path()));
+        file.write(limits.lines());
         return within(limits, order.tenant, erased);
     }
 

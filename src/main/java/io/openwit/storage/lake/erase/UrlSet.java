@@ -1,5 +1,6 @@
 package io.openwit.storage.lake.erase;
 
+import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
@@ -10,7 +11,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Objects;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// A set of objects in a temporary file, so that it needs no memory. Owned by one thread.
@@ -138,9 +138,7 @@ final class UrlSet implements Closeable {
     }
 
     private static int checksumOf(byte[] bytes, int length) {
-        CRC32C checksum = new CRC32C();
-        checksum.update(bytes, 0, length);
-        return (int) checksum.getValue();
+        return Crc32cMath.of(ByteBuffer.wrap(bytes, 0, length));
     }
 
     private byte[] read(long at, int length) throws IOException {

@@ -3,7 +3,6 @@ package io.openwit.storage.lake.ledger;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.parquet.ColumnBounds;
 import io.openwit.storage.parquet.ParquetFooter;
-import io.openwit.storage.parquet.ParquetSchema;
 import io.openwit.storage.parquet.TableColumn;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -30,8 +29,8 @@ public record LakeFile(
 
     public static LakeFile of(LakePartition partition, ObjectUrl url, ParquetFooter footer) {
         Map<String, ColumnBounds> bounds = new HashMap<>();
-        ParquetSchema.columnsOfLake(partition.signal()).stream()
-                .map(TableColumn::name)
+        TableColumn.fieldsOf(partition.signal()).stream()
+                .map(TableColumn::nameOf)
                 .filter(name -> BOUNDED.contains(name) || name.endsWith(TableColumn.NANOS_SUFFIX))
                 .forEach(name -> ColumnBounds.of(footer, name).ifPresent(found -> bounds.put(name, found)));
         return new LakeFile(partition, url, footer.fileBytes(), footer.rows(), bounds);

@@ -1,5 +1,6 @@
 package io.openwit.storage.lake.maintenance;
 
+import com.google.common.hash.BloomFilter;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.files.OneLine;
 import java.io.IOException;
@@ -12,7 +13,7 @@ import java.util.List;
 final class Inventory {
     private final Upkeep upkeep;
     private final ObjectUrl directory;
-    private final UrlFilter existing;
+    private final BloomFilter<ObjectUrl> existing;
 
     /// Lists the directories, which saves a request for each file in them.
     ///
@@ -20,11 +21,11 @@ final class Inventory {
     Inventory(Upkeep upkeep, ObjectUrl directory, List<ObjectUrl> roots) throws IOException {
         this.upkeep = upkeep;
         this.directory = directory;
-        existing = new UrlFilter(upkeep.random().nextLong());
+        existing = upkeep.newFilter();
         for (ObjectUrl root : roots) {
             upkeep.lake().objects().list(root, object -> {
                 upkeep.checkGoingOn();
-                existing.add(object.url());
+                existing.put(object.url());
             });
         }
     }
@@ -36,7 +37,7 @@ final class Inventory {
         ObjectUrl url = References.urlOf(location).filter(named -> named.bucket().equals(directory.bucket()))
                 .orElseThrow(() -> Sweep.refusal(source + " names " + OneLine.of(location)
                         + ", which is not in the bucket of the table"));
-        if (existing.mayHave(url)) {
+        if (existing.mightContain(url)) {
             return;
         }
         // The file is newer than the listing, or in another directory.
@@ -44,6 +45,6 @@ final class Inventory {
         if (upkeep.lake().objects().size(url).isEmpty()) {
             throw Sweep.refusal(source + " names " + OneLine.of(location) + ", which does not exist");
         }
-        existing.add(url);
+        existing.put(url);
     }
 }

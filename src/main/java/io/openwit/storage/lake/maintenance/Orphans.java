@@ -1,5 +1,6 @@
 package io.openwit.storage.lake.maintenance;
 
+import com.google.common.hash.BloomFilter;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
@@ -31,13 +32,13 @@ record Orphans(Upkeep upkeep, Signal signal) {
         SoleWriter.check(upkeep.lake());
         Instant limit = Collections.min(List.of(upkeep.now(), timeOfStore(table))).minus(MIN_AGE);
         // The filter only keeps the offers few. The sweep decides, by references that it reads after the listing.
-        UrlFilter named = new UrlFilter(upkeep.random().nextLong());
-        References.visit(upkeep, signal, location -> References.urlOf(location).ifPresent(named::add), (_, _) -> {});
+        BloomFilter<ObjectUrl> named = upkeep.newFilter();
+        References.visit(upkeep, signal, location -> References.urlOf(location).ifPresent(named::put), (_, _) -> {});
         Sweep sweep = new Sweep(upkeep, table, "orphans");
         for (ObjectUrl root : sweep.roots()) {
             upkeep.lake().objects().list(root, object -> {
                 upkeep.checkGoingOn();
-                if (object.modified().isBefore(limit) && !named.mayHave(object.url())) {
+                if (object.modified().isBefore(limit) && !named.mightContain(object.url())) {
                     sweep.offer(object.url());
                 }
             });

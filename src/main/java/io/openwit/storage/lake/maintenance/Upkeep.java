@@ -1,7 +1,9 @@
 package io.openwit.storage.lake.maintenance;
 
+import com.google.common.hash.BloomFilter;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
+import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.LakeMetrics;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.files.Layout;
@@ -41,6 +43,12 @@ record Upkeep(
         if (mustEnd.getAsBoolean()) {
             throw new IOException("the node stops, or has lost the lease");
         }
+    }
+
+    /// A filter of 4 MiB. With five million objects it errs for one in 25 others, and the next filter for other ones.
+    BloomFilter<ObjectUrl> newFilter() {
+        long seed = random.nextLong();
+        return BloomFilter.create((url, hash) -> hash.putLong(seed).putUnencodedChars(url.toString()), 5_000_000, 0.04);
     }
 
     Instant now() {

@@ -1,5 +1,6 @@
 package io.openwit.storage.lake.repair;
 
+import com.google.common.collect.Iterables;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
@@ -16,7 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
-import java.util.Iterator;
+import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
@@ -127,14 +128,9 @@ final class LostPublishes {
     }
 
     private boolean isClaimed(BatchRanges names) throws IOException {
-        Set<BatchId> some = new HashSet<>();
-        for (Iterator<BatchId> each = names.ids().iterator(); each.hasNext();) {
-            some.add(each.next());
-            if (some.size() == MAX_NAMES || !each.hasNext()) {
-                if (!lake.ledger().claimed(some).containsAll(some)) {
-                    return false;
-                }
-                some.clear();
+        for (List<BatchId> some : Iterables.partition(names.ids(), MAX_NAMES)) {
+            if (!lake.ledger().claimed(some).containsAll(some)) {
+                return false;
             }
         }
         return true;

@@ -13,7 +13,6 @@ import java.io.InterruptedIOException;
 import java.time.LocalDate;
 import java.util.ArrayDeque;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
@@ -26,7 +25,6 @@ import org.apache.iceberg.io.CloseableIterable;
 
 /// Claims the batches of all files of a table. Used by one thread.
 final class TableClaims {
-
     /// The footers that are downloaded at the same time.
     private static final int MAX_IN_FLIGHT = 8;
 
@@ -85,8 +83,8 @@ final class TableClaims {
         Reading oldest = inFlight.remove();
         Optional<FileBatches> listed = await(oldest);
         if (listed.isPresent()) {
-            for (Iterator<BatchId> each = listed.get().names().ids().iterator(); each.hasNext();) {
-                claim(each.next(), listed.get().day());
+            for (BatchId name : listed.get().names().ids()) {
+                claim(name, listed.get().day());
             }
         } else {
             try (InputStream content = objects.read(oldest.url, 0)) {

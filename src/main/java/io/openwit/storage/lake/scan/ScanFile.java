@@ -6,11 +6,8 @@ import io.openwit.storage.parquet.ColumnBounds;
 import io.openwit.storage.parquet.FileTimes;
 import io.openwit.storage.parquet.FileTimes.Range;
 import io.openwit.storage.parquet.TableColumn;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 
 /// A file of the lake that a query reads.
 ///
@@ -21,16 +18,9 @@ public record ScanFile(Signal signal, ObjectUrl url, long bytes, long rows, File
         Map<String, Range> ranges = new HashMap<>();
         bounds.forEach((column, its) -> {
             if (column.endsWith(TableColumn.NANOS_SUFFIX)) {
-                ranges.put(
-                        column.substring(0, column.length() - TableColumn.NANOS_SUFFIX.length()),
-                        new Range(nanos(its.least(), Long.MAX_VALUE), nanos(its.most(), Long.MIN_VALUE),
-                                its.nulls() == 0));
+                ranges.put(column.substring(0, column.length() - TableColumn.NANOS_SUFFIX.length()), Range.of(its));
             }
         });
         return new ScanFile(signal, url, bytes, rows, new FileTimes(false, ranges));
-    }
-
-    private static long nanos(Optional<ByteBuffer> bound, long absent) {
-        return bound.map(bytes -> bytes.duplicate().order(ByteOrder.LITTLE_ENDIAN).getLong()).orElse(absent);
     }
 }

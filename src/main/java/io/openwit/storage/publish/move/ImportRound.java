@@ -1,5 +1,6 @@
 package io.openwit.storage.publish.move;
 
+import com.google.common.collect.Iterables;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.files.BatchRanges;
@@ -7,7 +8,6 @@ import io.openwit.storage.files.Catalogue;
 import io.openwit.storage.files.DayPartition;
 import io.openwit.storage.files.OneLine;
 import io.openwit.storage.files.ParquetFile;
-import io.openwit.storage.files.ParquetFiles.Described;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTable;
@@ -24,7 +24,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +35,6 @@ import java.util.random.RandomGenerator;
 /// One publish of an import: it collects local files, copies their unclaimed batches, and publishes the copies.
 /// Used once, on the keeper's thread, so that no file is merged, dropped or erased meanwhile.
 final class ImportRound {
-
     /// Names in one question to the ledger.
     private static final int NAMES_AT_ONCE = 20_000;
     /// A file of the lake takes no further local file at this number of row groups, whose metadata is in memory.
@@ -57,7 +55,6 @@ final class ImportRound {
     /// @param listed the names in the file's footer
     /// @param fresh those of them that this round claims
     private record Source(ParquetFile file, BatchRanges listed, BatchRanges fresh) {
-
         boolean takes(BatchId batch) throws IOException {
             // Such rows would be in no publish, and the file would be deleted all the same.
             if (!listed.contains(batch)) {
@@ -124,9 +121,7 @@ final class ImportRound {
     /// @return empty if the file has become a gap, or is refused
     private Optional<BatchRanges> verifiedNames(ParquetFile file) {
         try {
-            return store.parquet.verify(file, true)
-                    ? store.parquet.describe(file.partition(), file.path()).map(Described::batches)
-                    : Optional.empty();
+            return store.parquet.verifiedBatches(file);
         } catch (IOException e) {
             refuse(file, e);
             return Optional.empty();
@@ -141,12 +136,7 @@ final class ImportRound {
     /// @param fresh gets the names that have no claim yet
     /// @return whether there was room for all of them
     private boolean claimFresh(BatchRanges listed, LocalDate day, BatchRanges fresh) throws IOException {
-        Iterator<BatchId> names = listed.ids().iterator();
-        while (names.hasNext()) {
-            List<BatchId> some = new ArrayList<>();
-            while (names.hasNext() && some.size() < NAMES_AT_ONCE) {
-                some.add(names.next());
-            }
+        for (List<BatchId> some : Iterables.partition(listed.ids(), NAMES_AT_ONCE)) {
             Set<BatchId> claimed = lake.ledger().claimed(some);
             for (BatchId name : some) {
                 if (!claimed.contains(name) && !claims.containsKey(name)) {
