@@ -18,7 +18,8 @@ public final class RiskyWork implements Closeable {
         this.telemetry = telemetry;
     }
 
-    public static String conversion(LandedFile landing, DayPartition partition) {
+    /// @param partition of this disk or of the lake
+    public static String conversion(LandedFile landing, Object partition) {
         return "the conversion of " + partition + " in " + Layout.nameOf(landing.file());
     }
 

@@ -36,11 +36,6 @@ final class Bounds {
         return isUseful;
     }
 
-    /// Whether there was no value.
-    boolean isEmpty() {
-        return isEmpty;
-    }
-
     /// Whether the bounds are values of the column.
     boolean isExact() {
         return isExact;

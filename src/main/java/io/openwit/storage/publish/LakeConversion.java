@@ -10,8 +10,8 @@ import io.openwit.base.telemetry.LakeMetrics;
 import io.openwit.storage.files.BatchEncoder.Encoded;
 import io.openwit.storage.files.LandedBatch;
 import io.openwit.storage.files.LandedFile;
-import io.openwit.storage.files.Layout;
 import io.openwit.storage.files.ParquetFile;
+import io.openwit.storage.files.RiskyWork;
 import io.openwit.storage.files.StateFile;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.Lake;
@@ -93,11 +93,8 @@ public final class LakeConversion implements Conversion {
 
     @Override
     public Stream<String> works(LandedFile landing) {
-        return byPartition(landing.batches()).keySet().stream().map(partition -> work(landing, partition));
-    }
-
-    private static String work(LandedFile landing, LakePartition partition) {
-        return "the conversion of " + partition + " in " + Layout.nameOf(landing.file());
+        return byPartition(landing.batches()).keySet().stream()
+                .map(partition -> RiskyWork.conversion(landing, partition));
     }
 
     /// Sorted by tenant, so that a reader of one tenant skips the pages of the others.
@@ -207,8 +204,8 @@ public final class LakeConversion implements Conversion {
                 LakeTable table = lake.tables().recent(partition.signal());
                 ObjectUrl url = table.newFile(partition, random);
                 Path draft = store.layout.temporary().resolve(url.name());
-                Optional<Encoded> encoded =
-                        parts.write(work(landing, partition), table.columns(), group.getValue(), () -> draft);
+                Optional<Encoded> encoded = parts.write(
+                        RiskyWork.conversion(landing, partition), table.columns(), group.getValue(), () -> draft);
                 if (encoded.isPresent()) {
                     uploads.move(draft, url);
                     files.add(LakeFile.of(partition, url, encoded.get().footer()));

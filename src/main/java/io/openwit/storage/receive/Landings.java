@@ -1,5 +1,6 @@
 package io.openwit.storage.receive;
 
+import io.openwit.base.job.Job;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.storage.config.StorageSettings;
@@ -82,13 +83,9 @@ final class Landings {
         metrics.storageBytesWritten.labelValues("landing").inc(fresh.stream().mapToLong(Arrival::bytes).sum());
     }
 
-    private interface Forcing {
-        void run() throws IOException;
-    }
-
     /// After a failed force the content of the disk is unknown. This process acknowledges nothing more until it is
     /// restarted.
-    private void poisonOnFailure(Forcing forcing) throws IOException {
+    private void poisonOnFailure(Job.Task forcing) throws IOException {
         try {
             forcing.run();
         } catch (IOException e) {

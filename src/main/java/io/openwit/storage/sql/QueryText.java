@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 /// without `Z`, ids and bytes as lower-case hex, nested values as JSON.
 final class QueryText {
     private static final DateTimeFormatter LOCAL = DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSSSSS");
-    private static final char[] HEX = "0123456789abcdef".toCharArray();
 
     private QueryText() {}
 
@@ -84,7 +83,7 @@ final class QueryText {
                 case '\t' -> out.append("\\t");
                 default -> {
                     if (c < 0x20) {
-                        out.append("\\u00").append(HEX[c >> 4]).append(HEX[c & 15]);
+                        out.append("\\u00").append(HexFormat.of().toHexDigits((byte) c));
                     } else {
                         out.append(c);
                     }
@@ -106,8 +105,6 @@ final class QueryText {
         if (nanos == -Long.MAX_VALUE || nanos == Long.MIN_VALUE) {
             return "-infinity";
         }
-        Instant instant =
-                Instant.ofEpochSecond(Math.floorDiv(nanos, 1_000_000_000L), Math.floorMod(nanos, 1_000_000_000L));
-        return LOCAL.format(LocalDateTime.ofInstant(instant, ZoneOffset.UTC)) + "Z";
+        return LOCAL.format(Instant.ofEpochSecond(0, nanos).atOffset(ZoneOffset.UTC)) + "Z";
     }
 }

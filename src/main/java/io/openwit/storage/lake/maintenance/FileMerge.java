@@ -50,8 +50,8 @@ final class FileMerge implements Closeable {
         this.table = table;
         this.partition = partition;
         this.notes = notes;
-        disk = upkeep.layout().disk();
-        directory = upkeep.layout().temporary().resolve("lake-merge");
+        disk = upkeep.store().layout.disk();
+        directory = upkeep.store().layout.temporary().resolve("lake-merge");
     }
 
     /// Merges those of the files that are sound and fit into one. The notes then have the reason for a file that does
@@ -83,9 +83,9 @@ final class FileMerge implements Closeable {
 
     /// A WAL on the same volume must not refuse clients because of a merge.
     private void checkRoom(List<DataFile> chosen) throws IOException {
-        Path root = upkeep.layout().root();
+        Path root = upkeep.store().layout.root();
         long needed = 2 * chosen.stream().mapToLong(DataFile::fileSizeInBytes).sum();
-        if (disk.usableBytes(root) - upkeep.retention().config().reserveBytes() < needed) {
+        if (disk.usableBytes(root) - upkeep.store().retention.config().reserveBytes() < needed) {
             throw new IOException("the volume of " + root + " has no room for " + needed + " bytes");
         }
     }

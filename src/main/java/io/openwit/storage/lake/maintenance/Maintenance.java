@@ -129,7 +129,7 @@ public final class Maintenance implements Stepper {
     /// @param work returns whether more is due at once
     private void add(Task task, String tables, LakeTables.Work<Boolean> work) {
         String subject = task.label() + " of " + tables;
-        schedule.add(new Scheduled(subject, Job.inRounds(task.period, upkeep.clocks(), () -> run(task, work))
+        schedule.add(new Scheduled(subject, Job.inRounds(task.period, upkeep.store().clocks, () -> run(task, work))
                 .after(task.delay)
                 .retrying(new Backoff(RETRY, Collections.min(List.of(task.period, MAX_RETRY))))
                 .alarm(alarms, Alarm.LAKE_MAINTENANCE_FAILED, subject, ALARM_AT_FAILURES,

@@ -95,13 +95,13 @@ final class Merging {
         if (damage.isEmpty()) {
             clearAlarm();
         } else {
-            upkeep.telemetry().alarms().raise(Alarm.LAKE_FILE_DAMAGED, subject, damage.getFirst().finding()
+            upkeep.store().telemetry.alarms().raise(Alarm.LAKE_FILE_DAMAGED, subject, damage.getFirst().finding()
                     + (damage.size() > 1 ? "; the log names " + (damage.size() - 1) + " more" : ""));
         }
     }
 
     void clearAlarm() {
-        upkeep.telemetry().alarms().clear(Alarm.LAKE_FILE_DAMAGED, subject);
+        upkeep.store().telemetry.alarms().clear(Alarm.LAKE_FILE_DAMAGED, subject);
     }
 
     private final class Round {
@@ -116,7 +116,7 @@ final class Merging {
 
         private final LakeTable table;
         private final Instant began;
-        private final long endNanos = upkeep.clocks().monotonicNanos() + MAX_ROUND.toNanos();
+        private final long endNanos = upkeep.store().clocks.monotonicNanos() + MAX_ROUND.toNanos();
         private final long snapshotId;
 
         /// Files from this sequence number on are younger than [#QUIET].
@@ -141,7 +141,7 @@ final class Merging {
                 return;
             }
             boolean isQuiet = SmallFiles.sequenceOf(left.getLast()) < firstRecent;
-            RiskyWork risky = upkeep.riskyWork();
+            RiskyWork risky = upkeep.store().riskyWork;
             String work = "a merge of " + partition + " in the lake";
             Advice advice = risky.advice(work);
             if (advice != Advice.GIVE_UP) {
@@ -165,7 +165,7 @@ final class Merging {
         }
 
         private boolean mayGoOn() {
-            isCut |= failures.size() >= MAX_FAILURES || upkeep.clocks().monotonicNanos() - endNanos >= 0
+            isCut |= failures.size() >= MAX_FAILURES || upkeep.store().clocks.monotonicNanos() - endNanos >= 0
                     || upkeep.mustEnd().getAsBoolean();
             return !isCut;
         }
@@ -190,7 +190,7 @@ final class Merging {
             for (Merged each : merged) {
                 each.sources().forEach(notes::forget);
                 upkeep.metrics().mergedFiles.labelValues(signal.label()).inc(each.sources().size());
-                upkeep.telemetry().metrics().storageBytesWritten.labelValues("compacted")
+                upkeep.store().telemetry.metrics().storageBytesWritten.labelValues("compacted")
                         .inc(each.file().bytes());
             }
             upkeep.moveHint(signal);

@@ -39,7 +39,7 @@ record OldDays(Upkeep upkeep) {
     ///
     /// @return whether more is due at once
     boolean drop() throws IOException {
-        LocalDate firstKept = upkeep.retention().dropped().firstKeptOfAny();
+        LocalDate firstKept = upkeep.store().retention.dropped().firstKeptOfAny();
         if (!firstKept.isAfter(LocalDate.EPOCH)) {
             return false;
         }

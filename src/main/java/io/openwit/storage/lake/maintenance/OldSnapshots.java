@@ -1,5 +1,6 @@
 package io.openwit.storage.lake.maintenance;
 
+import io.openwit.base.job.Job;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.lake.LakeTable;
@@ -109,11 +110,7 @@ final class OldSnapshots {
         }
     }
 
-    private interface Reading {
-        void run() throws IOException;
-    }
-
-    private static void unlessDeleted(Reading reading) throws IOException {
+    private static void unlessDeleted(Job.Task reading) throws IOException {
         try {
             reading.run();
         } catch (NotFoundException e) {

@@ -86,8 +86,8 @@ final class RetentionNotice {
     }
 
     private List<Span> spans() {
-        RetentionDays days = upkeep.retention().config().days();
-        DroppedDays before = upkeep.retention().dropped();
+        RetentionDays days = upkeep.store().retention.config().days();
+        DroppedDays before = upkeep.store().retention.dropped();
         List<Span> spans = new ArrayList<>();
         spans.add(span("storage_node.retention.days", days.general(),
                 DroppedDays.firstKept(before.today(), before.days().general())));

@@ -110,12 +110,12 @@ final class Sweep {
             return;
         }
         checkReferences();
-        long checkNanos = upkeep.clocks().monotonicNanos();
+        long checkNanos = upkeep.store().clocks.monotonicNanos();
         for (ObjectUrl url : offers.values().stream().flatMap(List::stream).toList()) {
             upkeep.checkGoingOn();
-            if (upkeep.clocks().monotonicNanos() - checkNanos >= 0) {
+            if (upkeep.store().clocks.monotonicNanos() - checkNanos >= 0) {
                 var _ = upkeep.load(signal);
-                checkNanos = upkeep.clocks().monotonicNanos() + CHECK_EVERY.toNanos();
+                checkNanos = upkeep.store().clocks.monotonicNanos() + CHECK_EVERY.toNanos();
             }
             upkeep.lake().objects().delete(url);
             upkeep.metrics().deletedObjects.labelValues(signal.label(), task).inc();

@@ -1,14 +1,9 @@
 package io.openwit.storage.lake.maintenance;
 
 import com.google.common.hash.BloomFilter;
-import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.LakeMetrics;
-import io.openwit.base.telemetry.Telemetry;
-import io.openwit.storage.files.Layout;
-import io.openwit.storage.files.Retention;
-import io.openwit.storage.files.RiskyWork;
 import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTable;
@@ -21,13 +16,7 @@ import java.util.random.RandomGenerator;
 /// What all tasks of the maintenance work with.
 ///
 /// @param mustEnd whether the node stops, or has lost the lease
-record Upkeep(
-        Lake lake, Clocks clocks, Telemetry telemetry, Layout layout, Retention retention, RiskyWork riskyWork,
-        RandomGenerator random, BooleanSupplier mustEnd) {
-    Upkeep(Lake lake, Store store, RandomGenerator random, BooleanSupplier mustEnd) {
-        this(lake, store.clocks, store.telemetry, store.layout, store.retention, store.riskyWork, random, mustEnd);
-    }
-
+record Upkeep(Lake lake, Store store, RandomGenerator random, BooleanSupplier mustEnd) {
     /// See [TableState#load].
     LakeTable load(Signal signal) throws IOException {
         return TableState.load(lake, signal);
@@ -52,10 +41,10 @@ record Upkeep(
     }
 
     Instant now() {
-        return Instant.EPOCH.plusNanos(clocks.wallNanos());
+        return Instant.EPOCH.plusNanos(store.clocks.wallNanos());
     }
 
     LakeMetrics metrics() {
-        return telemetry.metrics().lake;
+        return store.telemetry.metrics().lake;
     }
 }
