@@ -34,10 +34,6 @@ public final class LandedRows {
             bytes.position(bytes.position() + length);
             return part;
         }
-
-        private void clear() {
-            bytes.clear();
-        }
     }
 
     LandedRows(Path file, DiskFile in, Memory memory) {
@@ -79,7 +75,7 @@ public final class LandedRows {
 
     /// Gives up the memory of all rows that were read.
     public void clear() {
-        memory.clear();
+        memory.bytes.clear();
     }
 
     /// Finds the batches that the disk has corrupted or cannot read.

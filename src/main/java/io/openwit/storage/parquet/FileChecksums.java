@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.OptionalInt;
 import java.util.zip.CRC32C;
 
 /// The end of a Parquet file as bytes, with the two checksums that together cover every byte of the file. They stand in
@@ -85,7 +84,7 @@ public final class FileChecksums {
         }
         int endBytes = (int) Math.min(size, BYTES + length + TAIL_BYTES);
         FileChecksums read = new FileChecksums(file, size, bytes(in, file, size - endBytes, endBytes), length);
-        if (read.body().isPresent()) {
+        if (read.areThere()) {
             compare(file, "footer", footerChecksum(read.end), LittleEndian.getInt(read.end, FOOTER_AT));
         }
         return read;
@@ -97,16 +96,10 @@ public final class FileChecksums {
         return bytes;
     }
 
-    /// The checksum that the body should have; empty in a file of an earlier release.
-    OptionalInt body() {
-        boolean isMarked = end.length == BYTES + metadataBytes + TAIL_BYTES
-                && Arrays.equals(end, 0, MARKER.length, MARKER, 0, MARKER.length);
-        return isMarked ? OptionalInt.of(LittleEndian.getInt(end, BODY_AT)) : OptionalInt.empty();
-    }
-
     /// Whether the file has checksums.
     public boolean areThere() {
-        return body().isPresent();
+        return end.length == BYTES + metadataBytes + TAIL_BYTES
+                && Arrays.equals(end, 0, MARKER.length, MARKER, 0, MARKER.length);
     }
 
     /// Reads the body, and verifies its checksum.
@@ -114,8 +107,10 @@ public final class FileChecksums {
     /// @param buffer memory that is used
     /// @throws DamagedFileException the body has changed, or the file has no checksums
     public void verifyBody(DiskFile in, ByteBuffer buffer) throws IOException {
-        int expected = body().orElseThrow(() -> new DamagedFileException(file + " is damaged: it has no checksums"));
-        compare(file, "body", checksum(in, fileBytes - end.length, buffer), expected);
+        if (!areThere()) {
+            throw new DamagedFileException(file + " is damaged: it has no checksums");
+        }
+        compare(file, "body", checksum(in, fileBytes - end.length, buffer), LittleEndian.getInt(end, BODY_AT));
     }
 
     /// As [#verifyBody], but skips the [LargePages], which a reader verifies when it decompresses them.

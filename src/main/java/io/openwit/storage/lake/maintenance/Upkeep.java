@@ -1,6 +1,7 @@
 package io.openwit.storage.lake.maintenance;
 
 import com.google.common.hash.BloomFilter;
+import com.google.common.hash.Funnel;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.LakeMetrics;
@@ -37,7 +38,8 @@ record Upkeep(Lake lake, Store store, RandomGenerator random, BooleanSupplier mu
     /// A filter of 4 MiB. With five million objects it errs for one in 25 others, and the next filter for other ones.
     BloomFilter<ObjectUrl> newFilter() {
         long seed = random.nextLong();
-        return BloomFilter.create((url, hash) -> hash.putLong(seed).putUnencodedChars(url.toString()), 5_000_000, 0.04);
+        Funnel<ObjectUrl> seeded = (url, hash) -> hash.putLong(seed).putUnencodedChars(String.valueOf(url));
+        return BloomFilter.create(seeded, 5_000_000, 0.04);
     }
 
     Instant now() {

@@ -21,23 +21,22 @@ public final class Download {
 
     /// @throws BrokenFileException the object is missing, or is not what the table says
     static void run(ObjectStore objects, ScanFile file, Disk disk, Path copy, Guard guard) throws IOException {
-        try (DiskFile out = disk.create(copy)) {
-            try (InputStream in = objects.read(file.url(), 0)) {
-                checkSize(file, copy(in, out, file.bytes(), guard));
-            } catch (NoSuchFileException e) {
-                throw new BrokenFileException(file.url(), file.url() + " is missing", e);
-            }
-        } catch (DamagedFileException e) {
-            throw damaged(file, copy, e);
-        }
         try {
+            try (DiskFile out = disk.create(copy)) {
+                try (InputStream in = objects.read(file.url(), 0)) {
+                    checkSize(file, copy(in, out, file.bytes(), guard));
+                } catch (NoSuchFileException e) {
+                    throw new BrokenFileException(file.url(), file.url() + " is missing", e);
+                }
+            }
             ParquetFooter footer = ParquetFooter.read(disk, copy);
             if (footer.rows() != file.rows()) {
                 throw new DamagedFileException("it has " + footer.rows() + " rows, expected " + file.rows());
             }
             verify(disk, copy, true);
         } catch (DamagedFileException e) {
-            throw damaged(file, copy, e);
+            String finding = String.valueOf(e.getMessage()).replace(copy.toString(), "it");
+            throw new BrokenFileException(file.url(), file.url() + " cannot be used: " + finding, e);
         }
     }
 
@@ -79,10 +78,5 @@ public final class Download {
                 end.verifyBodyExceptLargePages(in, ByteBuffer.allocate(BUFFER_BYTES));
             }
         }
-    }
-
-    private static BrokenFileException damaged(ScanFile file, Path copy, DamagedFileException cause) {
-        String finding = String.valueOf(cause.getMessage()).replace(copy.toString(), "it");
-        return new BrokenFileException(file.url(), file.url() + " cannot be used: " + finding, cause);
     }
 }
