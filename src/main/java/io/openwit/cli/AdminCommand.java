@@ -5,6 +5,7 @@ import io.openwit.base.process.CommandException;
 import io.openwit.cli.client.AdminClient;
 import io.openwit.config.SettingVariables;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -62,7 +63,7 @@ abstract class AdminCommand extends Subcommand {
         // The environment describes the node on this machine, whose token is not meant for the node at --url.
         return file == null && (url != null || SettingVariables.in(System.getenv()).isEmpty())
                 ? Optional.empty()
-                : Optional.of(LocalNode.read(Optional.ofNullable(file)));
+                : Optional.of(LocalNode.read(Optional.ofNullable(file), List.of()));
     }
 
     private Optional<String> tokenOf(Optional<LocalNode> node) throws CommandException {

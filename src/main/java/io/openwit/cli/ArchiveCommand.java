@@ -22,7 +22,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.time.LocalDate;
-import java.time.temporal.ChronoUnit;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
@@ -85,9 +84,7 @@ final class ArchiveCommand extends CommandGroup {
         private static String time(long nanos) {
             return nanos == Long.MAX_VALUE || nanos == Long.MIN_VALUE
                     ? "-"
-                    : Instant.ofEpochSecond(Math.floorDiv(nanos, 1_000_000_000L))
-                            .truncatedTo(ChronoUnit.SECONDS)
-                            .toString();
+                    : Instant.ofEpochSecond(Math.floorDiv(nanos, 1_000_000_000L)).toString();
         }
     }
 

@@ -153,7 +153,7 @@ final class ArchiveRestoreCommand extends Subcommand {
             throw CommandException.usage("--gaps needs the data directory of the node, because only that has the gaps"
                     + " of its outputs; select their time with --from and --to");
         }
-        try (ObjectStore store = outputOptions.objects()) {
+        try (ObjectStore store = outputOptions.configuration.objects()) {
             BucketReader reader = archiveOptions.open(store);
             if (request.isPresent()) {
                 return toOutput(reader, request.get(), report);

@@ -8,14 +8,11 @@ import io.openwit.base.disk.DiskError;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.NodeSettings;
-import io.openwit.base.model.Clocks;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
-import io.openwit.config.ConfigReader;
-import io.openwit.config.Overrides;
 import java.io.File;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -64,8 +61,6 @@ final class BackupCommand extends Subcommand {
             description = "Copies nothing, but checks every byte of the backup in DIR. Exit code 1 if it is damaged.")
     private boolean verifies;
 
-    private final Clocks clocks = new SystemClocks();
-
     @Override
     public Integer call() throws CommandException, ConfigException {
         String failed = verifies ? "the backup cannot be checked: " : "the backup has failed: ";
@@ -85,8 +80,8 @@ final class BackupCommand extends Subcommand {
     }
 
     private int copy(ProgressBar bar) throws IOException, ConfigException {
-        Backup.Options options = new Backup.Options(acceptsDamage, maxOpenFiles(), bar::show);
-        Backup.Summary done = new Backup(new FileDisk(), clocks, options).run(dataDirectory(), directory);
+        Backup backup = new Backup(new FileDisk(), new SystemClocks(), acceptsDamage, maxOpenFiles(), bar::show);
+        Backup.Summary done = backup.run(dataDirectory(), directory);
         done.damages().forEach(damage -> tell("damaged in the node, and so in the backup: " + damage));
         say("backup as of " + done.began() + " is complete: " + done.files() + " files, "
                 + done.bytesCopied() + " bytes copied, " + done.bytesKept() + " bytes kept");
@@ -104,13 +99,10 @@ final class BackupCommand extends Subcommand {
         return check.damages().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
     }
 
-    /// Does not check the files that the configuration names, because the backup needs none of them.
     private Path dataDirectory() throws ConfigException {
         return dataDirectory != null
                 ? dataDirectory
-                : ConfigReader.read(Optional.ofNullable(file), Overrides.ofProcess(sets), System::getenv,
-                        _ -> List.of())
-                        .get(NodeSettings.DATA_DIR);
+                : LocalNode.read(Optional.ofNullable(file), sets).config().get(NodeSettings.DATA_DIR);
     }
 
     private static int maxOpenFiles() {

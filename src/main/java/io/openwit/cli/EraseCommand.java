@@ -5,7 +5,6 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.cli.client.AdminClient;
-import io.openwit.cli.client.Polling;
 import java.io.Console;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,7 +31,7 @@ import picocli.CommandLine.Option;
             "Exits with 0 only if all nodes have finished."
         })
 final class EraseCommand extends AdminCommand {
-    private static final Polling POLLING = new Polling(Duration.ofMillis(100), 0);
+    private static final long LOOK_MILLIS = 100;
     private static final long RENEW_MILLIS = 1_000;
 
     /// The longest time for which the command keeps a tenant paused while another node's storage erases it.
@@ -125,7 +124,7 @@ final class EraseCommand extends AdminCommand {
     /// With several nodes, all ingest nodes pause the tenant until each storage has deleted its files. Otherwise a
     /// storage would get later rows first and refuse the order, or a former owner would take later rows for duplicates
     /// of erased ones.
-    private void erase(ErasureScope scope) throws CommandException, InterruptedException {
+    private void erase(ErasureScope scope) throws InterruptedException {
         List<ErasingNode> held = new ArrayList<>();
         long began;
         try (ExecutorService holders = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -183,18 +182,15 @@ final class EraseCommand extends AdminCommand {
     }
 
     private static void await(ErasureScope scope, long endNanos, Predicate<ErasingNode> isDone)
-            throws CommandException, InterruptedException {
-        POLLING.until(scope.nodes(), () -> look(scope.nodes()),
-                (nodes, _) -> nodes.stream().allMatch(isDone) || System.nanoTime() - endNanos >= 0);
-    }
-
-    private static List<ErasingNode> look(List<ErasingNode> nodes) throws InterruptedException {
-        for (ErasingNode node : nodes) {
-            if (!node.isFinished()) {
-                node.look();
+            throws InterruptedException {
+        while (!scope.nodes().stream().allMatch(isDone) && System.nanoTime() - endNanos < 0) {
+            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+            for (ErasingNode node : scope.nodes()) {
+                if (!node.isFinished()) {
+                    node.look();
+                }
             }
         }
-        return nodes;
     }
 
     private int report(ErasureScope scope) throws CommandException {

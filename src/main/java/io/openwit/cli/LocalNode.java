@@ -19,8 +19,8 @@ import java.util.Optional;
 /// What a command learns from the configuration of the node on its machine.
 record LocalNode(Config config) {
     /// Does not check the files that the configuration names, because the user of a command may not read all of them.
-    static LocalNode read(Optional<Path> file) throws ConfigException {
-        return new LocalNode(ConfigReader.read(file, Overrides.ofProcess(List.of()), System::getenv, _ -> List.of()));
+    static LocalNode read(Optional<Path> file, List<String> sets) throws ConfigException {
+        return new LocalNode(ConfigReader.read(file, Overrides.ofProcess(sets), System::getenv, _ -> List.of()));
     }
 
     /// @throws CommandException the configuration leaves the port to chance

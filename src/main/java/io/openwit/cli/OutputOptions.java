@@ -37,7 +37,6 @@ final class OutputOptions {
     /// The output that `--forward` adds.
     private static final String FORWARD = "forward";
 
-    private static final Set<String> OWN = Set.of("--output", "--forward");
     private static final Set<String> CONFIGURATION = Set.of("--config", "--set");
 
     /// The options for storage. The configuration says these things for an output.
@@ -49,7 +48,7 @@ final class OutputOptions {
     private @Nullable String name;
 
     @Mixin
-    private Configuration configuration = new Configuration();
+    Configuration configuration = new Configuration();
 
     @Option(
             names = "--forward",
@@ -104,7 +103,7 @@ final class OutputOptions {
                 throw CommandException.usage(given + " does not apply to an output, which has its configuration");
             }
             boolean isUnused = CONFIGURATION.contains(given) && !hasBucket;
-            if (!isOutput && (isUnused || OWN.contains(given) || List.of(forOutputs).contains(given))) {
+            if (!isOutput && (isUnused || List.of(forOutputs).contains(given))) {
                 throw CommandException.usage(given + " needs --output NAME");
             }
         }
@@ -112,11 +111,6 @@ final class OutputOptions {
             return Optional.empty();
         }
         return Optional.of(configuration.output(name == null ? FORWARD : name, Optional.ofNullable(forward)));
-    }
-
-    /// The store of the configuration's section `object_store`. The caller closes it.
-    ObjectStore objects() throws ConfigException {
-        return configuration.objects();
     }
 
     /// @throws CommandException a file with a certificate or a token cannot be used

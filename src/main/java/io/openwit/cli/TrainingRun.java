@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.logging.Logger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -37,15 +38,15 @@ final class TrainingRun {
     /// Each round goes through both doors at once, with all signals in turn.
     private static final List<Round> TO_FLIGHT = List.of(
             new Round(100, 30, 2, options -> options.gzip(true).duplicates(0.2).tenants(TENANTS)),
-            new Round(1_000, 120, 4, _ -> {}),
-            new Round(10, 600, 32, _ -> {}));
+            new Round(1_000, 120, 4, options -> options),
+            new Round(10, 600, 32, options -> options));
 
     private static final List<Round> TO_STORAGE = List.of(
-            new Round(1_000, 30, 4, _ -> {}),
+            new Round(1_000, 30, 4, options -> options),
             new Round(50, 60, 8, options -> options.duplicates(0.05)));
 
     /// @param requests for each door
-    private record Round(int rowsPerRequest, int requests, int connections, Consumer<LoadOptions> more) {}
+    private record Round(int rowsPerRequest, int requests, int connections, UnaryOperator<LoadOptions> more) {}
 
     private TrainingRun() {}
 
@@ -80,7 +81,10 @@ final class TrainingRun {
             throws CommandException, IOException, InterruptedException {
         node.runtime().start();
         for (Round round : rounds) {
-            send(node, round);
+            try (LoadRun http = load(node, Protocol.HTTP, round); LoadRun grpc = load(node, Protocol.GRPC, round)) {
+                awaitAcknowledged(http, round);
+                awaitAcknowledged(grpc, round);
+            }
         }
         try {
             node.runtime().awaitEmbeddedPostgres();
@@ -90,21 +94,13 @@ final class TrainingRun {
         }
     }
 
-    private static void send(WholeNode node, Round round) throws CommandException, InterruptedException {
-        try (LoadRun http = load(node, Protocol.HTTP, round); LoadRun grpc = load(node, Protocol.GRPC, round)) {
-            awaitAcknowledged(http, round);
-            awaitAcknowledged(grpc, round);
-        }
-    }
-
     private static LoadRun load(WholeNode node, Protocol protocol, Round round) {
         LoadOptions options = node.loadOver(protocol)
                 .rowsPerRequest(round.rowsPerRequest())
                 .maxRequests(round.requests())
                 .connections(round.connections())
                 .duration(ROUND_LIMIT);
-        round.more().accept(options);
-        return RandomLoad.start(options);
+        return RandomLoad.start(round.more().apply(options));
     }
 
     private static void awaitAcknowledged(LoadRun load, Round round) throws CommandException, InterruptedException {

@@ -86,7 +86,7 @@ final class WalReplayCommand extends WalCommand.Reading {
         }
         Optional<OutputConfig> output = outputOptions.read(spec, true);
         Map<Destination, Target> storage = storage();
-        try (ObjectStore store = outputOptions.objects()) {
+        try (ObjectStore store = outputOptions.configuration.objects()) {
             LostCopy copy = openCopy(store);
             try (AnsweredBatches before = answeredBefore(output, storage)) {
                 boolean isComplete = fromCopy(copy, output, storage, before);

@@ -39,8 +39,6 @@ public final class RefusedInput implements Rejects {
 
     private final Clocks clocks;
     private final Loops.Group loops;
-    private final InputLetters records;
-    private final InputLetters rows;
     private final LetterQueue recordsQueue;
     private final LetterQueue rowsQueue;
     private final InputRedrive redrive;
@@ -51,8 +49,8 @@ public final class RefusedInput implements Rejects {
         this.clocks = clocks;
         this.loops = loops;
         long maxBytes = config.get(LetterSettings.DEADLETTER_MAX_BYTES) / SHARE;
-        records = new InputLetters(new FileDisk(), directory, Kind.RECORDS, maxBytes, telemetry);
-        rows = new InputLetters(new FileDisk(), directory, Kind.ROWS, maxBytes, telemetry);
+        InputLetters records = new InputLetters(new FileDisk(), directory, Kind.RECORDS, maxBytes, telemetry);
+        InputLetters rows = new InputLetters(new FileDisk(), directory, Kind.ROWS, maxBytes, telemetry);
         recordsQueue = new LetterQueue(records, clocks, telemetry);
         rowsQueue = new LetterQueue(rows, clocks, telemetry);
         redrive = new InputRedrive(
@@ -66,7 +64,7 @@ public final class RefusedInput implements Rejects {
 
     /// The dead letters of Kafka records.
     public InputLetters records() {
-        return records;
+        return recordsQueue.letters();
     }
 
     public List<LetterQueue> queues() {
@@ -79,7 +77,7 @@ public final class RefusedInput implements Rejects {
     }
 
     public List<KeptLetters> letters() {
-        return List.of(new InputLetterService(records, redrive), new InputLetterService(rows, redrive));
+        return queues().stream().<KeptLetters>map(queue -> new InputLetterService(queue.letters(), redrive)).toList();
     }
 
     /// Whether the request is answered only after its rejected rows are kept. That answer settles the offset of a

@@ -28,33 +28,20 @@ import java.util.function.LongConsumer;
 /// behind it: they are past every segment that was recycled, and claim only what those places will show.
 ///
 /// The embedded Postgres comes before the WAL, because it must not know more batches than the WAL has.
-public final class Backup {
+///
+/// @param acceptsDamage whether a complete backup is replaced although the node's files are damaged
+/// @param maxOpenFiles how many files of the node may be pinned at once
+/// @param progress receives the bytes copied so far
+public record Backup(Disk disk, Clocks clocks, boolean acceptsDamage, int maxOpenFiles, LongConsumer progress) {
     /// Names at the top of a data directory that are not copied, or not as plain files.
     private static final Set<String> NOT_PLAIN = Set.of(
             DataDirectory.LOCK, DirectoryId.FILE, "tmp", "postgres-binaries", "postgres", "wal", "storage", "archive");
-
-    private final Disk disk;
-    private final Clocks clocks;
-    private final Options options;
-
-    /// How a backup is made.
-    ///
-    /// @param acceptsDamage whether a complete backup is replaced although the node's files are damaged
-    /// @param maxOpenFiles how many files of the node may be pinned at once
-    /// @param progress receives the bytes copied so far
-    public record Options(boolean acceptsDamage, int maxOpenFiles, LongConsumer progress) {}
 
     /// A complete backup.
     ///
     /// @param bytesKept bytes that the earlier backup had, and that were not copied again
     /// @param damages what is damaged in the node's files, and so in the backup
     public record Summary(Instant began, int files, long bytesCopied, long bytesKept, List<String> damages) {}
-
-    public Backup(Disk disk, Clocks clocks, Options options) {
-        this.disk = disk;
-        this.clocks = clocks;
-        this.options = options;
-    }
 
     /// Makes the backup. After any failure, `directory` still has the backup that it had, or the new one.
     ///
@@ -86,12 +73,12 @@ public final class Backup {
 
     private Summary replace(Path data, BackupDirectory backup, Manifest present, Manifest next) throws IOException {
         backup.begin();
-        try (FileCopy bytes = new FileCopy(disk, backup.root(), options.progress);
-                Copier copier = new Copier(disk, clocks, data, backup, present, next, bytes, options.maxOpenFiles)) {
+        try (FileCopy bytes = new FileCopy(disk, backup.root(), progress);
+                Copier copier = new Copier(disk, clocks, data, backup, present, next, bytes, maxOpenFiles)) {
             takeAll(data, copier);
             copier.finish();
             List<String> damages = copier.damages();
-            if (!damages.isEmpty() && backup.isComplete() && !options.acceptsDamage) {
+            if (!damages.isEmpty() && backup.isComplete() && !acceptsDamage) {
                 throw new IOException("the node's files are damaged, and the earlier backup may have good copies: "
                         + damages.getFirst() + "; repair the node, give another directory, or add --accept-damage");
             }

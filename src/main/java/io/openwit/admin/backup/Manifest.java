@@ -2,6 +2,7 @@ package io.openwit.admin.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.collect.Iterables;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
@@ -15,7 +16,6 @@ import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -37,13 +37,17 @@ import java.util.zip.CRC32C;
 record Manifest(String source, Instant began, NavigableMap<String, Integer> directories,
         NavigableMap<String, Entry> files) {
     private static final String FIRST_LINE = "openwit backup 1";
-    private static final int PIECE_CHARS = 1 << 16;
+    private static final int PIECE_LINES = 500;
     private static final HexFormat HEX = HexFormat.of();
 
     /// @param stamp the [FileStatus#stamp] of the original when it was copied, or [#NO_STAMP]
     record Entry(long length, int crc, String stamp) {
         /// Equals no stamp of a file, so the next backup compares the bytes.
         static final String NO_STAMP = "-";
+
+        private String line(String name) {
+            return "file " + length + " " + HEX.toHexDigits(crc) + " " + stamp + " " + escaped(name);
+        }
     }
 
     /// Stands for the backup before the first one.
@@ -51,23 +55,21 @@ record Manifest(String source, Instant began, NavigableMap<String, Integer> dire
         return new Manifest("", Instant.EPOCH, new TreeMap<>(), new TreeMap<>());
     }
 
-    /// Creates the file and forces it.
+    /// Creates the file and forces it. The whole text is never in memory.
     void write(Disk disk, Path file) throws IOException {
+        Iterable<String> lines = Iterables.concat(
+                List.of(FIRST_LINE, "source " + escaped(source), "began " + began),
+                Iterables.transform(directories.entrySet(),
+                        each -> "directory " + Integer.toOctalString(each.getValue()) + " " + escaped(each.getKey())),
+                Iterables.transform(files.entrySet(), each -> each.getValue().line(each.getKey())));
+        CRC32C crc = new CRC32C();
         try (DiskFile out = disk.create(file)) {
-            Lines lines = new Lines(out);
-            lines.add(FIRST_LINE);
-            lines.add("source " + escaped(source));
-            lines.add("began " + began);
-            for (Map.Entry<String, Integer> each : directories.entrySet()) {
-                lines.add("directory " + Integer.toOctalString(each.getValue()) + " " + escaped(each.getKey()));
+            for (List<String> piece : Iterables.partition(lines, PIECE_LINES)) {
+                ByteBuffer text = UTF_8.encode(String.join("\n", piece) + "\n");
+                crc.update(text.duplicate());
+                out.write(new ByteBuffer[] {text}, 1, out.size());
             }
-            for (Map.Entry<String, Entry> each : files.entrySet()) {
-                Entry entry = each.getValue();
-                lines.add("file " + entry.length + " " + HEX.toHexDigits(entry.crc) + " " + entry.stamp + " "
-                        + escaped(each.getKey()));
-            }
-            lines.add(lastLine(lines.crc));
-            lines.flush();
+            out.write(new ByteBuffer[] {UTF_8.encode(lastLine(crc) + "\n")}, 1, out.size());
             out.force();
         }
     }
@@ -134,29 +136,5 @@ record Manifest(String source, Instant began, NavigableMap<String, Integer> dire
 
     private static String unescaped(String text) {
         return text.replace("%0D", "\r").replace("%0A", "\n").replace("%25", "%");
-    }
-
-    /// Writes lines in pieces, so that the whole text is never in memory.
-    private static final class Lines {
-        private final DiskFile out;
-        private final CRC32C crc = new CRC32C();
-        private final StringBuilder unwritten = new StringBuilder();
-
-        Lines(DiskFile out) {
-            this.out = out;
-        }
-
-        void add(String line) throws IOException {
-            crc.update((line + "\n").getBytes(UTF_8));
-            unwritten.append(line).append('\n');
-            if (unwritten.length() >= PIECE_CHARS) {
-                flush();
-            }
-        }
-
-        void flush() throws IOException {
-            out.write(new ByteBuffer[] {UTF_8.encode(unwritten.toString())}, 1, out.size());
-            unwritten.setLength(0);
-        }
     }
 }

@@ -17,7 +17,10 @@ import java.util.TreeMap;
 /// Postgres knows at [#end].
 ///
 /// Source: PostgreSQL documentation, "Making a Base Backup Using the Low Level API".
-final class PostgresCopy implements Closeable {
+///
+/// @param cluster `DATA_DIR/postgres/data`
+/// @param session empty if no server answers
+record PostgresCopy(Disk disk, Copier copier, Path cluster, Optional<BaseBackup> session) implements Closeable {
     /// Belong to the running server.
     private static final Set<String> LEFT_OUT = Set.of("postmaster.pid", "postmaster.opts", "pg_internal.init");
 
@@ -31,29 +34,13 @@ final class PostgresCopy implements Closeable {
 
     private static final long PAUSE_NANOS = 500_000_000L;
 
-    private final Disk disk;
-    private final Copier copier;
-    private final Path directory;
-    private final Path cluster;
-
-    /// Empty if no server answers.
-    private final Optional<BaseBackup> session;
-
-    private PostgresCopy(Disk disk, Copier copier, Path directory, Optional<BaseBackup> session) {
-        this.disk = disk;
-        this.copier = copier;
-        this.directory = directory;
-        this.session = session;
-        cluster = directory.resolve("data");
-    }
-
     /// Copies the tables. Does nothing if the node has no embedded Postgres.
     ///
     /// @param directory `DATA_DIR/postgres`
     static PostgresCopy begin(Disk disk, Clocks clocks, Copier copier, Path directory) throws IOException {
         long began = clocks.monotonicNanos();
         while (clocks.monotonicNanos() - began < PATIENCE_NANOS) {
-            PostgresCopy copy = new PostgresCopy(disk, copier, directory, BaseBackup.begin(directory));
+            PostgresCopy copy = new PostgresCopy(disk, copier, directory.resolve("data"), BaseBackup.begin(directory));
             try {
                 if (copy.copyTables()) {
                     return copy;
@@ -125,9 +112,9 @@ final class PostgresCopy implements Closeable {
             session.get().confirm();
         }
         if (copier.has(cluster.resolve("PG_VERSION"))) {
-            copier.take(directory.resolve("password"));
+            copier.take(cluster.resolveSibling("password"));
             // The note is written before Postgres learns an epoch, so it is read after the tables.
-            copier.take(directory.resolve("epoch"));
+            copier.take(cluster.resolveSibling("epoch"));
         }
     }
 

@@ -15,6 +15,8 @@ import java.time.format.DateTimeFormatterBuilder;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// One opened row as the console and `openwit tail` show it: the same fields for logs, spans and metric points.
@@ -209,12 +211,6 @@ public final class ShownRow {
     }
 
     private static String words(@Nullable String... parts) {
-        StringBuilder words = new StringBuilder();
-        for (String part : parts) {
-            if (part != null && !part.isEmpty()) {
-                words.append(words.isEmpty() ? "" : " ").append(part);
-            }
-        }
-        return words.toString();
+        return Stream.of(parts).filter(part -> part != null && !part.isEmpty()).collect(Collectors.joining(" "));
     }
 }

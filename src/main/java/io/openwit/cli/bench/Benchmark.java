@@ -1,7 +1,6 @@
 package io.openwit.cli.bench;
 
 import java.time.Duration;
-import java.util.List;
 import java.util.function.Consumer;
 
 /// A benchmark that writes to a disk.
@@ -22,10 +21,5 @@ public abstract class Benchmark {
 
     final void progress(String what) {
         setup.progress.accept(what);
-    }
-
-    /// @param values not empty
-    static <T extends Comparable<T>> T quantile(List<T> values, double share) {
-        return values.stream().sorted().toList().get((int) (share * (values.size() - 1)));
     }
 }

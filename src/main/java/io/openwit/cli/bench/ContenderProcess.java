@@ -62,12 +62,8 @@ final class ContenderProcess implements AutoCloseable {
         return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
     }
 
-    Contender contender() {
-        return contender;
-    }
-
-    Ports ports() {
-        return ports;
+    Optional<Contender.RowCounter> storedRows() {
+        return contender.storedRows(ports);
     }
 
     /// Waits until the door of this protocol accepts a connection.

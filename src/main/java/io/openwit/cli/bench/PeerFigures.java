@@ -1,5 +1,6 @@
 package io.openwit.cli.bench;
 
+import com.google.common.math.Quantiles;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -10,11 +11,7 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.DoubleStream;
 
 /// The figures of one program in all rounds of `bench peers`, and their medians. Not thread-safe.
-final class PeerFigures {
-    private final String name;
-    private final Map<LoadShape, List<Sample>> samples = new EnumMap<>(LoadShape.class);
-    private final List<Duration> starts = new ArrayList<>();
-
+record PeerFigures(String name, Map<LoadShape, List<Sample>> samples, List<Duration> starts) {
     /// The figures of one shape in one round.
     ///
     /// @param cpuMicros for a row, including `postgresMicros`
@@ -29,11 +26,7 @@ final class PeerFigures {
             double residentMib) {}
 
     PeerFigures(String name) {
-        this.name = name;
-    }
-
-    String name() {
-        return name;
+        this(name, new EnumMap<>(LoadShape.class), new ArrayList<>());
     }
 
     void add(LoadShape shape, Sample sample) {
@@ -58,9 +51,7 @@ final class PeerFigures {
     }
 
     private static OptionalDouble median(DoubleStream values) {
-        double[] sorted = values.sorted().toArray();
-        return sorted.length == 0
-                ? OptionalDouble.empty()
-                : OptionalDouble.of((sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2);
+        double[] all = values.toArray();
+        return all.length == 0 ? OptionalDouble.empty() : OptionalDouble.of(Quantiles.median().compute(all));
     }
 }

@@ -122,7 +122,7 @@ public final class PipelineBench extends Benchmark implements AutoCloseable {
 
     /// Waits. If storage sets the pace, the load pauses meanwhile whenever storage is behind.
     private void await(LoadRun load, SteadyLoad steady, Duration pause) throws InterruptedException {
-        long maxBacklogRows = (long) MAX_FILES_BEHIND * node.config().get(StorageSettings.STORAGE_FLUSH_ROWS);
+        long maxBacklogRows = (long) MAX_FILES_BEHIND * node.config.get(StorageSettings.STORAGE_FLUSH_ROWS);
         long began = System.nanoTime();
         while (System.nanoTime() - began < pause.toNanos()) {
             if (steady.hasNoRate()) {

@@ -113,7 +113,7 @@ final class ShapeMeter {
     }
 
     private long arrivedRows() throws IOException {
-        Optional<RowCounter> counter = process.contender().storedRows(process.ports());
+        Optional<RowCounter> counter = process.storedRows();
         return counter.isPresent() ? read(counter.get()) : sinkRows.getAsLong();
     }
 

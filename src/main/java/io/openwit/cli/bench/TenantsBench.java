@@ -105,8 +105,9 @@ public final class TenantsBench extends Benchmark implements AutoCloseable {
         table.add(when, "%,.0f rows/s", result.steady.rowsPerSecond());
         Latency latency = result.steady.latency();
         table.add("  until acknowledged, p50, p99", "%,.0f ms, %,.0f ms", latency.p50Millis(), latency.p99Millis());
-        table.add("  until in SQL, p50, p99", "%,d ms, %,d ms",
-                quantile(result.untilStored, 0.5), quantile(result.untilStored, 0.99));
+        List<Long> millis = result.untilStored.stream().sorted().toList();
+        int last = millis.size() - 1;
+        table.add("  until in SQL, p50, p99", "%,d ms, %,d ms", millis.get(last / 2), millis.get(last * 99 / 100));
     }
 
     private Result measure(boolean withFlood) throws CommandException, IOException, InterruptedException {

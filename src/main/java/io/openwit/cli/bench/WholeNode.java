@@ -24,7 +24,7 @@ public final class WholeNode implements AutoCloseable {
     private static final Duration FOLLOWER_LIMIT = Duration.ofMinutes(2);
     private static final long LOOK_MILLIS = 5;
 
-    private final Config config;
+    final Config config;
     private final NodeRuntime runtime;
 
     /// @param settings as `KEY=VALUE`; they cannot change the node's ID, data directory or ports
@@ -54,10 +54,6 @@ public final class WholeNode implements AutoCloseable {
     void start() throws CommandException, IOException, InterruptedException {
         runtime.start();
         runtime.awaitEmbeddedPostgres();
-    }
-
-    Config config() {
-        return config;
     }
 
     public NodeRuntime runtime() {

@@ -30,6 +30,7 @@ final class ShopRequests {
     private static final int SERVER = 2;
     private static final int CLIENT = 3;
     private static final int STATUS_ERROR = 2;
+    private static final Map<String, Integer> SEVERITIES = Map.of("DEBUG", 5, "INFO", 9, "WARN", 13, "ERROR", 17);
     private static final long MILLIS = 1_000_000;
 
     /// The calls of an order. `%d` in a message is the number of the order.
@@ -107,36 +108,22 @@ final class ShopRequests {
             add(Signal.LOGS, call.service, """
                     {"timeUnixNano":"%s","severityNumber":%s,"severityText":"%s","body":{"stringValue":"%s"},
                     "traceId":"%s","spanId":"%s","attributes":[%s]}"""
-                    .formatted(endNanos, log.get().severity.number, log.get().severity, log.get().body, order.traceId,
-                            spanId, logAttributes(call, order, fails)));
+                    .formatted(endNanos, SEVERITIES.get(log.get().severity), log.get().severity, log.get().body,
+                            order.traceId, spanId, logAttributes(call, order, fails)));
         }
         return endNanos;
     }
 
-    private enum Severity {
-        DEBUG(5),
-        INFO(9),
-        WARN(13),
-        ERROR(17);
-
-        final int number;
-
-        Severity(int number) {
-            this.number = number;
-        }
-    }
-
-    private record LogText(Severity severity, String body) {}
+    private record LogText(String severity, String body) {}
 
     private static Optional<LogText> log(Call call, Order order, boolean fails, long ownNanos) {
         if (fails) {
-            return Optional.of(
-                    new LogText(Severity.ERROR, call.name + " failed: card declined for order " + order.number));
+            return Optional.of(new LogText("ERROR", call.name + " failed: card declined for order " + order.number));
         }
         if (ownNanos > 2L * call.millis * MILLIS) {
-            return Optional.of(new LogText(Severity.WARN, call.name + " is slow: " + ownNanos / MILLIS + " ms"));
+            return Optional.of(new LogText("WARN", call.name + " is slow: " + ownNanos / MILLIS + " ms"));
         }
-        Severity usual = call.service.equals("checkout") ? Severity.DEBUG : Severity.INFO;
+        String usual = call.service.equals("checkout") ? "DEBUG" : "INFO";
         return Optional.of(call.message)
                 .filter(message -> !message.isEmpty())
                 .map(message -> new LogText(usual, message.replace("%d", Long.toString(order.number))));

@@ -23,8 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -54,7 +53,6 @@ public final class ShopTraffic implements AutoCloseable {
     private final ShopRequests requests = new ShopRequests(random);
     private final JsonTranscoder transcoder = new JsonTranscoder();
     private final ByteSink protobuf = new ByteSink(ByteSink.MAX_BYTES);
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final Sender grpc;
     private final Sender http;
     private final List<Client> clients;
@@ -67,6 +65,7 @@ public final class ShopTraffic implements AutoCloseable {
     /// @param doors of a node that has the [#settings]: names and their HOST:PORT
     public ShopTraffic(Map<String, String> doors, Clocks clocks) {
         this.clocks = clocks;
+        Executor threads = Thread::startVirtualThread;
         grpc = Sender.open(LoadOptions.to("grpc://" + doors.get("grpc"), LoadOptions.Protocol.GRPC), clocks, threads);
         http = Sender.open(LoadOptions.to("http://" + doors.get("http"), LoadOptions.Protocol.HTTP), clocks, threads);
         clients = List.of(
@@ -132,6 +131,5 @@ public final class ShopTraffic implements AutoCloseable {
     public void close() {
         grpc.close();
         http.close();
-        threads.shutdownNow();
     }
 }

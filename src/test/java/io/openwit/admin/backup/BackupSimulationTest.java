@@ -41,13 +41,13 @@ class BackupSimulationTest {
                     work(node, random.nextInt(4 * burst));
                 }
             }, WatchedDisk.NOTHING);
-            Backup.Options options = new Backup.Options(false, random.nextBoolean() ? 2 : 1_000, _ -> {});
+            int maxOpenFiles = random.nextBoolean() ? 2 : 1_000;
             List<BatchId> before = List.of();
             for (int run = random.nextInt(2); run < 2; run++) {
                 work(node, random.nextInt(400));
                 steps = 0;
                 before = node.batches();
-                new Backup(disk, new SystemClocks(), options).run(node.data, backup);
+                new Backup(disk, new SystemClocks(), false, maxOpenFiles, _ -> {}).run(node.data, backup);
             }
 
             try (TinyNode restored = node.restoredIn(backup)) {

@@ -220,7 +220,7 @@ class BackupTest {
         assertThat(check().damages()).isEmpty();
         assertThat(backup.resolve(node.data.relativize(parquet))).exists();
 
-        assertThat(new Backup(disk, later(), new Backup.Options(true, 10, _ -> {})).run(node.data, backup).damages())
+        assertThat(new Backup(disk, later(), true, 10, _ -> {}).run(node.data, backup).damages())
                 .containsExactly(parquet + " has disappeared",
                         node.data.resolve("archive/day=2026-01-01") + " does not match its catalogue");
     }
@@ -254,7 +254,7 @@ class BackupTest {
 
         assertThatThrownBy(() -> run(disk)).hasMessageContaining(file + " is damaged");
         assertThat(check().damages()).isEmpty();
-        assertThat(new Backup(disk, later(), new Backup.Options(true, 10, _ -> {})).run(node.data, backup).damages())
+        assertThat(new Backup(disk, later(), true, 10, _ -> {}).run(node.data, backup).damages())
                 .hasSize(1);
         assertThat(run(disk).damages()).isEmpty();
     }
@@ -308,7 +308,7 @@ class BackupTest {
     }
 
     private static Backup.Summary run(Disk through, Path data, Path to) throws IOException {
-        return new Backup(through, later(), new Backup.Options(false, 1_000, _ -> {})).run(data, to);
+        return new Backup(through, later(), false, 1_000, _ -> {}).run(data, to);
     }
 
     /// By this clock no file has changed recently, so a backup trusts all stamps.

@@ -66,12 +66,15 @@ final class Bottleneck {
 
     static FlowVerdict of(FlowFigures flow) {
         Bottleneck rules = new Bottleneck(flow);
-        return rules.lateCopy()
+        // The copy holds up every answer, whatever the stages behind it do.
+        return rules.badOn(Alarm.WAL_COPY_FAILING, CopyFollower.NAME, "The copy of the WAL is behind, so " + RETRY)
                 .or(() -> rules.failing(true))
-                .or(rules::storageThatCannotWrite)
+                .or(() -> rules.badOn(
+                        Alarm.STORAGE_WRITE_FAILED, "storage", "Storage cannot write, so it refuses batches"))
                 .or(() -> rules.slow(true).filter(verdict -> verdict.level() == Grade.BAD))
-                .or(rules::fullWal)
-                .or(rules::missingIngestNodes)
+                .or(() -> rules.badOn(Alarm.WAL_FULL, "wal", "The WAL or its volume is full, so " + RETRY))
+                .or(() -> rules.badOn(Alarm.NO_FREE_INGEST_NODE, null, "No ingest node is free to take rows"))
+                .or(rules::unreachableIngestNode)
                 .or(rules::notReady)
                 .or(rules::overload)
                 .or(rules::unanswered)
@@ -86,11 +89,8 @@ final class Bottleneck {
                 .orElseGet(rules::calm);
     }
 
-    /// The copy holds up every answer, whatever the stages behind it do.
-    private Optional<FlowVerdict> lateCopy() {
-        return stands(Alarm.WAL_COPY_FAILING)
-                ? verdict(Grade.BAD, "The copy of the WAL is behind, so " + RETRY + ".", CopyFollower.NAME)
-                : Optional.empty();
+    private Optional<FlowVerdict> badOn(Alarm alarm, @Nullable String stage, String words) {
+        return stands(alarm) ? verdict(Grade.BAD, words + ".", stage) : Optional.empty();
     }
 
     /// @param isVital whether to look at the followers that can fill the WAL, or at the others
@@ -148,12 +148,6 @@ final class Bottleneck {
         return catchUp.isPresent() ? "; the backlog will be gone in " + duration(catchUp.getAsDouble()) : "";
     }
 
-    private Optional<FlowVerdict> storageThatCannotWrite() {
-        return stands(Alarm.STORAGE_WRITE_FAILED)
-                ? verdict(Grade.BAD, "Storage cannot write, so it refuses batches.", "storage")
-                : Optional.empty();
-    }
-
     private Optional<FlowVerdict> slow(boolean isVital) {
         return furthestBehind(isVital, follower -> follower.ageSeconds() >= SLOW_SECONDS).map(follower -> {
             FollowerPart part = follower.part();
@@ -189,16 +183,7 @@ final class Bottleneck {
         return fillsSoon || (isLarge && (stands(Alarm.WAL_FULL) || isRefusing()));
     }
 
-    private Optional<FlowVerdict> fullWal() {
-        return stands(Alarm.WAL_FULL)
-                ? verdict(Grade.BAD, "The WAL or its volume is full, so " + RETRY + ".", "wal")
-                : Optional.empty();
-    }
-
-    private Optional<FlowVerdict> missingIngestNodes() {
-        if (stands(Alarm.NO_FREE_INGEST_NODE)) {
-            return verdict(Grade.BAD, "No ingest node is free to take rows.", null);
-        }
+    private Optional<FlowVerdict> unreachableIngestNode() {
         String prefix = Alarm.INGEST_NODE_UNREACHABLE.label("");
         return flow.alarms().keySet().stream()
                 .filter(name -> name.startsWith(prefix))
