@@ -14,7 +14,7 @@ import io.openwit.cli.demo.RandomLoad;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.LoadRun;
-import io.openwit.node.KafkaComponent;
+import io.openwit.node.KafkaDoor;
 import io.openwit.node.NodeRuntime;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -75,7 +75,7 @@ public final class KafkaBench extends Benchmark {
         static Reading now(long rows, long nanos) {
             return new Reading(
                     rows, nanos, (long) JvmReadings.cpuNanos(), THREADS.getTotalThreadAllocatedBytes(),
-                    LinuxProcess.allocatedBy(KafkaComponent.LOOP));
+                    LinuxProcess.allocatedBy(KafkaDoor.LOOP));
         }
 
         Reading since(Reading begin) {
