@@ -21,22 +21,17 @@ public record ObjectContent(long bytes, Source source) {
 
     /// A whole file that does not change any more.
     public static ObjectContent of(Disk disk, Path file) throws IOException {
-        return of(disk, file, 0, disk.size(file));
+        long bytes = disk.size(file);
+        return new ObjectContent(bytes, () -> new FileBytes(disk.openForReading(file), bytes));
     }
 
-    /// A part of a file.
-    public static ObjectContent of(Disk disk, Path file, long offset, long bytes) {
-        return new ObjectContent(bytes, () -> new FilePart(disk.openForReading(file), offset, offset + bytes));
-    }
-
-    private static final class FilePart extends InputStream {
+    private static final class FileBytes extends InputStream {
         private final DiskFile file;
         private final long end;
         private long at;
 
-        FilePart(DiskFile file, long at, long end) {
+        FileBytes(DiskFile file, long end) {
             this.file = file;
-            this.at = at;
             this.end = end;
         }
 
