@@ -33,13 +33,13 @@ class BalanceTest {
             Balances balances = at.telemetry.metrics().balances;
             Call call = at.send(LogsRequest.of(5));
             at.run();
-            assertThat(balances.of(ACME)).isEqualTo(new Balance(5, 0, 0, 0, 0, 5));
+            assertThat(balances.byTenant().get(ACME.value())).isEqualTo(new Balance(5, 0, 0, 0, 0, 5));
 
             at.node().next().answer(new Accepted(3, 2, 0, ""));
             call.outcome();
 
-            assertThat(balances.of(ACME)).isEqualTo(new Balance(5, 3, 2, 0, 0, 0));
-            assertThat(balances.of(TenantId.DEFAULT)).isEqualTo(Balance.ZERO);
+            assertThat(balances.byTenant().get(ACME.value())).isEqualTo(new Balance(5, 3, 2, 0, 0, 0));
+            assertThat(balances.byTenant()).doesNotContainKey(TenantId.DEFAULT.value());
         }
     }
 

@@ -31,13 +31,6 @@ public final class Balances {
         return accounts.values().stream().map(Account::balance).reduce(Balance.ZERO, Balance::plus);
     }
 
-    /// The balance of one tenant; zero if the tenant has no account of its own, because the shared one would tell it
-    /// about other tenants.
-    public Balance of(TenantId tenant) {
-        Account account = accounts.get(tenant.value());
-        return account == null ? Balance.ZERO : account.balance();
-    }
-
     /// The balances, sorted by the value of the label `tenant`.
     public Map<String, Balance> byTenant() {
         Map<String, Balance> balances = new TreeMap<>();
