@@ -29,6 +29,8 @@ public enum Libc {
     FCNTL(FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT), Linker.Option.firstVariadicArg(2)),
     SIGNAL(FunctionDescriptor.of(JAVA_LONG, JAVA_INT, JAVA_LONG)),
     EXECV(FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS)),
+    ISATTY(FunctionDescriptor.of(JAVA_INT, JAVA_INT)),
+    POLL(FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT)),
     STRERROR(FunctionDescriptor.of(ADDRESS, JAVA_INT));
 
     private static final int LONGEST_TEXT = 1024;
