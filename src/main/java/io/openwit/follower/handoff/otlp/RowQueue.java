@@ -59,10 +59,15 @@ final class RowQueue {
         while (!fresh.isEmpty() && fresh.getFirst().isWithdrawn()) {
             fresh.removeFirst();
         }
-        while (!retries.isEmpty() && retries.getFirst().livePieces().isEmpty()) {
+        while (!retries.isEmpty()) {
+            for (RowGroup.Piece piece : retries.getFirst().pieces()) {
+                if (!piece.parcel().isWithdrawn()) {
+                    return piece.parcel();
+                }
+            }
             retries.addAll(retries.removeFirst().represented());
         }
-        return retries.isEmpty() ? fresh.peekFirst() : retries.getFirst().livePieces().getFirst().parcel();
+        return fresh.peekFirst();
     }
 
     boolean isIdle() {

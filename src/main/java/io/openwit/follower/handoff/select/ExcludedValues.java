@@ -2,7 +2,6 @@ package io.openwit.follower.handoff.select;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.read.OpenedColumn;
 import io.openwit.wire.columnar.read.SealedRows;
 import java.util.Arrays;
@@ -51,11 +50,6 @@ public final class ExcludedValues implements RowCondition {
     @Override
     public String key() {
         return "exclude";
-    }
-
-    @Override
-    public boolean appliesTo(Signal signal) {
-        return true;
     }
 
     @Override

@@ -8,11 +8,12 @@ import java.util.function.IntPredicate;
 /// One key of `select`. Its verdict depends on the row alone, so every node and every retry comes to the same one.
 /// Immutable.
 public sealed interface RowCondition permits MinSeverity, ServiceNames, ExcludedValues, TraceSample {
-
     /// The name of the key below `select`.
     String key();
 
-    boolean appliesTo(Signal signal);
+    default boolean appliesTo(Signal signal) {
+        return true;
+    }
 
     /// Tells whether a row meets the condition. The result creates no object for a row, and belongs to one thread.
     ///

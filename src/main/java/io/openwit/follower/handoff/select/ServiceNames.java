@@ -1,6 +1,5 @@
 package io.openwit.follower.handoff.select;
 
-import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.read.SealedRows;
 import java.util.List;
 import java.util.function.IntPredicate;
@@ -18,11 +17,6 @@ public record ServiceNames(List<String> patterns) implements RowCondition {
     @Override
     public String key() {
         return "services";
-    }
-
-    @Override
-    public boolean appliesTo(Signal signal) {
-        return true;
     }
 
     @Override
