@@ -8,6 +8,7 @@ import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.KeptBatch;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
+import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.WholeAnswers;
 import io.openwit.follower.handoff.flight.FlightResender;
 import io.openwit.storage.RunningStorage;
@@ -28,7 +29,7 @@ final class StoredBatches {
     /// @return the batches that storage has answered
     static List<BatchId> send(int port, int first, int count, int tenants) throws Exception {
         List<BatchId> answered = new ArrayList<>();
-        HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", port));
+        HandoffConfig config = UsualWays.flight(new FlightEndpoint("127.0.0.1", port));
         try (Resender sender = new FlightResender(config, RunningStorage.CLOCKS)) {
             for (int i = first; i < first + count; i++) {
                 TenantId tenant = new TenantId("t" + i % tenants);

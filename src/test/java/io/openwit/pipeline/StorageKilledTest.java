@@ -13,6 +13,7 @@ import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.KeptBatch;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
+import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.WholeAnswers;
 import io.openwit.follower.handoff.flight.FlightResender;
 import io.openwit.guards.Effort;
@@ -37,7 +38,7 @@ class StorageKilledTest {
         Map<String, String> settings = Shape.withoutPostgres(directory.resolve("storage"), "s1");
         try (NodeProcess storage = NodeProcess.start(directory, "storage", settings);
                 CutProxy proxy = new CutProxy(storage.port("flight"))) {
-            HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", proxy.port()));
+            HandoffConfig config = UsualWays.flight(new FlightEndpoint("127.0.0.1", proxy.port()));
             List<BatchId> answered = new ArrayList<>();
             try (Resender sender = new FlightResender(config, RunningStorage.CLOCKS)) {
                 send(sender, answered, 0, 1);

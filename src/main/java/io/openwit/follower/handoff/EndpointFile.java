@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.disk.CheckedText;
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -23,14 +22,7 @@ final class EndpointFile {
 
     /// The text of the file; empty if there is no such file.
     static String read(Disk disk, Path path) throws IOException {
-        if (!disk.exists(path)) {
-            return "";
-        }
-        try (DiskFile file = disk.openForReading(path)) {
-            ByteBuffer text = ByteBuffer.allocate(Math.toIntExact(file.size()));
-            file.read(text, 0);
-            return new String(text.array(), 0, text.position(), UTF_8);
-        }
+        return disk.exists(path) ? new String(disk.readUpTo(path, Integer.MAX_VALUE), UTF_8) : "";
     }
 
     static void write(Disk disk, Path path, String text) throws IOException {

@@ -21,6 +21,7 @@ import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.follower.handoff.HandoffConfig.Compression;
 import io.openwit.follower.handoff.TestClocks;
+import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Encoding;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
@@ -396,7 +397,7 @@ class OutputsTest {
     @Test
     void forwardAddsAnOutputAndSwitchesTheHandoffOff() throws Exception {
         String url = "https://b/otlp?a=1,2&b=$c";
-        OutputConfig forward = withDefaults("forward", new Backend.Otlp(OtlpEndpoint.at(URI.create(url))));
+        OutputConfig forward = withDefaults("forward", new Backend.Otlp(UsualWays.otlp(URI.create(url))));
 
         Config alone = forward(url);
         Config beside = forward(url, "handoff.enabled=true", "outputs=[{name: x, flight.endpoint: b}]");

@@ -194,7 +194,7 @@ class HandoffTest {
         BatchId second = append(TestBatches.logs(ACME, "b"));
         BatchId unanswered = append(TestBatches.logs(ACME, "c"));
         try (CutProxy proxy = new CutProxy(storage.port())) {
-            start(HandoffConfig.to(new FlightEndpoint("127.0.0.1", proxy.port())));
+            start(UsualWays.flight(new FlightEndpoint("127.0.0.1", proxy.port())));
             assertThat(third.await(60, SECONDS)).isTrue();
             await().atMost(60, SECONDS).until(() -> handoff.storedBytes() > 0);
 
@@ -689,7 +689,7 @@ class HandoffTest {
         TestClocks standing = new TestClocks(CLOCKS.wallNanos());
         clocks = standing;
         try (CutProxy proxy = new CutProxy(storage.port())) {
-            start(HandoffConfig.to(new FlightEndpoint("127.0.0.1", proxy.port())));
+            start(UsualWays.flight(new FlightEndpoint("127.0.0.1", proxy.port())));
             append(TestBatches.logs(ACME, "a"));
             await().atMost(60, SECONDS).until(() -> {
                 standing.advanceMillis(1);
@@ -965,7 +965,7 @@ class HandoffTest {
     }
 
     private HandoffConfig config() {
-        return HandoffConfig.to(endpoint());
+        return UsualWays.flight(endpoint());
     }
 
     private HandoffConfig withTimeout(Acknowledge acknowledge, Duration answerTimeout) {

@@ -14,7 +14,6 @@ import io.openwit.follower.handoff.flight.FlightDelivery;
 import io.openwit.follower.handoff.flight.FlightWire;
 import io.openwit.follower.handoff.otlp.OtlpClient;
 import io.openwit.follower.handoff.otlp.OtlpDelivery;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import io.openwit.follower.handoff.otlp.OtlpWire;
 import io.openwit.follower.handoff.otlp.ProgressFile;
 import io.openwit.follower.handoff.otlp.Reply;
@@ -113,7 +112,7 @@ class SkippingTest {
                 }
             });
             Backlog<FlightDelivery> backlog = backlog("flight");
-            HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", storage.port()));
+            HandoffConfig config = UsualWays.flight(new FlightEndpoint("127.0.0.1", storage.port()));
             start(backlog, new FlightWire(config, backlog, new SenderEpoch(wal.node(), wal.epoch())), 40_000, gaps);
             while (gaps.isEmpty()) {
                 append("r" + rows.size());
@@ -169,7 +168,7 @@ class SkippingTest {
         Backend backend = new Backend();
         Backlog<OtlpDelivery> backlog = backlog(name);
         HandoffWire wire = new OtlpWire(
-                OtlpEndpoint.at(URI.create("http://127.0.0.1:1")), backend, backlog,
+                UsualWays.otlp(URI.create("http://127.0.0.1:1")), backend, backlog,
                 new ProgressFile(new FileDisk(), data.resolve(name + ".txt")));
         start(backlog, wire, 1L << 40, backend.gaps);
         return backend;

@@ -15,6 +15,7 @@ import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
+import io.openwit.follower.handoff.UsualWays;
 import io.openwit.wire.columnar.Schemas;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -60,7 +61,7 @@ class TimedRedriveTest {
     /// Starts the node.
     private void start() throws IOException {
         letters = new BatchLetters(new FileDisk(), dir, 10 << 20, telemetry);
-        HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", storage.port()));
+        HandoffConfig config = UsualWays.flight(new FlightEndpoint("127.0.0.1", storage.port()));
         LetterRoute.Flight route = new LetterRoute.Flight(_ -> config, Duration.ofHours(5), _ -> {});
         redrive = new TimedRedrive(letters, route, sending, clocks);
         redrive.step();

@@ -14,6 +14,7 @@ import io.openwit.follower.archive.ArchiveConfig.OnLag;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
+import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import io.openwit.follower.handoff.select.Selection;
@@ -217,7 +218,7 @@ class OutputChangesTest {
     }
 
     private static OutputConfig output(String name, int port, Map<String, String> headers) {
-        OtlpEndpoint usual = OtlpEndpoint.at(URI.create("http://127.0.0.1:" + port));
+        OtlpEndpoint usual = UsualWays.otlp(URI.create("http://127.0.0.1:" + port));
         OtlpEndpoint endpoint = new OtlpEndpoint(
                 usual.url(), usual.protocol(), usual.compression(), headers, usual.tokenFile(), usual.maxRequestBytes(),
                 usual.maxInFlightBytes(), usual.timeout());

@@ -41,8 +41,8 @@ import io.openwit.follower.handoff.LetterStream;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
+import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.otlp.OtlpClient;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import io.openwit.follower.handoff.otlp.OtlpResender;
 import io.openwit.follower.handoff.otlp.Reply;
 import io.openwit.follower.handoff.select.Selection;
@@ -283,7 +283,7 @@ class ResendTest {
         };
         if (wire == Wire.OTLP) {
             return isCompleteAfterRun(kind, new Target(Selection.ALL, () -> new OtlpResender(
-                    OtlpEndpoint.at(URI.create("http://127.0.0.1:1")), new Client(backend), OtlpResender.PATIENCE,
+                    UsualWays.otlp(URI.create("http://127.0.0.1:1")), new Client(backend), OtlpResender.PATIENCE,
                     clocks, new Random(1))));
         }
         try (FakeStorage storage = new FakeStorage(0)) {
@@ -295,7 +295,7 @@ class ResendTest {
                     default -> throw CallStatus.UNAVAILABLE.withDescription("going away").toRuntimeException();
                 }
             });
-            HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", storage.port()));
+            HandoffConfig config = UsualWays.flight(new FlightEndpoint("127.0.0.1", storage.port()));
             return isCompleteAfterRun(kind, Target.storage(config, new SystemClocks()));
         }
     }

@@ -48,13 +48,6 @@ public record OtlpEndpoint(
         headers = Map.copyOf(headers);
     }
 
-    /// Over HTTP, with the defaults.
-    public static OtlpEndpoint at(URI url) {
-        return new OtlpEndpoint(
-                url, Protocol.HTTP, Encoding.GZIP, Map.of(), Optional.empty(), DEFAULT_MAX_REQUEST_BYTES,
-                DEFAULT_MAX_IN_FLIGHT_BYTES, DEFAULT_TIMEOUT);
-    }
-
     public OtlpEndpoint withHeaders(Map<String, String> changed) {
         return new OtlpEndpoint(
                 url, protocol, compression, changed, tokenFile, maxRequestBytes, maxInFlightBytes, timeout);

@@ -86,10 +86,8 @@ public final class ProgressFile implements AutoCloseable {
         this.disk = disk;
         this.path = path;
         if (disk.exists(path)) {
-            try (DiskFile in = disk.openForReading(path)) {
-                ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(in.size(), MAX_BYTES));
-                in.read(bytes, 0);
-                new String(bytes.array(), 0, bytes.position(), US_ASCII).lines().forEach(this::learn);
+            try {
+                new String(disk.readUpTo(path, MAX_BYTES), US_ASCII).lines().forEach(this::learn);
             } catch (IOException e) {
                 LOG.warning("rows that the backend has taken may be sent again: file=" + path + ": " + e);
             }

@@ -27,6 +27,7 @@ import io.opentelemetry.proto.metrics.v1.Metric;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.openwit.base.model.Signal;
 import io.openwit.base.tls.TlsFiles;
+import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -235,7 +236,7 @@ public final class FakeBackend implements AutoCloseable {
 
     /// With the defaults of an output.
     public OtlpEndpoint endpoint() {
-        OtlpEndpoint usual = OtlpEndpoint.at(url());
+        OtlpEndpoint usual = UsualWays.otlp(url());
         return new OtlpEndpoint(
                 url(), protocol, usual.compression(), usual.headers(), usual.tokenFile(), usual.maxRequestBytes(),
                 usual.maxInFlightBytes(), usual.timeout());

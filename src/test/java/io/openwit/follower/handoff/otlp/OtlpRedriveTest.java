@@ -17,6 +17,7 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.Recipient;
+import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.select.Selection;
 import io.openwit.follower.letters.LetterResend;
 import io.openwit.follower.letters.LetterRoute;
@@ -184,7 +185,7 @@ class OtlpRedriveTest {
                 return nanos;
             }
         };
-        OtlpEndpoint endpoint = OtlpEndpoint.at(URI.create("http://127.0.0.1:1"));
+        OtlpEndpoint endpoint = UsualWays.otlp(URI.create("http://127.0.0.1:1"));
         try (OtlpResender resender =
                 new OtlpResender(endpoint, client, PATIENCE, hurried, new SplittableRandom(1))) {
             resender.countingFor(new Recipient.Output("out", "", Selection.ALL, output.telemetry.metrics()));

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceResponse;
-import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.otlp.Reply;
 import java.net.URI;
 import java.net.UnknownHostException;
@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RepliesTest {
 
     private final Replies replies =
-            new Replies(OtlpEndpoint.at(URI.create("http://127.0.0.1")), new HiddenValues(List.of()));
+            new Replies(UsualWays.otlp(URI.create("http://127.0.0.1")), new HiddenValues(List.of()));
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """

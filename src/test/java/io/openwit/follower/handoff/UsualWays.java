@@ -1,0 +1,25 @@
+package io.openwit.follower.handoff;
+
+import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import java.net.URI;
+import java.util.Map;
+import java.util.Optional;
+
+/// Endpoints with the defaults for everything but their address.
+public final class UsualWays {
+    private UsualWays() {}
+
+    public static HandoffConfig flight(FlightEndpoint endpoint) {
+        return new HandoffConfig(
+                endpoint, Optional.empty(), HandoffConfig.Acknowledge.PER_BATCH, HandoffConfig.DEFAULT_STREAM_BATCHES,
+                HandoffConfig.DEFAULT_MAX_IN_FLIGHT_BYTES, HandoffConfig.DEFAULT_ANSWER_TIMEOUT, Handoff.MAX_WINDOW,
+                HandoffConfig.Compression.LZ4);
+    }
+
+    public static OtlpEndpoint otlp(URI url) {
+        return new OtlpEndpoint(
+                url, OtlpEndpoint.Protocol.HTTP, OtlpEndpoint.Encoding.GZIP, Map.of(), Optional.empty(),
+                OtlpEndpoint.DEFAULT_MAX_REQUEST_BYTES, OtlpEndpoint.DEFAULT_MAX_IN_FLIGHT_BYTES,
+                OtlpEndpoint.DEFAULT_TIMEOUT);
+    }
+}
