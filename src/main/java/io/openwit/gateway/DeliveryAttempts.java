@@ -1,6 +1,5 @@
 package io.openwit.gateway;
 
-import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
@@ -8,6 +7,7 @@ import io.openwit.gateway.OpenBatch.Key;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -22,9 +22,8 @@ final class DeliveryAttempts {
     static final Duration LATE = Duration.ofSeconds(5);
 
     private final Key key;
-    private final int maxUnanswered;
+    private final GatewayParts shared;
     private final RecentRefusals recent;
-    private final Clocks clocks;
     private final long startNanos;
     private final List<Route> unanswered = new ArrayList<>();
     private final List<Route> refusing = new ArrayList<>();
@@ -32,13 +31,11 @@ final class DeliveryAttempts {
     private @Nullable Throttled soonestRoom;
     private boolean isLate;
 
-    /// @param maxUnanswered the gateway gives up after this many attempts that were *Unavailable*
-    DeliveryAttempts(Key key, int maxUnanswered, RecentRefusals recent, Clocks clocks) {
+    DeliveryAttempts(Key key, GatewayParts shared, RecentRefusals recent) {
         this.key = key;
-        this.maxUnanswered = maxUnanswered;
+        this.shared = shared;
         this.recent = recent;
-        this.clocks = clocks;
-        startNanos = clocks.monotonicNanos();
+        startNanos = shared.clocks().monotonicNanos();
     }
 
     /// Notes that a node has failed. It may have stored the batch all the same.
@@ -51,7 +48,7 @@ final class DeliveryAttempts {
     void refused(Route node, Throttled refusal) {
         refusing.add(node);
         recent.add(node, key.tenant());
-        isLate = clocks.monotonicNanos() - startNanos > LATE.toNanos();
+        isLate = shared.clocks().monotonicNanos() - startNanos > LATE.toNanos();
         if (soonestRoom == null || refusal.retryAfter().compareTo(soonestRoom.retryAfter()) < 0) {
             soonestRoom = refusal;
         }
@@ -62,10 +59,11 @@ final class DeliveryAttempts {
     }
 
     /// The node for the next attempt; empty if the gateway gives up, which it never does before the first attempt.
-    Optional<Route> next(Routes routes) {
-        if (unanswered.size() >= maxUnanswered || refusing.size() >= MAX_REFUSALS || isLate) {
+    Optional<Route> next() {
+        if (unanswered.size() >= shared.config().limits().sendAttempts() || refusing.size() >= MAX_REFUSALS || isLate) {
             return Optional.empty();
         }
+        Routes routes = shared.routes().get();
         return routes.next(key.route(), key.tenant(), key.signal().ordinal(), unanswered, this::hasNoRoom);
     }
 
@@ -81,9 +79,6 @@ final class DeliveryAttempts {
             // *Throttled* tells the client that nothing was stored, which is not known after a failure.
             return lastFailure == null ? soonestRoom : new Unavailable(soonestRoom.detail());
         }
-        if (lastFailure == null) {
-            throw new IllegalStateException("no attempt has failed");
-        }
-        return lastFailure;
+        return Objects.requireNonNull(lastFailure, "no attempt has failed");
     }
 }

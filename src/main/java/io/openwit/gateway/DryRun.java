@@ -63,12 +63,9 @@ public final class DryRun {
     private final BooleanSupplier clockSuspect;
     private final TenantRules rules;
     private final SeenSchemas seen;
-    private final Turns turns;
 
     /// The dry runs in progress. Its monitor is held by the one that is running.
-    private static final class Turns {
-        final Semaphore places = new Semaphore(MAX_WAITING);
-    }
+    private final Semaphore turns;
 
     /// What would happen to a request.
     ///
@@ -82,7 +79,7 @@ public final class DryRun {
     /// @param seen the attributes of earlier rows; a dry run adds nothing to them
     public DryRun(
             GatewayConfig config, Clocks clocks, BooleanSupplier clockSuspect, TenantRules rules, SeenSchemas seen) {
-        this(config, clocks, clockSuspect, rules, seen, new Turns());
+        this(config, clocks, clockSuspect, rules, seen, new Semaphore(MAX_WAITING));
     }
 
     private DryRun(
@@ -91,7 +88,7 @@ public final class DryRun {
             BooleanSupplier clockSuspect,
             TenantRules rules,
             SeenSchemas seen,
-            Turns turns) {
+            Semaphore turns) {
         this.config = config.forOneRequest(config.maxRequestBytes(), config.reader());
         this.clocks = clocks;
         this.clockSuspect = clockSuspect;
@@ -155,7 +152,7 @@ public final class DryRun {
             int length,
             Consumer<SealedRows> viewer,
             Function<Result, T> show) {
-        if (!turns.places.tryAcquire()) {
+        if (!turns.tryAcquire()) {
             Outcome busy = new Throttled(false, Duration.ofSeconds(1), "too many dry runs are in progress");
             return show.apply(withoutRows(busy));
         }
@@ -164,7 +161,7 @@ public final class DryRun {
                 return show.apply(runAlone(tenant, request, body, length, viewer));
             }
         } finally {
-            turns.places.release();
+            turns.release();
         }
     }
 

@@ -6,10 +6,9 @@ import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.gateway.limits.RequestBody;
 import java.util.Arrays;
-import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
+import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.zip.CRC32C;
@@ -33,7 +32,7 @@ final class FailedRequests {
     private final Rejects rejects;
 
     /// The contents of failed requests, oldest first.
-    private final Set<Long> contents = new LinkedHashSet<>();
+    private final SequencedSet<Long> contents = new LinkedHashSet<>();
 
     private volatile boolean empty = true;
 
@@ -66,9 +65,7 @@ final class FailedRequests {
     private synchronized void add(long content) {
         contents.add(content);
         if (contents.size() > MAX_REMEMBERED) {
-            Iterator<Long> oldest = contents.iterator();
-            oldest.next();
-            oldest.remove();
+            contents.removeFirst();
         }
         empty = false;
     }

@@ -19,7 +19,6 @@ import io.openwit.base.telemetry.RequestTrace;
 import io.openwit.base.telemetry.SpanAttribute;
 import io.openwit.base.telemetry.Stage;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.gateway.access.AccessHeaders;
 import io.openwit.gateway.access.Authentication;
 import io.openwit.gateway.access.Authenticator;
 import io.openwit.gateway.access.Caller;
@@ -46,6 +45,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -68,14 +68,10 @@ public final class Gateway implements AutoCloseable {
     /// A request of this size gains more from a worker that is free than from a batch that it shares.
     private static final int LARGE_BYTES = 256 << 10;
 
-    /// A client with too many connections may try again after this time.
-    private static final long CONNECTION_WAIT_NANOS = 700_000_000L;
-
     /// The buffer pool keeps unused arrays up to 1 / POOL_SHARE of the memory for requests.
     private static final int POOL_SHARE = 2;
 
-    private final GatewayConfig config;
-    private final Clocks clocks;
+    private final GatewayParts shared;
     private final Telemetry telemetry;
     private final Metrics metrics;
     private final Authenticator authenticator;
@@ -89,9 +85,7 @@ public final class Gateway implements AutoCloseable {
     private final Permits permits;
     private final BufferPool pool;
     private final SeenSchemas schemas = new SeenSchemas();
-    private final TenantRules rules;
     private final DryRun dryRun;
-    private final Origins origins;
     private final List<Worker> workers = new ArrayList<>();
     private final AtomicInteger nextWorker = new AtomicInteger();
     private volatile boolean closed;
@@ -116,9 +110,6 @@ public final class Gateway implements AutoCloseable {
             Telemetry telemetry,
             Executor virtualThreads,
             RandomGenerator random) {
-        this.config = config;
-        this.clocks = clocks;
-        this.rules = rules;
         this.telemetry = telemetry;
         metrics = telemetry.metrics();
         incarnation = random.nextLong();
@@ -126,29 +117,18 @@ public final class Gateway implements AutoCloseable {
         failed = new FailedRequests(rejects);
         dryRun = new DryRun(config, clocks, clockSuspect, rules, schemas);
         Settings keys = config.keys();
-        authenticator = new Authenticator(tokens, new AccessHeaders(keys));
+        authenticator = new Authenticator(tokens, keys);
         Jitter jitter = new Jitter(random);
         this.quotas = new Quotas(quotas, clocks, telemetry, jitter);
         long bufferBytes = keys.get(GatewaySettings.BUFFER_BYTES);
         permits = new Permits(bufferBytes, keys.get(GatewaySettings.BUFFER_MESSAGES), clocks, metrics, jitter);
         pool = new BufferPool(config.maxRequestBytes(), bufferBytes / POOL_SHARE);
-        NodeDelivery delivery = new NodeDelivery(config, routes, pool, clocks, telemetry, jitter, virtualThreads);
-        origins = new Origins(incarnation);
+        shared = new GatewayParts(
+                config, routes, key, clocks, clockSuspect, rules, rejects, telemetry, permits, pool,
+                new Origins(incarnation), schemas);
+        NodeDelivery delivery = new NodeDelivery(shared, jitter, virtualThreads);
         for (int i = 0; i < config.limits().workers(); i++) {
-            workers.add(new Worker(
-                    config,
-                    routes,
-                    key,
-                    permits,
-                    pool,
-                    delivery,
-                    origins,
-                    clocks,
-                    clockSuspect,
-                    rules,
-                    schemas,
-                    rejects,
-                    telemetry));
+            workers.add(new Worker(shared, delivery));
         }
     }
 
@@ -159,7 +139,7 @@ public final class Gateway implements AutoCloseable {
 
     /// Whether this gateway has given the name to a batch since it started.
     public boolean hasNamed(BatchId origin) {
-        return origins.has(origin);
+        return shared.origins().has(origin);
     }
 
     /// The attributes that rows have had, by tenant and signal.
@@ -215,15 +195,7 @@ public final class Gateway implements AutoCloseable {
     /// @return null if the request may go on; otherwise the tenant has too many connections
     public @Nullable Throttled count(Caller caller, Supplier<CountedConnection> connection, String source) {
         TenantUse use = quotas.of(caller.tenant());
-        return use == null || connection.get().count(use)
-                ? null
-                : quotas.reached(
-                        caller.tenant(),
-                        use,
-                        source,
-                        Quotas.Kind.CONNECTIONS,
-                        use.quota().connections(),
-                        CONNECTION_WAIT_NANOS);
+        return use == null ? null : use.connect(connection.get(), source);
     }
 
     /// The open connections of a tenant; 0 if it has no quota.
@@ -234,7 +206,7 @@ public final class Gateway implements AutoCloseable {
 
     /// Divides a limit of a door among tenants.
     public FairShares newShares() {
-        return new FairShares(clocks);
+        return new FairShares(shared.clocks());
     }
 
     /// Creates a body for the decompressed bytes of a request. The caller closes it.
@@ -244,7 +216,8 @@ public final class Gateway implements AutoCloseable {
     /// @throws BodyRefusedException *Throttled*: too many requests are waiting for an answer, or the tenant has reached
     ///     a quota
     public RequestBody newBody(TenantId tenant, String source) throws BodyRefusedException {
-        Throttled overQuota = quotas.refuse(tenant, source);
+        TenantUse use = quotas.of(tenant);
+        Throttled overQuota = use == null ? null : use.refuse(source);
         if (overQuota != null) {
             throw new BodyRefusedException(overQuota);
         }
@@ -252,7 +225,7 @@ public final class Gateway implements AutoCloseable {
             metrics.requestRefused(source, tenant, "overload");
             throw new BodyRefusedException(permits.throttled("too many requests are waiting for an answer"));
         }
-        return new RequestBody(permits, pool, metrics, clocks, tenant, source, config.maxRequestBytes());
+        return new RequestBody(permits, pool, metrics, shared.clocks(), tenant, source);
     }
 
     /// Queues a request for a worker and returns immediately.
@@ -277,14 +250,16 @@ public final class Gateway implements AutoCloseable {
                             Refusal.MALFORMED,
                             "Idempotency-Key has more than " + ExportRequest.MAX_IDEMPOTENCY_KEY_BYTES + " bytes"));
         }
-        TenantId tenant = request.caller().tenant();
-        TenantUse quota = quotas.of(tenant);
-        long expectedRows = quota == null ? 0 : quota.expectedRows(request.body().length());
+        TenantUse quota = quotas.of(request.caller().tenant());
+        LongConsumer onDecoded = _ -> {};
         if (quota != null) {
-            Throttled overQuota = quotas.take(tenant, quota, request.body().length(), expectedRows, request.source());
+            int bytes = request.body().length();
+            long expectedRows = quota.expectedRows(bytes);
+            Throttled overQuota = quota.take(bytes, expectedRows, request.source());
             if (overQuota != null) {
                 return new PendingAnswer(CompletableFuture.completedFuture(overQuota), null);
             }
+            onDecoded = rows -> quota.decoded(bytes, expectedRows, rows);
         }
         RequestName ownName = new RequestName(incarnation, requests.incrementAndGet() << PIECE_BITS);
         // The Kafka door counts the failures of its records itself.
@@ -292,10 +267,7 @@ public final class Gateway implements AutoCloseable {
         long content = isRecord ? 0 : FailedRequests.contentOf(request.body());
         boolean again = !isRecord && failed.hasFailed(content);
         RequestIdentity identity = new RequestIdentity(ownName, unacknowledged);
-        PendingRequest pending = new PendingRequest(again ? request.alone() : request, identity, again);
-        if (quota != null) {
-            pending.onDecoded(rows -> quota.decoded(request.body().length(), expectedRows, rows));
-        }
+        PendingRequest pending = new PendingRequest(again ? request.alone() : request, identity, again, onDecoded);
         if (!pickWorker(request).offer(pending)) {
             return refused(request, "overload", permits.throttled("the workers' queues are full"));
         }
@@ -309,7 +281,8 @@ public final class Gateway implements AutoCloseable {
     ///
     /// @return empty if the value can be kept as it is
     public Optional<RedactedRecord> redact(byte[] value) {
-        return RedactedRecord.of(value, rules.of(TenantId.DEFAULT, Signal.LOGS), config.reader());
+        return RedactedRecord.of(
+                value, shared.rules().of(TenantId.DEFAULT, Signal.LOGS), shared.config().reader(), false);
     }
 
     /// Shows what would happen to requests.

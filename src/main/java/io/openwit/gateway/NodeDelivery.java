@@ -2,7 +2,6 @@ package io.openwit.gateway;
 
 import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Batch;
-import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Rejected;
@@ -11,10 +10,8 @@ import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.QueuedConsumer;
 import io.openwit.base.telemetry.Account;
 import io.openwit.base.telemetry.Metrics;
-import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.OpenBatch.Key;
 import io.openwit.gateway.OpenBatch.Part;
-import io.openwit.gateway.limits.BufferPool;
 import io.openwit.gateway.limits.Jitter;
 import java.time.Duration;
 import java.util.List;
@@ -23,7 +20,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -40,42 +36,28 @@ final class NodeDelivery {
 
     private static final Logger LOG = Logger.getLogger(NodeDelivery.class.getName());
 
-    private final GatewayConfig config;
-    private final Supplier<Routes> routes;
-    private final BufferPool buffers;
-    private final Clocks clocks;
+    private final GatewayParts shared;
     private final RecentRefusals refusals;
     private final Metrics metrics;
     private final Jitter jitter;
     private final Backoff backoff;
     private final Executor virtualThreads;
 
-    /// @param buffers the pool from which the memory of the batches came
-    NodeDelivery(
-            GatewayConfig config,
-            Supplier<Routes> routes,
-            BufferPool buffers,
-            Clocks clocks,
-            Telemetry telemetry,
-            Jitter jitter,
-            Executor virtualThreads) {
-        this.config = config;
-        backoff = new Backoff(config.limits().sendBackoff(), LONGEST_PAUSE);
-        this.routes = routes;
-        this.buffers = buffers;
-        this.clocks = clocks;
-        refusals = new RecentRefusals(clocks);
-        this.metrics = telemetry.metrics();
+    NodeDelivery(GatewayParts shared, Jitter jitter, Executor virtualThreads) {
+        this.shared = shared;
+        backoff = new Backoff(shared.config().limits().sendBackoff(), LONGEST_PAUSE);
+        refusals = new RecentRefusals(shared.clocks());
+        metrics = shared.telemetry().metrics();
         this.jitter = jitter;
         this.virtualThreads = virtualThreads;
     }
 
     /// Sends a batch without waiting for the answer.
     void send(Key key, Batch batch, List<Part> parts) {
-        DeliveryAttempts attempts = new DeliveryAttempts(key, config.limits().sendAttempts(), refusals, clocks);
+        DeliveryAttempts attempts = new DeliveryAttempts(key, shared, refusals);
         Route to;
         try {
-            to = attempts.next(routes.get()).orElseThrow();
+            to = attempts.next().orElseThrow();
         } catch (RuntimeException | Error e) {
             settle(key, parts, failed(key.route(), OpenBatch.rowsOf(parts), e));
             return;
@@ -137,7 +119,7 @@ final class NodeDelivery {
     private void end(Underway underway, Outcome first) {
         if (first instanceof Accepted) {
             // After a failure, an earlier call may still read the memory, so it cannot be reused.
-            buffers.give(underway.batch.rows().array());
+            shared.buffers().give(underway.batch.rows().array());
         }
         Outcome last;
         try {
@@ -176,19 +158,16 @@ final class NodeDelivery {
         int pauses = 0;
         for (Outcome outcome = first;; outcome = consume(to, underway)) {
             switch (outcome) {
-                case Accepted accepted -> {
-                    return accepted;
-                }
-                case Rejected rejected -> {
-                    return rejected;
+                case Accepted _,Rejected _ -> {
+                    return outcome;
                 }
                 case Throttled throttled -> attempts.refused(to, throttled);
                 case Unavailable unavailable -> attempts.failed(to, unavailable);
             }
-            Optional<Route> next = attempts.next(routes.get());
+            Optional<Route> next = attempts.next();
             if (next.filter(attempts::hasFailed).isPresent()) {
-                clocks.pause(jitter.around(backoff.pauseNanos(pauses++)));
-                next = attempts.next(routes.get());
+                shared.clocks().pause(jitter.around(backoff.pauseNanos(pauses++)));
+                next = attempts.next();
             }
             if (next.isEmpty()) {
                 return attempts.outcome();

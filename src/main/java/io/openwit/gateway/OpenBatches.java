@@ -11,7 +11,6 @@ import io.openwit.base.telemetry.Spans;
 import io.openwit.base.telemetry.Stage;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.OpenBatch.Key;
-import io.openwit.gateway.limits.BufferPool;
 import io.openwit.wire.columnar.Sealer;
 import io.openwit.wire.columnar.Sealer.Codec;
 import java.time.Duration;
@@ -66,26 +65,19 @@ final class OpenBatches {
     /// When an idle worker must check its open batches again. Undefined if no batch is open.
     private long dueNanos;
 
-    /// @param buffers memory for sealed batches; the delivery returns it
-    /// @param origins names each batch
-    OpenBatches(
-            GatewayConfig config,
-            BufferPool buffers,
-            NodeDelivery delivery,
-            Origins origins,
-            Clocks clocks,
-            Telemetry telemetry) {
+    OpenBatches(GatewayParts shared, NodeDelivery delivery) {
+        GatewayConfig config = shared.config();
         limits = config.limits();
         batchRows = config.keys().get(GatewaySettings.BATCH_SIZE);
         batchBytes = config.keys().get(GatewaySettings.BATCH_BYTES);
         batchTimeout = Duration.ofMillis(config.keys().get(GatewaySettings.BATCH_TIMEOUT_MS));
         this.delivery = delivery;
-        this.origins = origins;
+        origins = shared.origins();
         pool = new ColumnsPool(limits.workers());
         gathering = new Gathering(batchTimeout);
-        sealer = new Sealer(Codec.LZ4_FRAME, buffers::room);
-        this.clocks = clocks;
-        this.telemetry = telemetry;
+        sealer = new Sealer(Codec.LZ4_FRAME, shared.buffers()::room);
+        clocks = shared.clocks();
+        telemetry = shared.telemetry();
         metrics = telemetry.metrics();
     }
 
@@ -106,10 +98,8 @@ final class OpenBatches {
             if (open.isEmpty()) {
                 timeoutNanos = batch.firstNanos() + batchTimeout.toNanos();
             }
-        } else {
-            open.remove(key);
         }
-        open.put(key, batch);
+        open.putLast(key, batch);
         if (apart) {
             batch.markFull();
         }

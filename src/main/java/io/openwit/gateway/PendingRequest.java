@@ -22,6 +22,7 @@ final class PendingRequest {
     private final ExportRequest request;
     private final RequestIdentity identity;
     private final boolean keepsBody;
+    private final LongConsumer onDecoded;
     private final CompletableFuture<Outcome> answer = new CompletableFuture<>();
 
     private int awaited = 1; // one for reading the request, and one for each part
@@ -34,14 +35,13 @@ final class PendingRequest {
     /// Set by the worker before it reports the outcome of reading.
     private Consumer<Outcome> beforeAnswer = _ -> {};
 
-    /// Set before the request is queued.
-    private LongConsumer onDecoded = _ -> {};
-
     /// @param keepsBody whether the bytes of the body are needed until the request is answered
-    PendingRequest(ExportRequest request, RequestIdentity identity, boolean keepsBody) {
+    /// @param onDecoded told the number of rows when the request has been decoded
+    PendingRequest(ExportRequest request, RequestIdentity identity, boolean keepsBody, LongConsumer onDecoded) {
         this.request = request;
         this.identity = identity;
         this.keepsBody = keepsBody;
+        this.onDecoded = onDecoded;
     }
 
     ExportRequest request() {
@@ -54,11 +54,6 @@ final class PendingRequest {
 
     RequestIdentity identity() {
         return identity;
-    }
-
-    /// Sets what is told the number of rows when the request has been decoded.
-    void onDecoded(LongConsumer listener) {
-        onDecoded = listener;
     }
 
     /// Tells how many rows were decoded, including those that are rejected. Called once, by the worker.

@@ -11,6 +11,7 @@ import io.openwit.wire.otlp.answer.RequestTimes;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// The request that a worker is reading, and its parts: one for each route, or several if a part had to be split. If
@@ -102,10 +103,7 @@ final class Reading implements PartTarget {
     /// malformed.
     private Columns beginPiece(long resourceHash) {
         int route = route(resourceHash);
-        OpenPart before = current[route];
-        if (before == null) {
-            throw new IllegalStateException("a part has no first piece");
-        }
+        OpenPart before = Objects.requireNonNull(current[route], "a part has no first piece");
         before.batch.markFull();
         OpenPart part = beginPart(open.apart(key(route)), before.piece + 1);
         current[route] = part;

@@ -42,12 +42,8 @@ public record RedactedRecord(Encoding encoding, byte[] value) {
 
     /// Removes the secrets from a value.
     ///
-    /// @return empty if the value can be kept as it is
-    static Optional<RedactedRecord> of(byte[] value, RowRules rules, ReaderLimits limits) {
-        return of(value, rules, limits, false);
-    }
-
     /// @param keepsHashes whether the value may have hashes already
+    /// @return empty if the value can be kept as it is
     static Optional<RedactedRecord> of(byte[] value, RowRules rules, ReaderLimits limits, boolean keepsHashes) {
         if (!rules.normalisation().hasSecrets()) {
             return Optional.empty();

@@ -1,9 +1,6 @@
 package io.openwit.gateway;
 
-import io.openwit.base.model.Clocks;
-import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.otlp.OtlpReader;
 import io.openwit.wire.otlp.answer.ReadResult;
@@ -14,7 +11,6 @@ import io.openwit.wire.otlp.rules.SeenKeys;
 import io.openwit.wire.otlp.wire.LargeRequestException;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 
 /// Reads requests into columns that fit in messages. Usually one pass is enough. A request whose rows become too large
 /// in columns is read again with narrower limits. Owned by one worker.
@@ -23,9 +19,7 @@ final class SizeLimitedReader {
     private static final int MIN_ROW_BYTES = 64 << 10;
 
     private final ReaderLimits limits;
-    private final FingerprintKey key;
-    private final Clocks clocks;
-    private final BooleanSupplier clockSuspect;
+    private final GatewayParts shared;
     private final ReadResult result;
     private OtlpReader usual;
 
@@ -34,29 +28,20 @@ final class SizeLimitedReader {
 
     private RowRules rules = RowRules.NONE;
     private SeenKeys seen = SeenKeys.NONE;
-    private boolean keepsHashes;
-    private long recordNanos;
-    private TenantId tenant = TenantId.DEFAULT;
 
     /// @param result receives the counts of each request
-    SizeLimitedReader(
-            ReaderLimits limits, FingerprintKey key, Clocks clocks, BooleanSupplier clockSuspect, ReadResult result) {
-        this.limits = limits;
-        this.key = key;
-        this.clocks = clocks;
-        this.clockSuspect = clockSuspect;
+    SizeLimitedReader(GatewayParts shared, ReadResult result) {
+        this.shared = shared;
+        limits = shared.config().reader();
         this.result = result;
-        usual = new OtlpReader(limits, key);
+        usual = new OtlpReader(limits, shared.key());
         last = usual;
     }
 
-    /// Sets the next request, and the operator's rules for it.
+    /// Sets the operator's rules for the next request.
     ///
     /// @param counters for the attributes of its rows
-    void prepare(ExportRequest request, RowRules next, SeenKeys counters) {
-        keepsHashes = request.encoding().isRedacted();
-        tenant = request.caller().tenant();
-        recordNanos = TimeUnit.MILLISECONDS.toNanos(request.recordMillis());
+    void prepare(RowRules next, SeenKeys counters) {
         rules = next;
         seen = counters;
     }
@@ -75,7 +60,7 @@ final class SizeLimitedReader {
             narrower = limits.withFewSharedAttributes();
             reading.standApart();
             result.backToMark();
-            times = read(new OtlpReader(narrower, key), signal, bytes, length, reading);
+            times = read(new OtlpReader(narrower, shared.key()), signal, bytes, length, reading);
         }
         if (!reading.fits()) {
             readInPieces(narrower, signal, bytes, length, reading);
@@ -96,21 +81,22 @@ final class SizeLimitedReader {
     void trim() {
         if (usual.isLarge()) {
             usual.publish();
-            usual = new OtlpReader(limits, key);
+            usual = new OtlpReader(limits, shared.key());
         }
         last = usual;
     }
 
     private RequestTimes.Precision read(OtlpReader with, Signal signal, byte[] bytes, int length, Reading reading)
             throws MalformedRequestException {
+        ExportRequest request = reading.pending().request();
         last = with;
         with.rules(rules, seen);
-        with.keepHashes(keepsHashes);
-        with.recordTime(recordNanos);
-        with.tenant(tenant);
-        with.judgeTimes(!clockSuspect.getAsBoolean());
-        with.clockJump(clocks.jumpNanos());
-        with.read(signal, bytes, 0, length, clocks.wallNanos(), reading, result);
+        with.keepHashes(request.encoding().isRedacted());
+        with.recordTime(TimeUnit.MILLISECONDS.toNanos(request.recordMillis()));
+        with.tenant(request.caller().tenant());
+        with.judgeTimes(!shared.clockSuspect().getAsBoolean());
+        with.clockJump(shared.clocks().jumpNanos());
+        with.read(signal, bytes, 0, length, shared.clocks().wallNanos(), reading, result);
         return with.times();
     }
 
@@ -134,7 +120,7 @@ final class SizeLimitedReader {
                         "a row takes more than " + Columns.MAX_MESSAGE_BYTES + " bytes in columns");
             }
             result.backToMark();
-            read(new OtlpReader(smaller, key), signal, bytes, length, reading);
+            read(new OtlpReader(smaller, shared.key()), signal, bytes, length, reading);
         } while (!reading.fits());
     }
 }

@@ -1,11 +1,12 @@
 package io.openwit.gateway;
 
+import com.google.common.collect.ListMultimap;
+import com.google.common.collect.MultimapBuilder;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Metrics;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Remembers requests whose rows may be stored although their clients did not get a success, and whose rows only their
@@ -26,7 +27,8 @@ final class UnacknowledgedRequests {
 
     /// Requests whose name has not been taken over, by content. Equal requests are different events, so each has its
     /// own name.
-    private final Map<RequestName, ArrayDeque<Remembered>> byContent = new HashMap<>();
+    private final ListMultimap<RequestName, Remembered> byContent =
+            MultimapBuilder.hashKeys().linkedListValues().build();
 
     private volatile boolean empty = true;
 
@@ -43,7 +45,7 @@ final class UnacknowledgedRequests {
         forget(MAX_REQUESTS - 1);
         Remembered request = new Remembered(content, name, clocks.monotonicNanos());
         all.add(request);
-        byContent.computeIfAbsent(content, _ -> new ArrayDeque<>()).add(request);
+        byContent.put(content, request);
         report();
     }
 
@@ -56,16 +58,10 @@ final class UnacknowledgedRequests {
 
     private synchronized @Nullable RequestName takeOldest(RequestName content) {
         forget(MAX_REQUESTS);
-        ArrayDeque<Remembered> equal = byContent.get(content);
-        if (equal == null) {
-            return null;
-        }
-        Remembered oldest = equal.remove();
-        if (equal.isEmpty()) {
-            byContent.remove(content);
-        }
+        List<Remembered> equal = byContent.get(content);
+        RequestName name = equal.isEmpty() ? null : equal.removeFirst().name;
         report();
-        return oldest.name;
+        return name;
     }
 
     /// Removes old requests, and the oldest ones if there are more than `most`.
@@ -75,16 +71,12 @@ final class UnacknowledgedRequests {
                 oldest != null && (all.size() > most || now - oldest.sinceNanos > KEPT.toNanos());
                 oldest = all.peek()) {
             all.remove();
-            ArrayDeque<Remembered> equal = byContent.get(oldest.content);
+            List<Remembered> equal = byContent.get(oldest.content);
             // A request whose name was taken over stays in `all` until it is old, but is not in `byContent`.
-            if (equal != null && equal.peek() == oldest) {
-                equal.remove();
-                if (equal.isEmpty()) {
-                    byContent.remove(oldest.content);
-                }
+            if (!equal.isEmpty() && equal.getFirst() == oldest) {
+                equal.removeFirst();
             }
         }
-        report();
     }
 
     private void report() {

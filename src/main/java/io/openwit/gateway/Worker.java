@@ -1,8 +1,6 @@
 package io.openwit.gateway;
 
 import io.openwit.base.fairness.FairQueue;
-import io.openwit.base.model.Clocks;
-import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Refusal;
@@ -17,14 +15,9 @@ import io.openwit.base.telemetry.Account;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.SpanAttribute;
 import io.openwit.base.telemetry.Stage;
-import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.limits.ArrowMemory;
 import io.openwit.gateway.limits.BodyRefusedException;
-import io.openwit.gateway.limits.BufferPool;
-import io.openwit.gateway.limits.Permits;
 import io.openwit.gateway.limits.TranscodingMemory;
-import io.openwit.gateway.rules.SeenSchemas;
-import io.openwit.gateway.rules.TenantRules;
 import io.openwit.wire.columnar.RowOrdinals;
 import io.openwit.wire.otlp.RejectedRows;
 import io.openwit.wire.otlp.answer.BinaryData;
@@ -49,8 +42,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
@@ -72,13 +63,8 @@ final class Worker implements Stepper {
     private static final int REJECTED_SHARE = 8;
 
     private final long bufferBytes;
-    private final Supplier<Routes> routes;
-    private final Permits permits;
-    private final TenantRules rules;
-    private final SeenSchemas schemas;
-    private final Rejects rejects;
+    private final GatewayParts shared;
     private final RejectedRows rejectedRows;
-    private final Telemetry telemetry;
     private final Metrics metrics;
 
     /// Requests from any thread, on their way into [#waiting].
@@ -100,35 +86,18 @@ final class Worker implements Stepper {
     private final RowOrdinals ordinals = new RowOrdinals();
     private final OpenBatches open;
 
-    Worker(
-            GatewayConfig config,
-            Supplier<Routes> routes,
-            FingerprintKey key,
-            Permits permits,
-            BufferPool buffers,
-            NodeDelivery delivery,
-            Origins origins,
-            Clocks clocks,
-            BooleanSupplier clockSuspect,
-            TenantRules rules,
-            SeenSchemas schemas,
-            Rejects rejects,
-            Telemetry telemetry) {
+    Worker(GatewayParts shared, NodeDelivery delivery) {
+        this.shared = shared;
+        GatewayConfig config = shared.config();
         bufferBytes = config.keys().get(GatewaySettings.BUFFER_BYTES);
-        this.routes = routes;
-        this.permits = permits;
-        this.rules = rules;
-        this.schemas = schemas;
-        this.rejects = rejects;
-        this.telemetry = telemetry;
-        metrics = telemetry.metrics();
+        metrics = shared.telemetry().metrics();
         arrived = new MpscAtomicArrayQueue<>(
                 Math.clamp(config.keys().get(GatewaySettings.BUFFER_MESSAGES), 2, Gateway.MAX_QUEUE));
-        reader = new SizeLimitedReader(config.reader(), key, clocks, clockSuspect, result);
+        reader = new SizeLimitedReader(shared, result);
         rejectedRows = new RejectedRows(config.reader());
-        open = new OpenBatches(config, buffers, delivery, origins, clocks, telemetry);
-        transcodingMemory = new TranscodingMemory(permits, buffers);
-        arrowMemory = new ArrowMemory(permits);
+        open = new OpenBatches(shared, delivery);
+        transcodingMemory = new TranscodingMemory(shared.permits(), shared.buffers());
+        arrowMemory = new ArrowMemory(shared.permits());
         transcoded = new ByteSink(Math.min(config.maxRequestBytes(), ByteSink.MAX_BYTES), transcodingMemory);
     }
 
@@ -201,9 +170,9 @@ final class Worker implements Stepper {
     /// Reads a request and reports the outcome, whatever happens.
     private void read(PendingRequest pending) {
         ExportRequest request = pending.request();
-        Reading reading = new Reading(pending, routes.get(), open, ordinals, metrics);
+        Reading reading = new Reading(pending, shared.routes().get(), open, ordinals, metrics);
         Outcome outcome;
-        try (var timing = telemetry.begin(Stage.DECODE).in(request.trace())) {
+        try (var timing = shared.telemetry().begin(Stage.DECODE).in(request.trace())) {
             timing.with(SpanAttribute.TENANT, request.caller().tenant().value())
                     .with(SpanAttribute.BYTES, request.body().length());
             outcome = decode(request, reading);
@@ -307,10 +276,10 @@ final class Worker implements Stepper {
 
     private void applyRules(ExportRequest request) {
         TenantId tenant = request.caller().tenant();
-        RowRules ofTenant = rules.of(tenant, request.signal());
+        RowRules ofTenant = shared.rules().of(tenant, request.signal());
         RowRules applied = request.encoding().isLines() ? ofTenant.forLines() : ofTenant;
         lines.rules(applied);
-        reader.prepare(request, applied, schemas.counters(tenant, request.signal()));
+        reader.prepare(applied, shared.schemas().counters(tenant, request.signal()));
         rejectedRows.rules(applied, request.encoding().isRedacted());
     }
 
@@ -343,7 +312,7 @@ final class Worker implements Stepper {
     /// the request is answered. It can be larger than the request, if values are hashed or lines were transcoded.
     private void keepRejected(PendingRequest pending, byte[] bytes, int length) throws BodyRefusedException {
         ExportRequest request = pending.request();
-        int maxBytes = (int) Math.min(rejects.maxBytes(request), bufferBytes / REJECTED_SHARE);
+        int maxBytes = (int) Math.min(shared.rejects().maxBytes(request), bufferBytes / REJECTED_SHARE);
         if (maxBytes == 0) {
             return;
         }
@@ -363,7 +332,7 @@ final class Worker implements Stepper {
             rows.add(copied(result.rejected() - lines, reasons(), encoding, copy));
         }
         request.body().cover(rows.stream().mapToLong(each -> each.value().length).sum());
-        pending.rejects(() -> rejects.keep(request, rows));
+        pending.rejects(() -> shared.rejects().keep(request, rows));
     }
 
     /// The last copy of [#rejectedRows], with a reason that says if rows are missing from it.
@@ -395,7 +364,7 @@ final class Worker implements Stepper {
                     request, Refusal.TOO_LARGE, "the request and its protobuf are larger than the buffer for requests");
         }
         metrics.requestRefused(request.source(), request.caller().tenant(), "overload");
-        return permits.throttled("the buffer for requests is full");
+        return shared.permits().throttled("the buffer for requests is full");
     }
 
     /// Converts a request to protobuf in [#transcoded].

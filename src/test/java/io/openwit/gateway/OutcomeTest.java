@@ -78,7 +78,8 @@ class OutcomeTest {
                             "grpc"),
                             new RequestIdentity(
                                     RequestName.NONE, new UnacknowledgedRequests(at.clocks, at.telemetry.metrics())),
-                            false);
+                            false,
+                            _ -> {});
                     request.addPart();
                     request.addPart();
                     request.done(new Accepted(0, 0, 0, ""));

@@ -1,11 +1,13 @@
 package io.openwit.gateway.access;
 
+import io.openwit.base.keys.Settings;
 import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.gateway.access.Authentication.Known;
 import io.openwit.gateway.access.Authentication.Refused;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -18,15 +20,17 @@ public final class Authenticator {
 
     private static final Set<Signal> ALL_SIGNALS = Set.of(Signal.values());
     private final @Nullable Tokens tokens;
-    private final AccessHeaders headers;
+    private final String tokenHeader;
+    private final Optional<String> tenantHeader;
 
     /// The tenant that a client asks for, and the header in which it does so.
     private record Wanted(TenantId tenant, String header) {}
 
     /// @param tokens null if authentication is switched off
-    public Authenticator(@Nullable Tokens tokens, AccessHeaders headers) {
+    public Authenticator(@Nullable Tokens tokens, Settings keys) {
         this.tokens = tokens;
-        this.headers = headers;
+        tokenHeader = keys.get(AccessSettings.TOKEN_HEADER).toLowerCase(Locale.ROOT);
+        tenantHeader = keys.get(AccessSettings.TENANT_HEADER).map(name -> name.toLowerCase(Locale.ROOT));
     }
 
     /// @param signal null if the client has not named it yet
@@ -41,7 +45,7 @@ public final class Authenticator {
         if (known == null) {
             return new Known(new Caller(wanted == null ? TenantId.DEFAULT : wanted.tenant, "anonymous", ALL_SIGNALS));
         }
-        PresentedToken presented = PresentedToken.in(peer.header(), headers.token());
+        PresentedToken presented = PresentedToken.in(peer.header(), tokenHeader);
         Optional<Token> found = presented == null ? Optional.empty() : known.find(presented.text());
         if (found.isPresent()) {
             Token token = found.get();
@@ -64,10 +68,10 @@ public final class Authenticator {
     /// @throws IllegalArgumentException a name is invalid, or the two headers differ; the message has no value of them
     private @Nullable Wanted wanted(Peer peer) {
         Wanted own = named(peer.header().apply(TENANT_HEADER), "X-OpenWit-Tenant");
-        if (headers.tenant().isEmpty()) {
+        if (tenantHeader.isEmpty()) {
             return own;
         }
-        String header = headers.tenant().get();
+        String header = tenantHeader.get();
         Wanted further = named(peer.header().apply(header), header);
         // Neither header wins: a proxy that sets one of them must not be overruled by a client that sends the other.
         if (own != null && further != null && !own.tenant.equals(further.tenant)) {

@@ -2,12 +2,11 @@ package io.openwit.gateway.access;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
-import java.util.HexFormat;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -36,15 +35,11 @@ public record Token(String id, String sha256, TenantId tenant, Set<Signal> signa
 
     /// The 64 hexadecimal digits that identify a token in a tokens file.
     public static String sha256Of(String token) {
-        return HexFormat.of().formatHex(digest(token));
+        return digest(token).toString();
     }
 
-    static byte[] digest(String token) {
-        try {
-            return MessageDigest.getInstance("SHA-256").digest(token.getBytes(UTF_8));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
-        }
+    static HashCode digest(String token) {
+        return Hashing.sha256().hashString(token, UTF_8);
     }
 
     boolean expiredAt(Instant now) {

@@ -1,8 +1,9 @@
 package io.openwit.gateway.limits;
 
-import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 /// Reuses byte arrays. Their capacities are powers of two and the size of the largest request. Thread-safe.
 ///
@@ -10,9 +11,9 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class BufferPool {
     static final int FIRST_CAPACITY = 1 << 12;
 
-    private final int maxCapacity;
+    final int maxCapacity;
     private final long maxPooledBytes;
-    private final Deque<byte[]>[] free;
+    private final List<ConcurrentLinkedDeque<byte[]>> free;
     private final AtomicLong pooledBytes = new AtomicLong();
 
     /// @param maxCapacity capacity of the largest array
@@ -20,16 +21,7 @@ public final class BufferPool {
     public BufferPool(int maxCapacity, long maxPooledBytes) {
         this.maxCapacity = maxCapacity;
         this.maxPooledBytes = maxPooledBytes;
-        free = queues(indexOf(maxCapacity) + 1);
-    }
-
-    @SuppressWarnings({"unchecked", "rawtypes"}) // Java cannot create an array of a generic type
-    private static Deque<byte[]>[] queues(int count) {
-        Deque<byte[]>[] queues = new Deque[count];
-        for (int i = 0; i < count; i++) {
-            queues[i] = new ConcurrentLinkedDeque<>();
-        }
-        return queues;
+        free = Stream.generate(ConcurrentLinkedDeque<byte[]>::new).limit(indexOf(maxCapacity) + 1L).toList();
     }
 
     /// The capacity of the smallest array for this many bytes.
@@ -41,7 +33,7 @@ public final class BufferPool {
 
     /// The array that was returned last comes first, because it is most likely still in the processor's cache.
     byte[] take(int capacity) {
-        byte[] array = free[indexOf(capacity)].pollLast();
+        byte[] array = free.get(indexOf(capacity)).pollLast();
         if (array == null) {
             return new byte[capacity + RequestBody.SLACK_BYTES];
         }
@@ -63,7 +55,7 @@ public final class BufferPool {
             pooledBytes.addAndGet(-array.length);
             return;
         }
-        free[indexOf(array.length - RequestBody.SLACK_BYTES)].add(array);
+        free.get(indexOf(array.length - RequestBody.SLACK_BYTES)).add(array);
     }
 
     private static int indexOf(int bytes) {

@@ -36,15 +36,14 @@ final class QuotaBucket {
     /// How long the tenant has to wait; 0 if the bucket is not empty.
     synchronized long waitNanos() {
         fill();
-        return waitOf(content);
+        return content > 0 ? 0 : 1 + (long) ((1 - content) / perSecond * 1e9);
     }
 
     /// Takes an amount, if the bucket is not empty.
     ///
     /// @return 0, or how long the tenant has to wait because nothing was taken
     synchronized long take(long amount) {
-        fill();
-        long wait = waitOf(content);
+        long wait = waitNanos();
         if (wait == 0) {
             content -= amount;
         }
@@ -56,10 +55,6 @@ final class QuotaBucket {
     /// @param amount taken in addition; negative if too much was taken
     synchronized void correct(long amount) {
         content = Math.min(burst, content - amount);
-    }
-
-    private long waitOf(double present) {
-        return present > 0 ? 0 : 1 + (long) ((1 - present) / perSecond * 1e9);
     }
 
     private void fill() {

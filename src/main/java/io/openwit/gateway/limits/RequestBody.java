@@ -45,13 +45,7 @@ public final class RequestBody implements AutoCloseable {
 
     /// The caller has taken the permit for the request.
     public RequestBody(
-            Permits permits,
-            BufferPool pool,
-            Metrics metrics,
-            Clocks clocks,
-            TenantId tenant,
-            String source,
-            int maxBytes) {
+            Permits permits, BufferPool pool, Metrics metrics, Clocks clocks, TenantId tenant, String source) {
         this.clocks = clocks;
         beganNanos = clocks.monotonicNanos();
         this.permits = permits;
@@ -59,7 +53,7 @@ public final class RequestBody implements AutoCloseable {
         this.metrics = metrics;
         this.tenant = tenant;
         this.source = source;
-        this.maxBytes = maxBytes;
+        maxBytes = pool.maxCapacity;
     }
 
     /// Reserves room for an announced length, so that less is copied later. It reserves at most [#MAX_EXPECTED_BYTES],
@@ -178,11 +172,6 @@ public final class RequestBody implements AutoCloseable {
         return maxBytes;
     }
 
-    /// The tenant whose share of the memory the request uses.
-    public TenantId tenant() {
-        return tenant;
-    }
-
     public int length() {
         return length;
     }
@@ -273,10 +262,5 @@ public final class RequestBody implements AutoCloseable {
     private BodyRefusedException refused(String reason, Outcome outcome) {
         metrics.requestRefused(source, tenant, reason);
         return new BodyRefusedException(outcome);
-    }
-
-    @Override
-    public String toString() {
-        return "RequestBody[" + length + " bytes]" + (closed ? " closed" : "");
     }
 }

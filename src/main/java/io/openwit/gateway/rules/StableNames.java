@@ -2,13 +2,14 @@ package io.openwit.gateway.rules;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.collect.Maps;
+import com.google.common.io.Resources;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.Properties;
-import java.util.stream.Collectors;
 
 /// The attributes of OpenTelemetry's semantic conventions that have a stable successor with the same values. The
 /// resource file names its source.
@@ -22,15 +23,11 @@ public final class StableNames {
 
     private static Map<String, String> read() {
         Properties table = new Properties();
-        try (InputStream in = StableNames.class.getResourceAsStream(TABLE)) {
-            if (in == null) {
-                throw new IllegalStateException("resource is missing: " + TABLE);
-            }
+        try (InputStream in = Resources.getResource(StableNames.class, TABLE).openStream()) {
             table.load(new InputStreamReader(in, UTF_8));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return table.stringPropertyNames().stream()
-                .collect(Collectors.toUnmodifiableMap(old -> old, table::getProperty));
+        return Maps.fromProperties(table);
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.keys.Settings;
 import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -25,7 +26,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.EnumSet;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests access: tokens, the tokens file, and the headers of requests.
 class TokensTest {
-    private static final AccessHeaders HEADERS = new AccessHeaders(DoorKeys.of());
+    private static final Settings HEADERS = DoorKeys.of();
 
     private static final TenantId ACME = new TenantId("acme");
     private static final Duration CHECK = Duration.ofNanos(ReloadedFiles.CHECK_NANOS);
@@ -165,7 +165,7 @@ class TokensTest {
 
     @Test
     void onlyAnExplicitEmptyListRevokesTheLastToken() throws Exception {
-        String sha256 = HexFormat.of().formatHex(Token.digest("secret-1"));
+        String sha256 = Token.sha256Of("secret-1");
         Files.writeString(file, "tokens: [{id: web-1, sha256: \"" + sha256 + "\", tenant: acme}]");
         TokenFile tokens = TokenFile.open(file, clocks, telemetry);
         for (String unfinished : List.of("", "tokens:\n", "# tokens: []\n", "quotas: {}\n")) {
@@ -277,7 +277,7 @@ class TokensTest {
 
     @Test
     void aFurtherHeaderNamesTheTenantByTheSameRules() throws Exception {
-        AccessHeaders headers = new AccessHeaders("X-Auth-Token", Optional.of("X-Scope-OrgID"));
+        Settings headers = HEADERS.with(AccessSettings.TENANT_HEADER, Optional.of("X-Scope-OrgID"), "test");
         Authenticator open = new Authenticator(null, headers);
         Authenticator closed = new Authenticator(open("web-1 secret-1 acme"), headers);
 

@@ -50,12 +50,12 @@ public class QuotaBenchmark {
     public boolean checkRequest() {
         TenantUse use = quotas.of(ACME);
         boolean counted = use != null && connection.count(use);
-        boolean refused = quotas.refuse(ACME, "grpc") != null;
+        boolean refused = use != null && use.refuse("grpc") != null;
         if (use == null || refused) {
             throw new IllegalStateException("the quota is reached");
         }
         long rows = use.expectedRows(BYTES);
-        boolean taken = quotas.take(ACME, use, BYTES, rows, "grpc") == null;
+        boolean taken = use.take(BYTES, rows, "grpc") == null;
         use.decoded(BYTES, rows, ROWS);
         return counted && taken;
     }

@@ -1,0 +1,19 @@
+package io.openwit.gateway;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FingerprintKey;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.gateway.limits.BufferPool;
+import io.openwit.gateway.limits.Permits;
+import io.openwit.gateway.rules.SeenSchemas;
+import io.openwit.gateway.rules.TenantRules;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/// What the workers of one gateway share. Each part is thread-safe; the constructor of [Gateway] describes them.
+///
+/// @param buffers memory for requests and sealed batches
+record GatewayParts(
+        GatewayConfig config, Supplier<Routes> routes, FingerprintKey key, Clocks clocks, BooleanSupplier clockSuspect,
+        TenantRules rules, Rejects rejects, Telemetry telemetry, Permits permits, BufferPool buffers, Origins origins,
+        SeenSchemas schemas) {}
