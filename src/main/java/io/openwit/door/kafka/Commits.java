@@ -59,13 +59,11 @@ final class Commits {
     void tell(Collection<PartitionWork> works, boolean wait) throws KafkaFailure {
         Map<PartitionWork, Progress> together = new HashMap<>();
         int chars = 0;
-        boolean isNews = false;
         for (PartitionWork work : works) {
             Progress progress = brief ? work.progress().alone() : work.progress();
             if (progress.equals(work.committed())) {
                 continue;
             }
-            isNews = true;
             int its = PARTITION_CHARS + progress.behind().length();
             if (chars + its > MAX_CHARS) {
                 commit(together, wait);
@@ -75,7 +73,7 @@ final class Commits {
             together.put(work, progress);
             chars += its;
         }
-        if (isNews) {
+        if (!together.isEmpty()) {
             commit(together, wait);
         } else if (!wait) {
             answered(); // the partitions of the awaited commit have been revoked

@@ -183,7 +183,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     /// Whether a partition is paused, so that its records wait in Kafka.
     private boolean isHeldBack() {
-        return partitions.all().stream().anyMatch(work -> partitions.findReading(work.partition()) == null);
+        return partitions.all().stream().anyMatch(PartitionWork::paused);
     }
 
     private void showStatus(long now) {
@@ -303,9 +303,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     }
 
     private void hearAnswers() {
-        for (var answer = underWay.nextAnswer(); answer != null; answer = underWay.nextAnswer()) {
-            hear(answer.work(), answer.offset(), answer.outcome());
-        }
+        underWay.takeAnswers(answer -> hear(answer.work(), answer.offset(), answer.outcome()));
     }
 
     private void hear(PartitionWork work, long offset, Outcome outcome) {

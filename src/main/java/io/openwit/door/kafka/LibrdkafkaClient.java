@@ -80,7 +80,7 @@ final class LibrdkafkaClient implements KafkaClient {
             client = open(properties, arena);
             int error = (int) library.pollConsumer.call(client);
             check(error, "rd_kafka_poll_set_consumer");
-            try (PartitionList list = new PartitionList(library, List.of(new Partition(subscription, -1)), Map.of())) {
+            try (PartitionList list = list(List.of(new Partition(subscription, -1)), Librdkafka.OFFSET_INVALID)) {
                 check((int) library.subscribe.call(client, list.handle), "subscribe to " + subscription);
             }
         } catch (KafkaFailure | RuntimeException | Error e) {
@@ -151,7 +151,7 @@ final class LibrdkafkaClient implements KafkaClient {
                 refusal = "";
                 // Acknowledges the rebalance with an empty list. [#resume] takes each partition when its offset is
                 // known: some partitions that were taken at once and moved by a seek brought no records.
-                take(List.of(), Map.of());
+                take(List.of(), Librdkafka.OFFSET_INVALID);
                 if (to != null) {
                     theirs.forEach(to::assigned);
                 }
@@ -294,7 +294,7 @@ final class LibrdkafkaClient implements KafkaClient {
         if (!taken.contains(partition)) {
             return;
         }
-        try (PartitionList list = list(List.of(partition), Map.of())) {
+        try (PartitionList list = list(List.of(partition), Librdkafka.OFFSET_INVALID)) {
             // It fails only if the group has taken the partition away.
             library.pause.call(client, list.handle);
         }
@@ -303,10 +303,10 @@ final class LibrdkafkaClient implements KafkaClient {
     @Override
     public void resume(Partition partition, long offset) throws KafkaFailure {
         if (!taken.contains(partition)) {
-            take(List.of(partition), Map.of(partition, offset));
+            take(List.of(partition), offset);
             return;
         }
-        try (PartitionList list = list(List.of(partition), Map.of(partition, offset))) {
+        try (PartitionList list = list(List.of(partition), offset)) {
             // The seek comes last, as a resume goes back to where the partition was paused.
             check((int) library.resume.call(client, list.handle), "resume " + partition);
             int limit = library.seekLimit(ANSWER_LIMIT_MILLIS);
@@ -317,7 +317,7 @@ final class LibrdkafkaClient implements KafkaClient {
 
     @Override
     public void commit(Map<Partition, Progress> progress, boolean wait) throws KafkaFailure {
-        try (PartitionList list = new PartitionList(library, progress)) {
+        try (PartitionList list = new PartitionList(library, progress.keySet(), progress::get)) {
             check((int) library.commit.call(client, list.handle, wait ? 0 : 1), "commit");
         }
     }
@@ -377,8 +377,7 @@ final class LibrdkafkaClient implements KafkaClient {
         if (partitions.isEmpty()) {
             return List.of();
         }
-        Map<Partition, Long> offsets = partitions.stream().collect(Collectors.toMap(each -> each, _ -> offset));
-        try (PartitionList list = list(partitions, offsets)) {
+        try (PartitionList list = list(partitions, offset)) {
             check((int) question.call(client, list.handle, ANSWER_LIMIT_MILLIS), what + " of " + partitions);
             List<Element> answers = list.elements();
             for (Element element : answers) {
@@ -467,9 +466,9 @@ final class LibrdkafkaClient implements KafkaClient {
         }
     }
 
-    /// Begins to read partitions, each from its offset.
-    private void take(List<Partition> partitions, Map<Partition, Long> offsets) throws KafkaFailure {
-        try (PartitionList list = list(partitions, offsets)) {
+    /// Begins to read partitions, from this offset.
+    private void take(List<Partition> partitions, long offset) throws KafkaFailure {
+        try (PartitionList list = list(partitions, offset)) {
             check((MemorySegment) library.assignMore.call(client, list.handle));
             taken.addAll(partitions);
         }
@@ -477,7 +476,7 @@ final class LibrdkafkaClient implements KafkaClient {
 
     /// Stops reading partitions.
     private void leave(List<Partition> partitions) throws KafkaFailure {
-        try (PartitionList list = list(partitions, Map.of())) {
+        try (PartitionList list = list(partitions, Librdkafka.OFFSET_INVALID)) {
             partitions.forEach(taken::remove);
             partitions.forEach(troubled::remove);
             // Otherwise the library would keep the partition paused when the group assigns it again.
@@ -486,8 +485,8 @@ final class LibrdkafkaClient implements KafkaClient {
         }
     }
 
-    private PartitionList list(Collection<Partition> partitions, Map<Partition, Long> offsets) {
-        return new PartitionList(library, partitions, offsets);
+    private PartitionList list(Collection<Partition> partitions, long offset) {
+        return new PartitionList(library, partitions, offset);
     }
 
     // --- errors

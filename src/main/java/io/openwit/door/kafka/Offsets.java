@@ -1,6 +1,10 @@
 package io.openwit.door.kafka;
 
 import java.util.BitSet;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /// The state of the records of one partition. Records are settled in any order, but the committed offset moves only up
 /// to the first one that is not settled. Offsets may have gaps, left by compaction and transactions. Not thread-safe.
@@ -18,175 +22,114 @@ final class Offsets {
         SETTLED
     }
 
-    /// A ring of the offsets from the first unsettled record to the last record that came.
-    private long[] offsets = new long[16];
-
-    private State[] states = new State[16];
-    private int first;
-    private int count;
+    /// The records that have come and are not settled, by their offsets.
+    private final NavigableMap<Long, State> open = new TreeMap<>();
 
     /// The offset after the last record that came.
     private long end;
 
-    /// The offset from which [#known] counts. The records in [#known] were settled before the partition was assigned.
-    /// Those from [#end] on still count as settled.
-    private final long knownFrom;
+    /// The first offset of [#open], or [#end] if no record is open.
+    private long next;
 
-    private final BitSet known;
+    /// The settled records as distances from [#next]. Those from [#end] on were settled before the partition was
+    /// assigned.
+    private BitSet settled;
 
-    /// @param begin first offset to read
+    /// @param begin first offset to read; not before the offset of `known`
     /// @param known progress of the group when the partition was assigned
     Offsets(long begin, Progress known) {
         end = begin;
-        knownFrom = known.next();
-        this.known = known.settled();
-        passKnown();
-    }
-
-    /// If no record is open, skips the next records that are known to be settled.
-    private void passKnown() {
-        int distance = nextKnown(end);
-        if (count == 0 && distance >= 0 && distance == end - knownFrom) {
-            end = knownFrom + known.nextClearBit(distance);
-        }
+        next = known.next();
+        settled = known.settled();
+        advance();
     }
 
     /// The offset to commit. All records before it are settled.
     long next() {
-        return count == 0 ? end : offsets[first];
+        return next;
     }
 
     /// The offset to read next: the first record that has to be read again, or the one after the last.
     long toRead() {
-        for (int i = 0; i < count; i++) {
-            State state = states[at(i)];
-            if (state == State.WAITING || state == State.REFUSED) {
-                return offsets[at(i)];
-            }
-        }
-        return end;
+        return toReadAgain(open).findFirst().orElse(end);
     }
 
     /// Whether a record that came is not settled yet.
     boolean isOpen() {
-        return count > 0;
+        return !open.isEmpty();
     }
 
     /// Whether a record is so far behind the first unsettled one that a commit could not tell that it is settled.
     boolean isTooFar(long offset) {
-        return count > 0 && offset - next() >= Progress.MAX_BEHIND;
+        return isOpen() && offset - next >= Progress.MAX_BEHIND;
     }
 
     /// The progress to commit.
     Progress progress() {
-        BitSet settled = new BitSet();
-        for (int i = 0; i < count; i++) {
-            if (states[at(i)] == State.SETTLED) {
-                settled.set((int) (offsets[at(i)] - next()));
-            }
-        }
-        for (int i = nextKnown(end); i >= 0; i = known.nextSetBit(i + 1)) {
-            settled.set((int) (knownFrom + i - next()));
-        }
-        return Progress.of(next(), settled);
+        return Progress.of(next, settled);
     }
 
     /// Notes that a record has come, for the first time or again.
     void came(long offset) {
-        if (offset >= end && nextKnown(offset) == offset - knownFrom) {
+        if (offset >= end && isMarked(offset)) {
             set(offset, State.SETTLED);
         }
     }
 
-    /// @return index in [#known] of the first settled record from `offset` on; negative if there is none
-    private int nextKnown(long offset) {
-        return known.nextSetBit(Math.clamp(offset - knownFrom, 0, Integer.MAX_VALUE));
-    }
-
     State stateOf(long offset) {
-        if (offset >= end) {
-            return State.NEW;
-        }
-        int index = find(offset);
-        return index < 0 ? State.SETTLED : states[at(index)];
+        return offset >= end ? State.NEW : open.getOrDefault(offset, State.SETTLED);
     }
 
     /// Sets the state of a record. A new record is added after all others.
     void set(long offset, State state) {
-        if (offset >= end) {
-            add(offset);
-        }
-        int index = find(offset);
-        if (index < 0) {
+        if (offset < end && !open.containsKey(offset) && !isMarked(offset)) {
             throw new IllegalArgumentException("offset " + offset + " is settled, or never came");
         }
-        states[at(index)] = state;
-        dropSettled();
+        end = Math.max(end, offset + 1);
+        if (state == State.SETTLED) {
+            open.remove(offset);
+        } else {
+            open.put(offset, state);
+        }
+        advance();
+        if (offset >= next) {
+            settled.set(Math.toIntExact(offset - next), state == State.SETTLED);
+        }
     }
 
     /// Skips the offsets between `from` and `to`, because they have no records. A record there that had to be read
     /// again counts as settled.
     void pass(long from, long to) {
-        int index = find(from);
-        for (int i = index < 0 ? -1 - index : index; i < count && offsets[at(i)] < to; i++) {
-            if (states[at(i)] == State.WAITING || states[at(i)] == State.REFUSED) {
-                states[at(i)] = State.SETTLED;
-            }
+        toReadAgain(open.subMap(from, Math.max(from, to))).toList().forEach(offset -> set(offset, State.SETTLED));
+        if (to > end) {
+            settled.clear(index(end), index(to));
+            end = to;
         }
-        end = Math.max(end, to);
-        dropSettled();
+        advance();
     }
 
-    private void dropSettled() {
-        while (count > 0 && states[first] == State.SETTLED) {
-            first = first + 1 & offsets.length - 1;
-            count--;
-        }
-        passKnown();
+    private static Stream<Long> toReadAgain(Map<Long, State> records) {
+        return records.entrySet().stream().filter(each -> each.getValue() != State.UNDER_WAY).map(Map.Entry::getKey);
     }
 
-    private void add(long offset) {
-        if (count == offsets.length) {
-            grow();
-        }
-        offsets[at(count)] = offset;
-        states[at(count)] = State.NEW;
-        count++;
-        end = offset + 1;
+    private boolean isMarked(long offset) {
+        return offset >= next && settled.get(index(offset));
     }
 
-    private void grow() {
-        long[] largerOffsets = new long[2 * count];
-        State[] largerStates = new State[2 * count];
-        for (int i = 0; i < count; i++) {
-            largerOffsets[i] = offsets[at(i)];
-            largerStates[i] = states[at(i)];
-        }
-        offsets = largerOffsets;
-        states = largerStates;
-        first = 0;
+    /// The place of an offset in [#settled]; at most the length of that set.
+    private int index(long offset) {
+        return Math.clamp(offset - next, 0, settled.length());
     }
 
-    private int at(int index) {
-        return first + index & offsets.length - 1;
-    }
-
-    /// @return index counted from [#first]; if the offset is missing, -1 minus the index of the next one
-    private int find(long offset) {
-        int low = 0;
-        int high = count - 1;
-        while (low <= high) {
-            int middle = low + high >>> 1;
-            long found = offsets[at(middle)];
-            if (found == offset) {
-                return middle;
-            }
-            if (found < offset) {
-                low = middle + 1;
-            } else {
-                high = middle - 1;
-            }
+    /// Moves [#next] to the first record that is not settled.
+    private void advance() {
+        while (open.isEmpty() && isMarked(end)) {
+            end++;
         }
-        return -1 - low;
+        long first = open.isEmpty() ? end : open.firstKey();
+        if (first != next && !settled.isEmpty()) {
+            settled = settled.get(index(first), settled.length());
+        }
+        next = first;
     }
 }

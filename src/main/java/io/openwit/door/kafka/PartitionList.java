@@ -10,7 +10,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /// Partitions in librdkafka's memory, each with an offset, and with a text if it is committed. Most functions of the
@@ -30,36 +30,27 @@ final class PartitionList implements AutoCloseable {
         }
     }
 
-    /// @param offsets of the partitions; a partition without one gets [Librdkafka#OFFSET_INVALID]
-    PartitionList(Librdkafka library, Collection<Partition> partitions, Map<Partition, Long> offsets) {
-        this(library, partitions.size());
-        partitions.forEach(partition -> add(partition, offsets.getOrDefault(partition, Librdkafka.OFFSET_INVALID)));
+    /// A list in which all partitions have this offset.
+    PartitionList(Librdkafka library, Collection<Partition> partitions, long offset) {
+        this(library, partitions, _ -> new Progress(offset, ""));
     }
 
-    /// Makes a list of the progress to commit.
-    PartitionList(Librdkafka library, Map<Partition, Progress> progress) {
-        this(library, progress.size());
-        progress.forEach((partition, its) -> {
-            MemorySegment element = add(partition, its.next());
-            MemorySegment text = MemorySegment.ofArray(its.behind().getBytes(US_ASCII));
-            element.set(ADDRESS, Librdkafka.ELEMENT_METADATA, copy(text));
-            element.set(JAVA_LONG, Librdkafka.ELEMENT_METADATA_BYTES, text.byteSize());
-        });
-    }
-
-    private PartitionList(Librdkafka library, int size) {
+    PartitionList(Librdkafka library, Collection<Partition> partitions, Function<Partition, Progress> progress) {
         this.library = library;
-        handle = (MemorySegment) library.newList.call(size);
+        handle = (MemorySegment) library.newList.call(partitions.size());
+        partitions.forEach(partition -> add(partition, progress.apply(partition)));
     }
 
-    private MemorySegment add(Partition partition, long offset) {
+    private void add(Partition partition, Progress progress) {
         try (Arena call = Arena.ofConfined()) {
             MemorySegment element = Librdkafka.at(
                     (MemorySegment) library.addToList.call(
                             handle, call.allocateFrom(partition.topic()), partition.number()),
                     Librdkafka.ELEMENT_BYTES);
-            element.set(JAVA_LONG, Librdkafka.ELEMENT_OFFSET, offset);
-            return element;
+            MemorySegment text = MemorySegment.ofArray(progress.behind().getBytes(US_ASCII));
+            element.set(JAVA_LONG, Librdkafka.ELEMENT_OFFSET, progress.next());
+            element.set(ADDRESS, Librdkafka.ELEMENT_METADATA, copy(text));
+            element.set(JAVA_LONG, Librdkafka.ELEMENT_METADATA_BYTES, text.byteSize());
         }
     }
 

@@ -260,11 +260,6 @@ final class PartitionWork {
         end = seen;
     }
 
-    /// The end of the partition, as last seen; 0 if it is unknown.
-    long end() {
-        return end;
-    }
-
     /// The range from the first to the last unsettled record, up to the end that was last seen.
     Optional<Range> unread() {
         return next() < end ? Optional.of(new Range(next(), progress().lastOpen(end) + 1)) : Optional.empty();

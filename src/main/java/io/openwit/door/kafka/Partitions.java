@@ -4,7 +4,6 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -177,8 +176,6 @@ final class Partitions {
     }
 
     List<PartitionStatus> statuses() {
-        List<PartitionStatus> statuses = new ArrayList<>();
-        works.values().forEach(work -> statuses.add(work.status(client.end(work.partition()))));
-        return statuses;
+        return works.values().stream().map(work -> work.status(client.end(work.partition()))).toList();
     }
 }

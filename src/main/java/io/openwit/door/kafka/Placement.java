@@ -7,7 +7,6 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.door.kafka.KafkaClient.Range;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -216,14 +215,10 @@ final class Placement {
     /// The partitions of the next lookup.
     private List<Partition> due() {
         long now = clocks.monotonicNanos();
-        List<Partition> due = new ArrayList<>();
-        for (Partition partition : unplaced.keySet()) {
-            Retry retry = retries.get(partition);
-            if (due.size() < together && (retry == null || now - retry.nanos >= 0)) {
-                due.add(partition);
-            }
-        }
-        return due;
+        return unplaced.keySet().stream()
+                .filter(each -> !(retries.get(each) instanceof Retry retry) || now - retry.nanos >= 0)
+                .limit(together)
+                .toList();
     }
 
     /// The first failure may be no more than a rebalance. The pause grows with each further one.

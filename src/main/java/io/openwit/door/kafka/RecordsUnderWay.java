@@ -6,13 +6,13 @@ import io.openwit.gateway.Gateway;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
 
 /// The records that the gateway has not answered yet. Their bytes are limited, so that the other doors keep their part
 /// of the buffer. One half of the limit is split evenly among the partitions. If slow partitions fill the other half,
 /// the rest can go on.
 ///
-/// Owned by the thread that polls Kafka. The gateway answers on its own threads, and [#nextAnswer] hands the answers
+/// Owned by the thread that polls Kafka. The gateway answers on its own threads, and [#takeAnswers] hands the answers
 /// over.
 final class RecordsUnderWay {
     private final Gateway gateway;
@@ -45,16 +45,13 @@ final class RecordsUnderWay {
         });
     }
 
-    /// @return null if there is no answer at the moment
-    @Nullable
-    Answer nextAnswer() {
-        Answer answer = answers.poll();
-        if (answer != null) {
+    void takeAnswers(Consumer<Answer> to) {
+        for (Answer answer = answers.poll(); answer != null; answer = answers.poll()) {
             answer.work.addBytesUnderWay(-answer.bytes);
             bytes -= answer.bytes;
             records--;
+            to.accept(answer);
         }
-        return answer;
     }
 
     boolean isEmpty() {

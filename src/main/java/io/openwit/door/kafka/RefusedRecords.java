@@ -6,7 +6,6 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.Gateway;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -16,6 +15,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -51,7 +52,7 @@ final class RefusedRecords {
     private record Waiting(PartitionWork work, long offset, String reason, InputLetter letter) {}
 
     /// @param kept indexes in `records` of those that there was room for; completes when they are forced
-    private record Write(List<Waiting> records, CompletableFuture<BitSet> kept) {}
+    private record Write(List<Waiting> records, Future<BitSet> kept) {}
 
     RefusedRecords(
             Partitions partitions,
@@ -135,25 +136,19 @@ final class RefusedRecords {
     }
 
     private Write begin(List<Waiting> records) {
-        CompletableFuture<BitSet> kept = new CompletableFuture<>();
         List<InputLetter> written = records.stream().map(Waiting::letter).toList();
+        FutureTask<BitSet> kept = new FutureTask<>(() -> letters.keep(written, true));
         try {
-            virtualThreads.execute(() -> {
-                try {
-                    kept.complete(letters.keep(written, true));
-                } catch (IOException | RuntimeException | Error e) {
-                    kept.completeExceptionally(e);
-                }
-            });
+            virtualThreads.execute(kept);
+            return new Write(records, kept);
         } catch (RejectedExecutionException e) {
-            kept.completeExceptionally(e); // the node is stopping
+            return new Write(records, CompletableFuture.failedFuture(e)); // the node is stopping
         }
-        return new Write(records, kept);
     }
 
     private void settle(Write done) {
-        boolean failed = done.kept.isCompletedExceptionally();
-        BitSet kept = failed ? new BitSet() : done.kept.join();
+        boolean failed = done.kept.state() == Future.State.FAILED;
+        BitSet kept = failed ? new BitSet() : done.kept.resultNow();
         String trouble = failed
                 ? "dead letters cannot be written, so partitions wait: " + done.kept.exceptionNow()
                 : "there is no room for dead letters, so partitions wait: raise deadletter.max_bytes, or redrive some"
