@@ -13,7 +13,7 @@ import java.util.zip.Inflater;
 /// damaged there, it would accept a part of the body.
 ///
 /// Source: RFC 1952.
-final class GzipInput extends InputStream {
+final class GzipInput extends BlockInput {
     private static final int BUFFER_BYTES = 1 << 14;
     private static final int MAGIC_1 = 0x1F;
     private static final int MAGIC_2 = 0x8B;
@@ -28,7 +28,6 @@ final class GzipInput extends InputStream {
     private final Inflater inflater = new Inflater(true);
     private final CRC32 checksum = new CRC32();
     private final byte[] buffer = new byte[BUFFER_BYTES];
-    private final byte[] single = new byte[1];
 
     /// Position of the unread bytes in [#buffer]. The inflater reads them in place.
     private int at;
@@ -40,11 +39,6 @@ final class GzipInput extends InputStream {
 
     GzipInput(InputStream in) {
         this.in = in;
-    }
-
-    @Override
-    public int read() throws IOException {
-        return read(single, 0, 1) < 0 ? -1 : single[0] & 0xFF;
     }
 
     @Override

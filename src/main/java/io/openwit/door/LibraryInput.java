@@ -7,11 +7,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Decompresses with the stream of a library, and turns its exceptions into [CorruptBodyException]. Exceptions of the
 /// body's own stream pass through. Not thread-safe.
-final class LibraryInput extends InputStream {
+final class LibraryInput extends BlockInput {
     private final Body body;
     private final String format;
     private final Library library;
-    private final byte[] single = new byte[1];
     private @Nullable InputStream plain;
 
     /// Opens the stream of a library. It may read from the body at once.
@@ -50,11 +49,6 @@ final class LibraryInput extends InputStream {
         body = new Body(in);
         this.format = format;
         this.library = library;
-    }
-
-    @Override
-    public int read() throws IOException {
-        return read(single, 0, 1) < 0 ? -1 : single[0] & 0xFF;
     }
 
     @Override

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Design note: that call only ever accepts a body. In every other case (several members, a wrong length, damage) the
 /// stream of the compression reads the body from its start, so that one class decides on refusals and their messages.
-final class WholeInput extends InputStream {
+final class WholeInput extends BlockInput {
     private final Compression compression;
     private final byte[] packed;
     private final int length;
@@ -46,26 +46,17 @@ final class WholeInput extends InputStream {
     }
 
     @Override
-    public int read() throws IOException {
-        return rest().read();
-    }
-
-    @Override
     public int read(byte[] out, int offset, int count) throws IOException {
-        int needed = available();
-        int written = needed > 0 && needed <= count ? step.decompress(packed, length, out, offset, needed) : 0;
-        if (written == 0) {
-            return rest().read(out, offset, count);
-        }
-        rest = nullInputStream();
-        return written;
-    }
-
-    private InputStream rest() throws IOException {
         if (rest == null) {
+            boolean fits = neededBytes > 0 && neededBytes <= count;
+            int written = fits ? step.decompress(packed, length, out, offset, neededBytes) : 0;
+            if (written > 0) {
+                rest = nullInputStream();
+                return written;
+            }
             rest = compression.decompress(new ByteArrayInputStream(packed, 0, length));
         }
-        return rest;
+        return rest.read(out, offset, count);
     }
 
     @Override

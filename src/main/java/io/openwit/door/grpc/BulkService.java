@@ -17,13 +17,14 @@ import io.openwit.gateway.Gateway;
 import io.openwit.gateway.access.Authentication;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.access.Peer;
+import io.openwit.wire.bulk.Marshalling;
+import io.openwit.wire.bulk.MessageBytes;
 import io.openwit.wire.otlp.answer.OtlpAnswers;
 import io.openwit.wire.otlp.answer.RpcStatus;
 import java.io.InputStream;
-import java.util.Objects;
+import java.nio.ByteBuffer;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import org.jspecify.annotations.Nullable;
 
 /// The bulk service for custom exporters, `openwit.bulk.v1.Bulk/Append`. `bulk.proto` documents its messages.
 /// Thread-safe; each stream has its own listener.
@@ -34,20 +35,20 @@ final class BulkService implements ServerCallHandler<InputStream, byte[]> {
     private static final Status STOPPING = Status.UNAVAILABLE.withDescription("the server is stopping");
 
     private final Gateway gateway;
-    private final int maxMessageBytes;
     private final DoorRefusals refusals;
     private final Set<ExporterStream> streams = ConcurrentHashMap.newKeySet();
     private volatile boolean stopping;
 
-    /// @param maxMessageBytes of one request after decompression by gRPC
-    BulkService(Gateway gateway, int maxMessageBytes, DoorRefusals refusals) {
+    BulkService(Gateway gateway, DoorRefusals refusals) {
         this.gateway = gateway;
-        this.maxMessageBytes = maxMessageBytes;
         this.refusals = refusals;
     }
 
     ServerServiceDefinition definition() {
-        MethodDescriptor<InputStream, byte[]> append = MethodDescriptor.newBuilder(RawBytes.REQUEST, RawBytes.RESPONSE)
+        // A request is gRPC's own stream over its buffers, which is open only while `onMessage` runs.
+        Marshalling<InputStream> requests = new Marshalling<>(stream -> stream, stream -> stream);
+        Marshalling<byte[]> responses = Marshalling.sending(bytes -> new MessageBytes(ByteBuffer.wrap(bytes)));
+        MethodDescriptor<InputStream, byte[]> append = MethodDescriptor.newBuilder(requests, responses)
                 .setFullMethodName(GrpcMethod.APPEND_ROWS.fullName())
                 .setType(MethodType.BIDI_STREAMING)
                 .build();
@@ -60,7 +61,7 @@ final class BulkService implements ServerCallHandler<InputStream, byte[]> {
                 SOURCE,
                 String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)),
                 ServerTls.clientName(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)),
-                name -> header(headers, name));
+                name -> headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER)));
         try {
             // This trace is sent only if the client is refused. Each request of an open stream has its own.
             RequestTrace trace = gateway.trace(SOURCE, peer.header());
@@ -69,7 +70,7 @@ final class BulkService implements ServerCallHandler<InputStream, byte[]> {
                     Throttled overQuota =
                             gateway.count(known.caller(), () -> GrpcConnection.of(call), SOURCE);
                     yield overQuota == null
-                            ? open(call, headers, peer, known.caller())
+                            ? open(call, peer, known.caller())
                             : refuse(call, OtlpAnswers.status(overQuota));
                 }
                 case Authentication.Refused refused -> {
@@ -82,29 +83,14 @@ final class BulkService implements ServerCallHandler<InputStream, byte[]> {
         }
     }
 
-    private static @Nullable String header(Metadata headers, String name) {
-        return headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER));
-    }
-
     private static ServerCall.Listener<InputStream> refuse(ServerCall<InputStream, byte[]> call, RpcStatus refusal) {
         call.close(GrpcStatuses.status(refusal), GrpcStatuses.trailers(refusal));
         return new ServerCall.Listener<>() {};
     }
 
-    private ExporterStream open(ServerCall<InputStream, byte[]> call, Metadata headers, Peer peer, Caller caller) {
-        Reception reception = Reception.current();
-        ExporterStream stream = new ExporterStream(
-                call,
-                gateway,
-                peer,
-                caller,
-                Objects.requireNonNullElse(header(headers, OtlpGrpcServer.IDEMPOTENCY_KEY), ""),
-                maxMessageBytes,
-                reception,
-                refusals,
-                streams::remove);
-        reception.belongsTo(caller.tenant());
-        reception.onExcess(stream);
+    private ExporterStream open(ServerCall<InputStream, byte[]> call, Peer peer, Caller caller) {
+        ExporterStream stream =
+                new ExporterStream(call, gateway, peer, caller, Reception.current(), refusals, streams::remove);
         streams.add(stream);
         stream.begin();
         if (stopping) {

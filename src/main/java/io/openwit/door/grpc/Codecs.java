@@ -4,6 +4,7 @@ import io.grpc.Codec;
 import io.grpc.Decompressor;
 import io.grpc.DecompressorRegistry;
 import io.grpc.KnownLength;
+import io.openwit.door.BlockInput;
 import io.openwit.door.Compression;
 import io.openwit.gateway.limits.BufferPool;
 import java.io.IOException;
@@ -70,11 +71,10 @@ final class Codecs {
         }
     }
 
-    private static final class Limited extends InputStream {
+    private static final class Limited extends BlockInput {
         private final InputStream in;
         private final int maxBytes;
         private final Runnable release;
-        private final byte[] single = new byte[1];
         private long bytesRead;
         private boolean closed;
 
@@ -89,11 +89,6 @@ final class Codecs {
         public int available() throws IOException {
             int claimed = in.available();
             return claimed <= maxBytes ? claimed : 0;
-        }
-
-        @Override
-        public int read() throws IOException {
-            return read(single, 0, 1) < 0 ? -1 : single[0] & 0xFF;
         }
 
         @Override

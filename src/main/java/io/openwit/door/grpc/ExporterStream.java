@@ -28,6 +28,7 @@ import io.openwit.wire.otlp.answer.OtlpAnswers;
 import io.openwit.wire.otlp.answer.RpcStatus;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -40,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// gRPC calls the methods of the listener one after the other, each on a virtual thread. The gateway's threads send the
 /// answers. The methods of [Reception.Excess] run on the connection's thread.
-final class ExporterStream extends ServerCall.Listener<InputStream> implements Reception.Excess {
+final class ExporterStream extends AnsweredStream<InputStream, byte[]> implements Reception.Excess {
     /// While requests with this many bytes have no answer, the next one is not read. The permits of the gateway limit
     /// the requests of all streams together.
     static final long MAX_BYTES_IN_FLIGHT = 16 << 20;
@@ -56,11 +57,9 @@ final class ExporterStream extends ServerCall.Listener<InputStream> implements R
     private static final Status REVOKED = Status.UNAUTHENTICATED.withDescription(
             "the token of this stream has expired or was removed; open a new stream with a valid one");
 
-    private final AnsweredStream<byte[]> answers;
     private final Gateway gateway;
     private final Peer peer;
     private final String streamKey;
-    private final int maxMessageBytes;
     private final Reception reception;
     private final DoorRefusals refusals;
     private final Consumer<ExporterStream> onEnd;
@@ -84,39 +83,40 @@ final class ExporterStream extends ServerCall.Listener<InputStream> implements R
     /// A request's place among the answers, and its trace.
     private record Turn(Slot<byte[]> slot, RequestTrace trace) {}
 
-    /// @param streamKey idempotency key for requests that have none of their own; may be empty
     /// @param onEnd called once, when the stream has ended
     ExporterStream(
             ServerCall<InputStream, byte[]> call,
             Gateway gateway,
             Peer peer,
             Caller caller,
-            String streamKey,
-            int maxMessageBytes,
             Reception reception,
             DoorRefusals refusals,
             Consumer<ExporterStream> onEnd) {
-        answers = new AnsweredStream<>(call, this::hasRoom, this::pause);
+        super(call);
         this.gateway = gateway;
         this.peer = peer;
         this.caller = caller;
-        this.streamKey = streamKey;
-        this.maxMessageBytes = maxMessageBytes;
+        // Requests without an idempotency key of their own have that of the stream.
+        streamKey = Objects.requireNonNullElse(peer.header().apply(OtlpGrpcServer.IDEMPOTENCY_KEY), "");
         this.reception = reception;
         this.refusals = refusals;
         this.onEnd = onEnd;
     }
 
     void begin() {
-        answers.begin(null);
+        reception.belongsTo(caller.tenant());
+        reception.onExcess(this);
+        begin(null);
     }
 
-    private boolean hasRoom() {
+    @Override
+    protected boolean hasRoom() {
         return bytesInFlight.get() < MAX_BYTES_IN_FLIGHT && requestsInFlight.get() < MAX_REQUESTS_IN_FLIGHT;
     }
 
     /// Counts the requests that the connection buffers while the stream reads none.
-    private void pause(boolean isPaused) {
+    @Override
+    protected void onPause(boolean isPaused) {
         if (!isPaused) {
             reception.resume();
         } else if (!reception.pause()) {
@@ -124,18 +124,13 @@ final class ExporterStream extends ServerCall.Listener<InputStream> implements R
         }
     }
 
-    /// Reads no more requests, answers those that have arrived, and ends the stream.
-    void finish(Status status) {
-        answers.finish(status);
-    }
-
     /// Ends the stream if its token is not valid any more, or if no request could be read for long. Called by one
     /// thread, once a second.
     void check() {
-        idleChecks = answers.isWaiting() && !hasRead ? idleChecks + 1 : 0;
+        idleChecks = isWaiting() && !hasRead ? idleChecks + 1 : 0;
         hasRead = false;
         if (idleChecks == MAX_IDLE_CHECKS) {
-            if (answers.fail(IDLE, new Metadata())) {
+            if (fail(IDLE, new Metadata())) {
                 refusals.of(caller.tenant()).count("overload");
             }
             reception.reset();
@@ -147,56 +142,41 @@ final class ExporterStream extends ServerCall.Listener<InputStream> implements R
             case Authentication.Known known -> caller = known.caller();
             case Authentication.Refused _ -> {
                 isRevoked = true;
-                answers.finish(REVOKED);
+                finish(REVOKED);
             }
         }
     }
 
     @Override
-    public void onReady() {
-        answers.readOn();
-    }
-
-    @Override
     public void onMessage(InputStream message) {
         hasRead = true;
-        Turn turn = new Turn(answers.arrived(), gateway.trace(BulkService.SOURCE, peer.header()));
+        Turn turn = new Turn(arrived(), gateway.trace(BulkService.SOURCE, peer.header()));
         requestsInFlight.incrementAndGet();
         try {
             take(message, turn);
+        } catch (BodyRefusedException e) {
+            settle(turn, e.outcome());
+        } catch (IOException e) {
+            settle(turn, refused(Refusal.MALFORMED, "the request cannot be read: " + e.getMessage()));
         } catch (RuntimeException | Error e) {
             settle(turn, new Unavailable(refusals.of(caller.tenant()).internal("request", e).message()));
         } finally {
             reception.taken();
         }
-        answers.copied();
+        copied();
     }
 
-    private void take(InputStream message, Turn turn) {
-        RequestBody body;
+    private void take(InputStream message, Turn turn) throws IOException, BodyRefusedException {
+        RequestBody body = gateway.newBody(caller.tenant(), BulkService.SOURCE);
         ExporterRequest request;
         try {
-            body = gateway.newBody(caller.tenant(), BulkService.SOURCE);
-        } catch (BodyRefusedException e) {
-            settle(turn, e.outcome());
-            return;
-        }
-        try {
             request = ExporterRequest.read(message, body::write);
-        } catch (BodyRefusedException e) {
-            body.close();
-            settle(turn, e.outcome());
-            return;
-        } catch (StatusRuntimeException e) {
+        } catch (StatusRuntimeException _) {
             body.close();
             turn.trace.fail("the request is too large");
-            messageTooLarge(); // thrown by the size limit in [Codecs]
+            messageTooLarge(); // found by the size limit in [Codecs]
             return;
-        } catch (IOException e) {
-            body.close();
-            settle(turn, refused(Refusal.MALFORMED, "the request cannot be read: " + e.getMessage()));
-            return;
-        } catch (RuntimeException | Error e) {
+        } catch (IOException | BodyRefusedException | RuntimeException | Error e) {
             body.close();
             throw e;
         }
@@ -226,7 +206,7 @@ final class ExporterStream extends ServerCall.Listener<InputStream> implements R
                 unanswered.remove(pending);
                 bytesInFlight.addAndGet(-bytes);
             });
-            answers.readOn();
+            readOn();
         });
     }
 
@@ -262,15 +242,10 @@ final class ExporterStream extends ServerCall.Listener<InputStream> implements R
                 ? new Throttled(false, OtlpAnswers.RETRY_DELAY, detail)
                 : outcome;
         turn.trace.end(outcome);
-        answers.answer(turn.slot, ExporterRequest.response(told), () -> {
+        answer(turn.slot, ExporterRequest.response(told), () -> {
             requestsInFlight.decrementAndGet();
             onSent.run();
         });
-    }
-
-    @Override
-    public void onHalfClose() {
-        answers.halfClosed();
     }
 
     /// The stream ends at once, because gRPC would keep the whole message in memory.
@@ -278,7 +253,8 @@ final class ExporterStream extends ServerCall.Listener<InputStream> implements R
     public void messageTooLarge() {
         refusals.of(caller.tenant()).count(Refusal.TOO_LARGE.label());
         fail(new RpcStatus(
-                RpcStatus.Code.RESOURCE_EXHAUSTED, "a request is larger than " + maxMessageBytes + " bytes"));
+                RpcStatus.Code.RESOURCE_EXHAUSTED,
+                "a request is larger than " + reception.maxMessageBytes() + " bytes"));
     }
 
     @Override
@@ -288,23 +264,13 @@ final class ExporterStream extends ServerCall.Listener<InputStream> implements R
     }
 
     private void fail(RpcStatus refusal) {
-        answers.fail(GrpcStatuses.status(refusal), GrpcStatuses.trailers(refusal));
+        fail(GrpcStatuses.status(refusal), GrpcStatuses.trailers(refusal));
         reception.reset();
     }
 
-    @Override
-    public void onCancel() {
-        answers.cancelled();
-        leave();
-    }
-
+    /// The client sends the requests without an answer again, so that they have to be recognised.
     @Override
     public void onComplete() {
-        leave();
-    }
-
-    /// The client sends the requests without an answer again, so that they have to be recognised.
-    private void leave() {
         isOver = true;
         unanswered.forEach(PendingAnswer::undelivered);
         onEnd.accept(this);

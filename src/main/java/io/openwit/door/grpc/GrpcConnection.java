@@ -2,14 +2,12 @@ package io.openwit.door.grpc;
 
 import io.grpc.Attributes;
 import io.grpc.ServerCall;
-import io.grpc.ServerCredentials;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.ProtocolNegotiationEvent;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.openwit.base.net.GrpcPort;
 import io.openwit.gateway.limits.CountedConnection;
 import java.util.Objects;
 
@@ -25,7 +23,7 @@ final class GrpcConnection extends ChannelInboundHandlerAdapter {
     private final boolean hasTls;
     private final CountedConnection counted = new CountedConnection();
 
-    private GrpcConnection(
+    GrpcConnection(
             GrpcHttp2ConnectionHandler http2, ChannelHandler negotiation, ExportCall.Door door, OpenConnections open,
             boolean hasTls) {
         this.http2 = http2;
@@ -33,13 +31,6 @@ final class GrpcConnection extends ChannelInboundHandlerAdapter {
         this.door = door;
         this.open = open;
         this.hasTls = hasTls;
-    }
-
-    /// Credentials that negotiate as the given ones do, and set up each connection.
-    static ServerCredentials around(
-            ServerCredentials credentials, ExportCall.Door door, OpenConnections open, boolean hasTls) {
-        return GrpcPort.around(
-                credentials, (http2, negotiation) -> new GrpcConnection(http2, negotiation, door, open, hasTls));
     }
 
     /// The connection on which a call came.

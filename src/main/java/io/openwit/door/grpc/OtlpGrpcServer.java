@@ -94,7 +94,8 @@ public final class OtlpGrpcServer implements OtlpDoor {
         OpenConnections open = new OpenConnections(config.get(GrpcSettings.GRPC_MAX_CONNECTIONS), telemetry);
         NettyServerBuilder builder = GrpcPort.builder(
                 new InetSocketAddress(address.host(), address.port()),
-                GrpcConnection.around(credentials, exports, open, tls.isPresent()))
+                GrpcPort.around(credentials,
+                        (http2, next) -> new GrpcConnection(http2, next, exports, open, tls.isPresent())))
                 .executor(virtualThreads)
                 // [Reception] limits the size of each message, and of all messages together.
                 .maxInboundMessageSize(Integer.MAX_VALUE)
@@ -111,7 +112,7 @@ public final class OtlpGrpcServer implements OtlpDoor {
                 .maxConnectionAgeGrace(MAX_AGE_GRACE_SECONDS, SECONDS)
                 .decompressorRegistry(Codecs.decompressors(maxMessageBytes));
         loops.serve(builder);
-        bulk = new BulkService(gateway, maxMessageBytes, new DoorRefusals(BulkService.SOURCE, telemetry.metrics()));
+        bulk = new BulkService(gateway, new DoorRefusals(BulkService.SOURCE, telemetry.metrics()));
         health = new HealthService(Stream.concat(
                 Arrays.stream(Signal.values()).map(signal -> GrpcMethod.export(signal).service()),
                 Stream.of(GrpcMethod.APPEND_ROWS.service()))

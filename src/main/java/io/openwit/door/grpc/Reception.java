@@ -13,7 +13,6 @@ import io.openwit.wire.otlp.answer.RpcStatus;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -54,7 +53,7 @@ final class Reception extends ServerStreamTracer {
     /// Null until the call is authenticated.
     private volatile @Nullable TenantId tenant;
 
-    private final AtomicBoolean ended = new AtomicBoolean();
+    private volatile boolean ended;
     private volatile long sinceNanos;
     private long messageBytes;
     private volatile @Nullable Excess excess;
@@ -107,10 +106,6 @@ final class Reception extends ServerStreamTracer {
             return new Reception(this);
         }
 
-        private boolean isFull() {
-            return totalBytes.get() > maxTotalBytes;
-        }
-
         /// Ends the calls that have held memory for [#MAX_NANOS] or longer. Does this once a second at most.
         private void endSlow() {
             long now = clock.nanoTime();
@@ -140,6 +135,10 @@ final class Reception extends ServerStreamTracer {
         return ofCall;
     }
 
+    int maxMessageBytes() {
+        return server.maxMessageBytes;
+    }
+
     /// Sets the tenant that sends the message.
     void belongsTo(TenantId sender) {
         tenant = sender;
@@ -151,15 +150,14 @@ final class Reception extends ServerStreamTracer {
 
     @Override
     public void inboundWireSize(long bytes) {
-        if (ended.get()) {
+        if (ended) {
             return;
         }
         messageBytes += bytes;
         hold(bytes);
-        if (ended.get()) {
+        if (ended) {
             return; // another call has just ended this one to make room
         }
-        TenantId sender = tenant;
         Excess excess = this.excess;
         if (messageBytes > server.maxMessageBytes) {
             end();
@@ -167,9 +165,9 @@ final class Reception extends ServerStreamTracer {
                 throw tooLarge(server.maxMessageBytes);
             }
             excess.messageTooLarge();
-        } else if (server.isFull() || isBeyondShare(sender)) {
+        } else if (!hasRoom()) {
             server.endSlow();
-            if (!server.isFull() && !isBeyondShare(sender)) {
+            if (hasRoom()) {
                 return;
             }
             end();
@@ -191,7 +189,7 @@ final class Reception extends ServerStreamTracer {
             tenantBytes.addAndGet(bytes);
             server.shares.take(sender, bytes);
         }
-        if (ended.get()) {
+        if (ended) {
             giveBack();
         }
     }
@@ -201,7 +199,7 @@ final class Reception extends ServerStreamTracer {
     /// @return false if there is no room for it
     boolean pause() {
         hold(server.pausedBytes);
-        return !server.isFull() && !isBeyondShare(tenant);
+        return hasRoom();
     }
 
     void resume() {
@@ -220,10 +218,11 @@ final class Reception extends ServerStreamTracer {
         }
     }
 
-    /// Whether the other messages of the tenant leave no room for this one.
-    private boolean isBeyondShare(@Nullable TenantId sender) {
+    /// Whether the other messages, of all tenants and of this one, leave room for this message.
+    private boolean hasRoom() {
+        TenantId sender = tenant;
         long free = server.maxTotalBytes - server.totalBytes.get();
-        return sender != null && !server.shares.admits(sender, tenantBytes.get(), free);
+        return free >= 0 && (sender == null || server.shares.admits(sender, tenantBytes.get(), free));
     }
 
     /// The error for a message over the limit.
@@ -253,7 +252,7 @@ final class Reception extends ServerStreamTracer {
     }
 
     private void end() {
-        ended.set(true);
+        ended = true;
         giveBack();
     }
 

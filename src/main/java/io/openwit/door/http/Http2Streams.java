@@ -51,15 +51,11 @@ final class Http2Streams extends Http2EventAdapter implements ClientConnection.P
         return new ChannelHandler[] {guard, codec};
     }
 
+    /// Netty passes all headers to this one of its two methods.
     @Override
     public void onHeadersRead(
             ChannelHandlerContext context, int id, Http2Headers headers, int dependency, short weight,
             boolean isExclusive, int padding, boolean ends) {
-        onHeadersRead(context, id, headers, padding, ends);
-    }
-
-    @Override
-    public void onHeadersRead(ChannelHandlerContext context, int id, Http2Headers headers, int padding, boolean ends) {
         Exchange exchange = exchanges.get(id);
         if (exchange == null) {
             exchange = new Exchange(context, id, HttpMethod.HEAD.asciiName().contentEquals(headers.method()));

@@ -4,8 +4,6 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import java.util.ArrayDeque;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The server's end of a stream in which each request gets one answer, in the order of the requests.
@@ -13,11 +11,10 @@ import org.jspecify.annotations.Nullable;
 /// Its lock guards all state and all sending. The next request is asked for only when the last one has been copied, the
 /// client reads its answers, and there is room. Thread-safe.
 ///
+/// @param <Q> the type of the requests
 /// @param <A> the type of the answers
-public final class AnsweredStream<A> {
-    private final ServerCall<?, A> call;
-    private final BooleanSupplier hasRoom;
-    private final Consumer<Boolean> onPause;
+public abstract class AnsweredStream<Q, A> extends ServerCall.Listener<Q> {
+    private final ServerCall<Q, A> call;
     /// One for each request without an answer, in the order of arrival.
     private final ArrayDeque<Slot<A>> slots = new ArrayDeque<>();
 
@@ -41,17 +38,20 @@ public final class AnsweredStream<A> {
         private Slot() {}
     }
 
-    /// @param hasRoom whether one more request may be read. When that changes, the caller calls [#readOn]
-    public AnsweredStream(ServerCall<?, A> call, BooleanSupplier hasRoom) {
-        this(call, hasRoom, _ -> {});
+    protected AnsweredStream(ServerCall<Q, A> call) {
+        this.call = call;
     }
 
-    /// @param onPause told true when the stream reads no further request for now, and false when it reads on. It holds
-    ///     the lock, and may end the stream
-    public AnsweredStream(ServerCall<?, A> call, BooleanSupplier hasRoom, Consumer<Boolean> onPause) {
-        this.call = call;
-        this.hasRoom = hasRoom;
-        this.onPause = onPause;
+    /// Whether one more request may be read. When that changes, the subclass calls [#readOn].
+    protected abstract boolean hasRoom();
+
+    /// Told true when the stream reads no further request for now, and false when it reads on. It holds the lock, and
+    /// may end the stream.
+    protected void onPause(boolean isPaused) {}
+
+    @Override
+    public void onReady() {
+        readOn();
     }
 
     /// Opens the stream for the client.
@@ -70,10 +70,10 @@ public final class AnsweredStream<A> {
         if (asked || halfClosed || last != null || ended) {
             return;
         }
-        boolean mayRead = call.isReady() && hasRoom.getAsBoolean();
+        boolean mayRead = call.isReady() && hasRoom();
         if (paused == mayRead) {
             paused = !mayRead;
-            onPause.accept(paused);
+            onPause(paused);
         }
         if (mayRead) {
             asked = true;
@@ -101,11 +101,6 @@ public final class AnsweredStream<A> {
     }
 
     /// Sets the answer to a request. It is sent after the answers to all earlier requests.
-    public void answer(Slot<A> slot, A answer) {
-        answer(slot, answer, () -> {});
-    }
-
-    /// Sets the answer to a request.
     ///
     /// @param onSent called with the lock when the answer is sent; never if the stream ends before that
     public synchronized void answer(Slot<A> slot, A answer, Runnable onSent) {
@@ -126,7 +121,8 @@ public final class AnsweredStream<A> {
     }
 
     /// The client sends no more requests. The stream ends after the last answer.
-    public synchronized void halfClosed() {
+    @Override
+    public synchronized void onHalfClose() {
         halfClosed = true;
         endIfDone();
     }
@@ -155,9 +151,13 @@ public final class AnsweredStream<A> {
         return true;
     }
 
-    /// The client has ended the stream, or the connection is lost.
-    public synchronized void cancelled() {
-        ended = true;
+    /// The client has ended the stream, or the connection is lost. [#onComplete] follows, as after any other end.
+    @Override
+    public void onCancel() {
+        synchronized (this) {
+            ended = true;
+        }
+        onComplete();
     }
 
     private void endIfDone() {

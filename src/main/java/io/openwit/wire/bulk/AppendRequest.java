@@ -3,15 +3,12 @@ package io.openwit.wire.bulk;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
-import io.grpc.Drainable;
-import io.grpc.KnownLength;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.RowMask;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 
@@ -40,7 +37,7 @@ final class AppendRequest {
         ByteBuffer header = batch.header().encoded();
         ByteBuffer rows = batch.rows().duplicate();
         ByteBuffer elsewhere = ByteBuffer.wrap(batch.storedElsewhere().encoded());
-        return new Pieces(
+        return new MessageBytes(
                 prefix(HEADER, header.remaining()), header,
                 prefix(ROWS, rows.remaining()), rows,
                 elsewhere.hasRemaining() ? prefix(ELSEWHERE, elsewhere.remaining()) : ByteBuffer.allocate(0),
@@ -49,7 +46,7 @@ final class AppendRequest {
 
     /// The bytes of the question about this header, made like those of [#encode].
     static InputStream encodeQuestion(BatchHeader header) {
-        return new Pieces(prefix(HEADER, header.encodedBytes()), header.encoded());
+        return new MessageBytes(prefix(HEADER, header.encodedBytes()), header.encoded());
     }
 
     /// The tag and the length of a field, which precede its bytes.
@@ -117,53 +114,5 @@ final class AppendRequest {
                     + header.remaining());
         }
         return new Batch(decoded, rows, RowMask.decode(elsewhere, decoded.rows()));
-    }
-
-    /// Several buffers as one stream.
-    private static final class Pieces extends InputStream implements Drainable, KnownLength {
-        private static final int CHUNK_BYTES = 1 << 14;
-
-        private final ByteBuffer[] pieces;
-
-        Pieces(ByteBuffer... pieces) {
-            this.pieces = pieces;
-        }
-
-        @Override
-        public int available() {
-            int bytes = 0;
-            for (ByteBuffer piece : pieces) {
-                bytes += piece.remaining();
-            }
-            return bytes;
-        }
-
-        @Override
-        public int drainTo(OutputStream target) throws IOException {
-            int drained = 0;
-            byte[] chunk = new byte[Math.min(available(), CHUNK_BYTES)];
-            for (int count = read(chunk, 0, chunk.length); count > 0; count = read(chunk, 0, chunk.length)) {
-                target.write(chunk, 0, count);
-                drained += count;
-            }
-            return drained;
-        }
-
-        @Override
-        public int read() {
-            byte[] one = new byte[1];
-            return read(one, 0, 1) == 1 ? one[0] & 0xFF : -1;
-        }
-
-        @Override
-        public int read(byte[] into, int offset, int length) {
-            int count = 0;
-            for (ByteBuffer piece : pieces) {
-                int taken = Math.min(piece.remaining(), length - count);
-                piece.get(into, offset + count, taken);
-                count += taken;
-            }
-            return count == 0 && length > 0 ? -1 : count;
-        }
     }
 }

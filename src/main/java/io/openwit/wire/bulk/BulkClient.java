@@ -72,7 +72,6 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
     private final Telemetry telemetry;
     private final RandomGenerator random;
     private final ManagedChannel channel;
-    private final QuestionClient questions;
     private final NodeHealth health;
     private final HangWatch hangs;
     private final Wakeup wakeup = new Wakeup();
@@ -90,14 +89,16 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
     private final AtomicInteger waiting = new AtomicInteger();
     private final AtomicLong accepted = new AtomicLong();
 
-    /// Whether the last attempt to connect failed.
-    private volatile boolean failing;
-
-    // These fields are guarded by `connecting`. [#awaitWork] reads retryNanos without it, where a stale value does no
-    // harm.
+    // These fields change under `connecting`. Other threads read the volatile ones, where a stale value does no harm.
     private volatile long retryNanos;
-    private int failures;
+    private volatile int failures;
     private long firstFailureNanos;
+
+    /// Null until the first question after a connect. Guarded by `this`.
+    private @Nullable QuestionStream questions;
+
+    /// The metadata, with the token, with which the node has accepted the stream of batches. Guarded by `this`.
+    private Metadata acceptedHeaders = new Metadata();
 
     /// @param virtualThreads run gRPC's callbacks
     public BulkClient(
@@ -124,13 +125,28 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
                 .disableRetry()
                 .build();
-        questions = new QuestionClient(channel, config.address());
     }
 
     /// Gives no answer while the node is not connected.
     @Override
     public Future<Optional<RowMask>> recognise(BatchHeader header) {
-        return connected() ? questions.recognise(header) : NO_ANSWER;
+        return connected() ? questions().recognise(header) : NO_ANSWER;
+    }
+
+    private synchronized QuestionStream questions() {
+        if (questions == null || questions.needsSuccessor()) {
+            questions = QuestionStream.start(channel, acceptedHeaders, config.address());
+        }
+        return questions;
+    }
+
+    /// The node has accepted a new stream of batches. It may have been upgraded meanwhile.
+    private synchronized void restartQuestions(Metadata headers) {
+        acceptedHeaders = headers;
+        if (questions != null) {
+            questions.giveUp("the gateway has connected again");
+            questions = null;
+        }
     }
 
     @Override
@@ -163,7 +179,7 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
                     Refusal.TOO_LARGE, "a batch of " + bytes + " bytes is more than " + AppendRequest.MAX_BYTES);
         }
         // After a failed attempt only the thread that connects waits. All others answer Unavailable at once.
-        ClientStream live = liveStream(failing ? 0 : config.connectTimeout().toNanos());
+        ClientStream live = liveStream(failures > 0 ? 0 : config.connectTimeout().toNanos());
         if (live == null) {
             return new Unavailable("ingest node " + config.address() + " cannot be reached: " + failure);
         }
@@ -187,8 +203,7 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
 
     private void judge(ClientStream used, Outcome outcome) {
         switch (outcome) {
-            case Accepted _ -> health.answered();
-            case Rejected rejected -> health.answered();
+            case Accepted _,Rejected _ -> health.answered();
             case Throttled throttled -> {
             } // may come from this side, because there was no room to send the batch
             case Unavailable unavailable -> {
@@ -269,10 +284,7 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
     @Override
     public void close() {
         endAlarms();
-        ClientStream present = stream;
-        if (present != null) {
-            present.giveUp("the gateway is stopping");
-        }
+        abandon("the gateway is stopping");
         channel.shutdownNow();
         wakeup.wake();
     }
@@ -368,7 +380,7 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
                 fresh.giveUp(why);
                 throw new IOException(why);
             }
-            questions.reconnected(headers);
+            restartQuestions(headers);
             connected(fresh, said);
             return fresh;
         } catch (IOException | UncheckedIOException e) {
@@ -395,7 +407,6 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
         connectedNanos = clocks.monotonicNanos();
         stream = fresh;
         telemetry.metrics().bulkConnects.labelValues(config.address(), "connected").inc();
-        failing = false;
         if (!doubtful) {
             telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address());
         }
@@ -406,10 +417,11 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
 
     private void failed(String why) {
         failure = why;
-        failing = true;
         health.failed();
         pause();
-        if (failures++ == 0) {
+        int before = failures;
+        failures = before + 1;
+        if (before == 0) {
             firstFailureNanos = clocks.monotonicNanos();
         }
         telemetry.metrics().bulkConnects.labelValues(config.address(), "failed").inc();

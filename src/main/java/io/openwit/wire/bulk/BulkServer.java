@@ -100,7 +100,7 @@ public final class BulkServer implements AutoCloseable {
                 message -> new Answer(consumer.consume(AppendRequest.decode(message))), maxQueuedBytes);
         // Questions have room of their own, because resources move away from a node when its queue is full.
         ServerCallHandler<byte[], AppendResponse> questions = serving(
-                message -> answer(recogniser.recognise(AppendRequest.decodeQuestion(message))), MAX_QUESTION_BYTES);
+                message -> await(recogniser.recognise(AppendRequest.decodeQuestion(message))), MAX_QUESTION_BYTES);
         ServerCredentials credentials = ServerTls.forGrpc(tls, DOOR, telemetry.audit());
         server = GrpcPort.builder(new InetSocketAddress(address.host(), address.port()), credentials)
                 .addService(ServerServiceDefinition.builder(BulkMethod.SERVICE)
@@ -134,7 +134,7 @@ public final class BulkServer implements AutoCloseable {
     public void close(Duration drain) {
         server.shutdown();
         draining = true;
-        streams.forEach(stream -> stream.answers.finish(STOPPING));
+        streams.forEach(stream -> stream.finish(STOPPING));
         try {
             if (!server.awaitTermination(drain.toNanos(), TimeUnit.NANOSECONDS)) {
                 server.shutdownNow();
@@ -155,10 +155,10 @@ public final class BulkServer implements AutoCloseable {
     /// @param maxQueuedBytes the size of the requests without a response, over all streams of this service
     private ServerCallHandler<byte[], AppendResponse> serving(Service service, long maxQueuedBytes) {
         ReadBudget budget = new ReadBudget(maxQueuedBytes, telemetry.metrics());
-        return (call, headers) -> open(call, headers, service, budget);
+        return (call, headers) -> open(call, new ServerStream(call, headers, service, budget));
     }
 
-    private static AppendResponse answer(Future<Optional<RowMask>> question) {
+    private static AppendResponse await(Future<Optional<RowMask>> question) {
         try {
             return question.get()
                     .<AppendResponse>map(rows -> new Recognised(ByteBuffer.wrap(rows.encoded())))
@@ -171,21 +171,16 @@ public final class BulkServer implements AutoCloseable {
         }
     }
 
-    private ServerCall.Listener<byte[]> open(
-            ServerCall<byte[], AppendResponse> call,
-            Metadata headers,
-            Service service,
-            ReadBudget budget) {
-        ServerStream stream = new ServerStream(call, headers, service, budget);
+    private ServerCall.Listener<byte[]> open(ServerCall<byte[], AppendResponse> call, ServerStream stream) {
         if (!stream.hasAccess()) {
             telemetry.audit().accessRefused(DOOR, stream.client, NO_TOKEN);
             call.close(Status.UNAUTHENTICATED.withDescription(NO_TOKEN), new Metadata());
             return new ServerCall.Listener<>() {};
         }
         streams.add(stream);
-        stream.answers.begin(hello);
+        stream.begin(hello);
         if (draining) {
-            stream.answers.finish(STOPPING);
+            stream.finish(STOPPING);
         }
         return stream;
     }
@@ -194,7 +189,7 @@ public final class BulkServer implements AutoCloseable {
     /// caller repeats this every few seconds.
     public void checkAccess() {
         for (ServerStream stream : streams) {
-            if (!stream.hasAccess() && stream.answers.finish(REVOKED)) {
+            if (!stream.hasAccess() && stream.finish(REVOKED)) {
                 telemetry.audit().accessRefused(DOOR, stream.client, String.valueOf(REVOKED.getDescription()));
             }
         }
@@ -217,8 +212,8 @@ public final class BulkServer implements AutoCloseable {
 
     /// One gateway's stream. Its batches or questions are served in parallel, and answered in the order in which they
     /// arrived. No more are read while the [ReadBudget] has no room.
-    private final class ServerStream extends ServerCall.Listener<byte[]> {
-        private final AnsweredStream<AppendResponse> answers;
+    private final class ServerStream extends AnsweredStream<byte[], AppendResponse> {
+        private final Runnable onRoom = this::readOn;
         private final Service service;
         private final ReadBudget budget;
         private final String client;
@@ -226,10 +221,9 @@ public final class BulkServer implements AutoCloseable {
         private final String token;
 
         ServerStream(ServerCall<byte[], AppendResponse> call, Metadata headers, Service service, ReadBudget budget) {
+            super(call);
             this.service = service;
             this.budget = budget;
-            Runnable readOn = this::onReady;
-            answers = new AnsweredStream<>(call, () -> budget.admits(readOn));
             client = String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
             isCertified = ServerTls.clientName(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)).isPresent();
             token = token(headers);
@@ -240,44 +234,29 @@ public final class BulkServer implements AutoCloseable {
         }
 
         @Override
-        public void onReady() {
-            answers.readOn();
+        protected boolean hasRoom() {
+            return budget.admits(onRoom);
         }
 
         @Override
         public void onMessage(byte[] message) {
             budget.take(message.length);
-            Slot<AppendResponse> slot = answers.arrived();
+            Slot<AppendResponse> slot = arrived();
             try {
                 virtualThreads.execute(() -> settle(slot, respond(message), message.length));
             } catch (RejectedExecutionException e) {
                 settle(slot, new Answer(new Unavailable("the ingest node is stopping")), message.length);
             }
-            answers.copied();
+            copied();
         }
 
         private void settle(Slot<AppendResponse> slot, AppendResponse response, long bytes) {
-            answers.answer(slot, response);
+            answer(slot, response, () -> {});
             budget.give(bytes);
         }
 
         @Override
-        public void onHalfClose() {
-            answers.halfClosed();
-        }
-
-        @Override
-        public void onCancel() {
-            answers.cancelled();
-            leave();
-        }
-
-        @Override
         public void onComplete() {
-            leave();
-        }
-
-        private void leave() {
             telemetry.alarms().clear(Alarm.GATEWAY_OF_ANOTHER_RELEASE, "gateway " + client);
             streams.remove(this);
         }

@@ -1,5 +1,7 @@
 package io.openwit.wire.bulk;
 
+import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -55,9 +57,11 @@ final class QuestionStream extends ClientCall.Listener<AppendResponse> implement
     /// Opens a stream, without waiting for the node.
     ///
     /// @param node the node's address, for the log
-    static QuestionStream start(ClientCall<BatchHeader, AppendResponse> call, Metadata headers, String node) {
+    static QuestionStream start(Channel channel, Metadata headers, String node) {
+        ClientCall<BatchHeader, AppendResponse> call = channel.newCall(
+                BulkMethod.QUESTIONS_CLIENT, CallOptions.DEFAULT.withMaxInboundMessageSize(MAX_RESPONSE_BYTES));
         QuestionStream stream = new QuestionStream(call, node);
-        call.start(stream, headers);
+        call.start(stream, BulkMethod.copy(headers));
         call.request(1);
         return stream;
     }

@@ -71,18 +71,14 @@ class ExporterStreamTest {
                 name -> name.equals("authorization") ? "Bearer " + DoorFixture.TOKEN : null);
         Known known = (Known) behind.gateway.authenticate(peer, Signal.LOGS);
         Reception reception = (Reception) receptions.newServerStreamTracer("Append", new Metadata());
-        reception.belongsTo(known.caller().tenant());
         ExporterStream stream = new ExporterStream(
                 call,
                 behind.gateway,
                 peer,
                 known.caller(),
-                "",
-                MAX_BYTES,
                 reception,
                 new DoorRefusals(BulkService.SOURCE, behind.telemetry.metrics()),
                 _ -> {});
-        reception.onExcess(stream);
         stream.begin();
         return stream;
     }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Server;
@@ -123,8 +122,7 @@ class QuestionsTest {
         ManagedChannel channel = NettyChannelBuilder.forAddress("127.0.0.1", server.port()).usePlaintext().build();
         closing.add(channel::shutdownNow);
 
-        QuestionStream stream = QuestionStream.start(
-                channel.newCall(BulkMethod.QUESTIONS_CLIENT, CallOptions.DEFAULT), new Metadata(), "n1");
+        QuestionStream stream = QuestionStream.start(channel, new Metadata(), "n1");
 
         assertThat(get(stream.recognise(batch(1).header()))).isEmpty();
         assertThat(read).hasValue(0);
