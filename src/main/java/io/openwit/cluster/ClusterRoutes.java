@@ -1,5 +1,6 @@
 package io.openwit.cluster;
 
+import com.google.common.collect.Maps;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
@@ -25,6 +26,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -75,10 +77,11 @@ public final class ClusterRoutes implements Stepper {
         /// Empty until the node has told the key.
         Optional<FingerprintKey> fingerprintKey();
 
-        /// Answers the batches in flight with *Unavailable*.
-        void abandon(String why);
+        /// Answers the batches in flight with *Unavailable*. A direct call always gets its answer.
+        default void abandon(String why) {}
 
-        void close();
+        /// Does nothing for the ingest node of this process, which is stopped after the gateway.
+        default void close() {}
     }
 
     /// One ingest node as this gateway knows it.
@@ -114,10 +117,8 @@ public final class ClusterRoutes implements Stepper {
                     .findFirst()
                     .ifPresent(told -> key = told);
         }
-        Set<NodeId> failing = links.entrySet().stream()
-                .filter(link -> link.getValue().connection().isFailing())
-                .map(Map.Entry::getKey)
-                .collect(Collectors.toSet());
+        Set<NodeId> failing = new HashSet<>(links.keySet());
+        failing.removeIf(node -> !route(node).failing().getAsBoolean());
         Map<NodeId, Fitness> nodes = Routing.fitness(view, Routing.plan(view), failing);
         nodes.keySet().retainAll(links.keySet());
         formerOwners.see(nodes, links.values().stream().filter(Link::alive).map(Link::connection).toList());
@@ -222,21 +223,13 @@ public final class ClusterRoutes implements Stepper {
         if (before != null && !before.table().equals(table)) {
             telemetry.metrics().routingChanges.inc();
         }
-        Map<NodeId, String> out = new TreeMap<>();
-        nodes.forEach((node, fitness) -> {
-            if (!table.nodes().contains(node.value())) {
-                out.put(node, fitness.label());
-            }
-        });
+        Map<NodeId, String> out = new TreeMap<>(Maps.transformValues(nodes, Fitness::label));
+        out.keySet().removeIf(node -> table.nodes().contains(node.value()));
         LOG.log(Level.INFO, "routing changed: nodes={0} left_out={1}", new Object[] {table.nodes(), out});
     }
 
     private Route route(NodeId node) {
-        Link link = links.get(node);
-        if (link == null) {
-            throw new IllegalStateException("no connection to " + node);
-        }
-        return link.route();
+        return Objects.requireNonNull(links.get(node), () -> "no connection to " + node).route();
     }
 
     private void report(Map<NodeId, Fitness> nodes) {
@@ -244,9 +237,8 @@ public final class ClusterRoutes implements Stepper {
             telemetry.alarms().clear(Alarm.NO_FREE_INGEST_NODE);
             return;
         }
-        Map<NodeId, String> labels = new TreeMap<>();
-        nodes.forEach((node, fitness) -> labels.put(node, fitness.label()));
         telemetry.alarms().raise(Alarm.NO_FREE_INGEST_NODE,
-                "no ingest node is free, so clients may be told to retry: " + labels);
+                "no ingest node is free, so clients may be told to retry: "
+                        + Maps.transformValues(nodes, Fitness::label));
     }
 }

@@ -30,14 +30,4 @@ public record DirectConnection(IngestNode node) implements Connection {
     public Optional<FingerprintKey> fingerprintKey() {
         return Optional.of(node.fingerprintKey());
     }
-
-    @Override
-    public void abandon(String why) {
-        // A direct call always gets its answer.
-    }
-
-    @Override
-    public void close() {
-        // The ingest node is stopped after the gateway.
-    }
 }

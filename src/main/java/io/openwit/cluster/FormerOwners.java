@@ -6,6 +6,7 @@ import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Recogniser;
 import io.openwit.base.model.RowMask;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Metrics;
@@ -16,11 +17,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
 
 /// Recognises the retries of rows whose resource has moved to another ingest node.
 ///
@@ -37,29 +38,13 @@ final class FormerOwners {
     private final Metrics metrics;
     private final Unsettled unsettled;
     private Map<NodeId, Fitness> seen = Map.of();
-    private volatile List<Owner> living = List.of();
+    private volatile List<Connection> living = List.of();
 
-    /// An ingest node that can be asked.
-    private static final class Owner {
-        final Connection connection;
+    /// The last question to each node whose answer took longer than [#PATIENCE]. The node is not asked again before
+    /// that question has ended, so that a node with a blocked disk does not hold up every batch of the other nodes.
+    private final Map<Connection, Future<?>> overdue = new ConcurrentHashMap<>();
 
-        /// The last question whose answer took longer than [#PATIENCE]. The node is not asked again before it has
-        /// ended, so that a node with a blocked disk does not hold up every batch of the other nodes.
-        volatile @Nullable Future<?> overdue;
-
-        Owner(Connection connection) {
-            this.connection = connection;
-        }
-
-        /// A node that counts as failing is asked too, because refusals make it so when a drain begins. Without a
-        /// connection its question ends at once.
-        boolean mayBeAsked() {
-            Future<?> late = overdue;
-            return late == null || late.isDone();
-        }
-    }
-
-    private record Question(Owner owner, Future<Optional<RowMask>> answer) {}
+    private record Question(Connection owner, Future<Optional<RowMask>> answer) {}
 
     FormerOwners(Clocks clocks, Metrics metrics) {
         this.clocks = clocks;
@@ -74,18 +59,12 @@ final class FormerOwners {
     ///
     /// @param connections to the nodes that gossip hears
     void see(Map<NodeId, Fitness> nodes, List<Connection> connections) {
-        living = connections.stream().map(this::owner).toList();
+        living = connections;
+        overdue.keySet().retainAll(connections);
         if (!nodes.equals(seen)) {
             seen = Map.copyOf(nodes);
             unsettled.beginForAll();
         }
-    }
-
-    private Owner owner(Connection connection) {
-        return living.stream()
-                .filter(known -> known.connection.equals(connection))
-                .findFirst()
-                .orElseGet(() -> new Owner(connection));
     }
 
     /// Sends batches over the connection, each with the rows that the other nodes have.
@@ -103,7 +82,7 @@ final class FormerOwners {
     }
 
     private Batch withAnswers(Batch batch, Connection to) {
-        List<Owner> others = living.stream().filter(owner -> !owner.connection.equals(to)).toList();
+        List<Connection> others = living.stream().filter(owner -> !owner.equals(to)).toList();
         if (others.isEmpty()) {
             return batch;
         }
@@ -111,9 +90,11 @@ final class FormerOwners {
         // A question can outlast the batch, whose memory is reused.
         BatchHeader header = batch.header().copy();
         List<Question> questions = new ArrayList<>();
-        for (Owner owner : others) {
-            if (owner.mayBeAsked()) {
-                questions.add(new Question(owner, owner.connection.recognise(header)));
+        // A node that counts as failing is asked too, because refusals make it so when a drain begins. Without a
+        // connection its question ends at once.
+        for (Connection owner : others) {
+            if (overdue.getOrDefault(owner, Recogniser.NO_ANSWER).isDone()) {
+                questions.add(new Question(owner, owner.recognise(header)));
             } else {
                 metrics.questions.labelValues("unanswered").inc();
             }
@@ -132,7 +113,7 @@ final class FormerOwners {
         try {
             return question.answer().get(deadlineNanos - clocks.monotonicNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-            question.owner().overdue = question.answer();
+            overdue.put(question.owner(), question.answer());
             return Optional.empty();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -8,9 +8,9 @@ import io.openwit.base.process.CommandException;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /// Finds another process of the cluster that runs as the same node as this one.
 public final class SecondNode {
@@ -53,10 +53,6 @@ public final class SecondNode {
 
     /// The addresses of a process, such as `admin=n1:9600 bulk=n1:50051`.
     private static String doors(Member member) {
-        StringBuilder doors = new StringBuilder();
-        for (Map.Entry<String, String> door : new TreeMap<>(member.doors()).entrySet()) {
-            doors.append(doors.isEmpty() ? "" : " ").append(door.getKey()).append('=').append(door.getValue());
-        }
-        return doors.toString();
+        return new TreeMap<>(member.doors()).entrySet().stream().map(String::valueOf).collect(Collectors.joining(" "));
     }
 }

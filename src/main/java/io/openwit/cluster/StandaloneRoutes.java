@@ -1,5 +1,6 @@
 package io.openwit.cluster;
 
+import com.google.common.collect.Maps;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ClusterView;
@@ -30,7 +31,6 @@ import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /// The routes of a standalone member of a cluster. They are those of a gateway, with two differences: the member calls
 /// its own ingest node directly, and it uses another node only after it has reached that node. So a member whose
@@ -158,10 +158,7 @@ public final class StandaloneRoutes implements Stepper {
     }
 
     private boolean anyTakesRows(List<Sighting> others, RoutingPlan plan) {
-        Set<NodeId> failing = peers.entrySet().stream()
-                .filter(peer -> peer.getValue().isFailing())
-                .map(Map.Entry::getKey)
-                .collect(Collectors.toSet());
+        Set<NodeId> failing = Maps.filterValues(peers, PeerConnection::isFailing).keySet();
         return Routing.fitness(new ClusterView(others), plan, failing).containsValue(Fitness.FREE);
     }
 

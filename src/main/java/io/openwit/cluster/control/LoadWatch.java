@@ -8,7 +8,6 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -20,8 +19,8 @@ import java.util.stream.Collectors;
 final class LoadWatch {
     private final Thresholds thresholds;
     private final Alarms alarms;
-    private final Set<NodeId> busy = new HashSet<>();
-    private final Set<NodeId> full = new HashSet<>();
+    private Set<NodeId> busy = Set.of();
+    private Set<NodeId> full = Set.of();
     private Set<NodeId> leftOut = Set.of();
 
     LoadWatch(Thresholds thresholds, Alarms alarms) {
@@ -33,9 +32,8 @@ final class LoadWatch {
     /// @return the nodes to leave out because of their load
     Set<NodeId> look(ClusterView view, Set<NodeId> draining) {
         List<Member> alive = view.alive();
-        alive.forEach(this::judge);
-        Set<NodeId> names = alive.stream().map(Member::node).collect(Collectors.toSet());
-        forget(names);
+        busy = report(Alarm.NODE_BUSY, busy, alive.stream().filter(this::isBusy).toList());
+        full = report(Alarm.NODE_OVERLOADED, full, alive.stream().filter(this::isFull).toList());
         List<Member> working = alive.stream()
                 .filter(member -> member.roles().contains(MemberRole.INGEST)
                         && member.state() == MemberState.READY
@@ -54,43 +52,26 @@ final class LoadWatch {
         return leftOut;
     }
 
-    private void judge(Member member) {
-        NodeId node = member.node();
-        int usedPercent = Member.IDLE - member.capacity();
-        String load = node + " has " + member.waiting() + " waiting requests, and uses "
-                + usedPercent + " % of its buffers";
-        if (thresholds.isBusy(member.waiting(), busy.contains(node))) {
-            busy.add(node);
-            alarms.raise(Alarm.NODE_BUSY, node.value(), load);
-        } else if (busy.remove(node)) {
-            alarms.clear(Alarm.NODE_BUSY, node.value());
-        }
-        if (member.roles().contains(MemberRole.INGEST)
-                && thresholds.isFull(usedPercent, member.waiting(), full.contains(node))) {
-            full.add(node);
-            alarms.raise(Alarm.NODE_OVERLOADED, node.value(), load);
-        } else if (full.remove(node)) {
-            alarms.clear(Alarm.NODE_OVERLOADED, node.value());
-        }
+    private boolean isBusy(Member member) {
+        return thresholds.isBusy(member.waiting(), busy.contains(member.node()));
     }
 
-    /// Clears the alarms of all nodes except these.
-    private void forget(Set<NodeId> except) {
-        for (NodeId node : Set.copyOf(busy)) {
-            if (!except.contains(node) && busy.remove(node)) {
-                alarms.clear(Alarm.NODE_BUSY, node.value());
-            }
-        }
-        for (NodeId node : Set.copyOf(full)) {
-            if (!except.contains(node) && full.remove(node)) {
-                alarms.clear(Alarm.NODE_OVERLOADED, node.value());
-            }
-        }
+    private boolean isFull(Member member) {
+        return member.roles().contains(MemberRole.INGEST)
+                && thresholds.isFull(Member.IDLE - member.capacity(), member.waiting(), full.contains(member.node()));
+    }
+
+    /// Raises an alarm for these members, clears it for the other nodes that had it, and returns the members' names.
+    private Set<NodeId> report(Alarm alarm, Set<NodeId> before, List<Member> members) {
+        members.forEach(member -> alarms.raise(alarm, member.node().value(), member.node() + " has " + member.waiting()
+                + " waiting requests, and uses " + (Member.IDLE - member.capacity()) + " % of its buffers"));
+        Set<NodeId> names = members.stream().map(Member::node).collect(Collectors.toSet());
+        before.stream().filter(node -> !names.contains(node)).forEach(node -> alarms.clear(alarm, node.value()));
+        return names;
     }
 
     /// Forgets everything, because another node leads.
     void stop() {
-        forget(Set.of());
-        leftOut = Set.of();
+        look(new ClusterView(List.of()), Set.of());
     }
 }

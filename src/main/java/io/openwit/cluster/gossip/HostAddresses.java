@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 
@@ -61,30 +62,26 @@ public final class HostAddresses {
             if (names.size() >= MAX_NAMES) {
                 names.clear();
             }
-            Known asked = new Known(new CompletableFuture<>(), now);
+            Known asked = new Known(resolve(host), now);
             names.put(host, asked);
-            executor.execute(() -> resolve(host, asked.addresses()));
             return asked.addresses();
         }
         if (known.addresses().isDone() && now - known.sinceNanos() >= RESOLVE_AGAIN.toNanos()) {
             // The old address stays in use while the resolver works.
             names.put(host, new Known(known.addresses(), now));
-            executor.execute(() -> {
-                CompletableFuture<List<InetAddress>> again = new CompletableFuture<>();
-                resolve(host, again);
-                if (!again.isCompletedExceptionally()) {
-                    names.put(host, new Known(again, now));
-                }
-            });
+            CompletableFuture<List<InetAddress>> again = resolve(host);
+            var _ = again.thenRun(() -> names.put(host, new Known(again, now)));
         }
         return known.addresses();
     }
 
-    private void resolve(String host, CompletableFuture<List<InetAddress>> result) {
-        try {
-            result.complete(List.of(resolver.resolve(host)));
-        } catch (UnknownHostException | RuntimeException e) {
-            result.completeExceptionally(e);
-        }
+    private CompletableFuture<List<InetAddress>> resolve(String host) {
+        return CompletableFuture.supplyAsync(() -> {
+            try {
+                return List.of(resolver.resolve(host));
+            } catch (UnknownHostException e) {
+                throw new CompletionException(e);
+            }
+        }, executor);
     }
 }

@@ -12,12 +12,15 @@ import java.net.ProtocolException;
 import java.nio.BufferOverflowException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// Writes and reads what a member says about itself.
@@ -83,9 +86,7 @@ final class MemberCodec {
         } catch (BufferOverflowException e) {
             throw new IllegalArgumentException("a member has at most " + MAX_BYTES + " bytes: " + member, e);
         }
-        byte[] bytes = new byte[out.position()];
-        out.flip().get(bytes);
-        return bytes;
+        return Arrays.copyOf(out.array(), out.position());
     }
 
     private static void put(ByteBuffer out, RoutingPlan plan) {
@@ -156,9 +157,9 @@ final class MemberCodec {
             switch (tag) {
                 case NODE -> node = new String(value, UTF_8);
                 case EPOCH -> epoch = ByteBuffer.wrap(value).getLong();
-                case ROLE -> role(new String(value, UTF_8));
+                case ROLE -> labelled(MemberRole.values(), MemberRole::label, value).ifPresent(roles::add);
                 case DOOR -> door(new String(value, UTF_8));
-                case STATE -> state(new String(value, UTF_8));
+                case STATE -> state = labelled(MemberState.values(), MemberState::label, value).orElse(state);
                 case CAPACITY -> capacity = Math.clamp(ByteBuffer.wrap(value).getInt(), 0, Member.IDLE);
                 case PROGRAM -> program = new String(value, UTF_8);
                 case WAITING -> waiting = Math.max(0, ByteBuffer.wrap(value).getInt());
@@ -183,26 +184,14 @@ final class MemberCodec {
             }
         }
 
-        private void role(String label) {
-            for (MemberRole known : MemberRole.values()) {
-                if (known.label().equals(label)) {
-                    roles.add(known);
-                }
-            }
+        private static <E> Optional<E> labelled(E[] known, Function<E, String> label, byte[] value) {
+            return Stream.of(known).filter(each -> label.apply(each).equals(new String(value, UTF_8))).findFirst();
         }
 
         private void door(String text) {
             int equals = text.indexOf('=');
             if (equals > 0) {
                 doors.put(text.substring(0, equals), text.substring(equals + 1));
-            }
-        }
-
-        private void state(String label) {
-            for (MemberState known : MemberState.values()) {
-                if (known.label().equals(label)) {
-                    state = known;
-                }
             }
         }
     }

@@ -7,8 +7,8 @@ import java.io.Externalizable;
 import java.io.IOException;
 import java.io.ObjectOutput;
 import java.net.ProtocolException;
-import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Writes and reads the messages of scalecube-cluster.
@@ -29,7 +29,7 @@ final class MessageFormat {
     static final byte OBJECT = 3;
 
     /// The types of the library's messages. The index is part of the format: new types are added at the end.
-    private static final List<Class<?>> TYPES = types(
+    private static final List<Class<?>> TYPES = Stream.of(
             "transport.api.Message",
             "Member",
             "fdetector.PingData",
@@ -40,16 +40,13 @@ final class MessageFormat {
             "gossip.GossipRequest",
             "gossip.Gossip",
             "metadata.GetMetadataRequest",
-            "metadata.GetMetadataResponse");
+            "metadata.GetMetadataResponse")
+            .<Class<?>>map(MessageFormat::type).toList();
 
     /// Index of the only type with a number that is not the size of what follows.
     static final int MEMBERSHIP_RECORD = 5;
 
     private MessageFormat() {}
-
-    private static List<Class<?>> types(String... names) {
-        return Arrays.stream(names).<Class<?>>map(MessageFormat::type).toList();
-    }
 
     /// @param name of a class, below the package of the library
     static Class<?> type(String name) {

@@ -2,12 +2,11 @@ package io.openwit.cluster.gossip;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.security.GeneralSecurityException;
+import com.google.common.hash.Hashing;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /// What all members know and strangers do not. Immutable.
@@ -81,13 +80,6 @@ public final class SharedSecret {
     }
 
     private static byte[] mac(SecretKeySpec key, byte[] bytes, int length) {
-        try {
-            Mac mac = Mac.getInstance(ALGORITHM);
-            mac.init(key);
-            mac.update(bytes, 0, length);
-            return mac.doFinal();
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every JDK has " + ALGORITHM, e);
-        }
+        return Hashing.hmacSha256(key).hashBytes(bytes, 0, length).asBytes();
     }
 }
