@@ -192,12 +192,8 @@ public final class ControlPlane {
         if (!isLeading()) {
             return;
         }
-        if (plan.term() != term) {
-            plan = new RoutingPlan(term, 1, drained, full, timed);
-        } else if (!plan.draining().equals(drained)
-                || !plan.overloaded().equals(full)
-                || !plan.orders().equals(timed)) {
-            plan = new RoutingPlan(term, plan.revision() + 1, drained, full, timed);
+        if (!plan.equals(new RoutingPlan(term, plan.revision(), drained, full, timed))) {
+            plan = new RoutingPlan(term, plan.term() == term ? plan.revision() + 1 : 1, drained, full, timed);
         }
         telemetry.metrics().nodesLeftOut.labelValues("draining").set(drained.size());
         telemetry.metrics().nodesLeftOut.labelValues("overloaded").set(full.size());

@@ -10,6 +10,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.openwit.base.model.GrpcMethod;
 import io.openwit.base.model.Outcome.Throttled;
+import io.openwit.base.net.LentBytes;
 import io.openwit.base.telemetry.RequestTrace;
 import io.openwit.base.tls.ServerTls;
 import io.openwit.door.DoorRefusals;
@@ -18,11 +19,9 @@ import io.openwit.gateway.access.Authentication;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.access.Peer;
 import io.openwit.wire.bulk.Marshalling;
-import io.openwit.wire.bulk.MessageBytes;
 import io.openwit.wire.otlp.answer.OtlpAnswers;
 import io.openwit.wire.otlp.answer.RpcStatus;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -46,9 +45,8 @@ final class BulkService implements ServerCallHandler<InputStream, byte[]> {
 
     ServerServiceDefinition definition() {
         // A request is gRPC's own stream over its buffers, which is open only while `onMessage` runs.
-        Marshalling<InputStream> requests = new Marshalling<>(stream -> stream, stream -> stream);
-        Marshalling<byte[]> responses = Marshalling.sending(bytes -> new MessageBytes(ByteBuffer.wrap(bytes)));
-        MethodDescriptor<InputStream, byte[]> append = MethodDescriptor.newBuilder(requests, responses)
+        MethodDescriptor<InputStream, byte[]> append = MethodDescriptor
+                .newBuilder(LentBytes.MARSHALLER, Marshalling.<byte[]>sending(all -> new LentBytes(all, 0, all.length)))
                 .setFullMethodName(GrpcMethod.APPEND_ROWS.fullName())
                 .setType(MethodType.BIDI_STREAMING)
                 .build();

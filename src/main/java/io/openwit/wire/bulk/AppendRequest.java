@@ -3,12 +3,17 @@ package io.openwit.wire.bulk;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
+import io.grpc.Drainable;
+import io.grpc.KnownLength;
+import io.netty.buffer.ByteBufInputStream;
+import io.netty.buffer.Unpooled;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.RowMask;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 
@@ -37,7 +42,7 @@ final class AppendRequest {
         ByteBuffer header = batch.header().encoded();
         ByteBuffer rows = batch.rows().duplicate();
         ByteBuffer elsewhere = ByteBuffer.wrap(batch.storedElsewhere().encoded());
-        return new MessageBytes(
+        return new Pieces(
                 prefix(HEADER, header.remaining()), header,
                 prefix(ROWS, rows.remaining()), rows,
                 elsewhere.hasRemaining() ? prefix(ELSEWHERE, elsewhere.remaining()) : ByteBuffer.allocate(0),
@@ -46,7 +51,7 @@ final class AppendRequest {
 
     /// The bytes of the question about this header, made like those of [#encode].
     static InputStream encodeQuestion(BatchHeader header) {
-        return new MessageBytes(prefix(HEADER, header.encodedBytes()), header.encoded());
+        return new Pieces(prefix(HEADER, header.encodedBytes()), header.encoded());
     }
 
     /// The tag and the length of a field, which precede its bytes.
@@ -114,5 +119,17 @@ final class AppendRequest {
                     + header.remaining());
         }
         return new Batch(decoded, rows, RowMask.decode(elsewhere, decoded.rows()));
+    }
+
+    /// Several buffers as one stream.
+    private static final class Pieces extends ByteBufInputStream implements Drainable, KnownLength {
+        Pieces(ByteBuffer... pieces) {
+            super(Unpooled.wrappedBuffer(pieces));
+        }
+
+        @Override
+        public int drainTo(OutputStream target) throws IOException {
+            return (int) transferTo(target);
+        }
     }
 }
