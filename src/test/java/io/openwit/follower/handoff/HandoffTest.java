@@ -41,6 +41,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.apache.arrow.flight.CallStatus;
 import org.apache.arrow.memory.RootAllocator;
@@ -81,6 +82,7 @@ class HandoffTest {
     private Clocks clocks = CLOCKS;
     private Predicate<Frame> share = batch -> true;
     private final ExecutorService letterWriter = Executors.newSingleThreadExecutor();
+    private final AtomicLong steps = new AtomicLong();
     private Thread thread;
     private volatile boolean stopping;
 
@@ -605,6 +607,7 @@ class HandoffTest {
 
         await().atMost(60, SECONDS).until(() -> good.size() == batches);
         await().atMost(60, SECONDS).until(() -> letters.all().size() == lettersWithRoom);
+        assertThat(steps).as("the handoff rests while letters are written").hasValueLessThan(150L * batches);
     }
 
     /// The endpoint takes nothing at all, so it may be at fault itself. The WAL is freed all the same.
@@ -993,6 +996,7 @@ class HandoffTest {
         stopping = false;
         thread = new Thread(() -> {
             while (!stopping) {
+                steps.incrementAndGet();
                 if (!handoff.step()) {
                     handoff.awaitWork(20_000_000);
                 }

@@ -186,7 +186,11 @@ public final class FlightWire implements HandoffWire {
     public long nanosUntilDue(long now) {
         long wait = Long.MAX_VALUE;
         for (Lane lane : lanes) {
-            wait = Math.min(wait, lane.nanosUntilDue(now));
+            // A batch that waits for the writer of the letters holds up its lane, and that writer sends news.
+            FlightDelivery due = lane.firstDue(now);
+            if (due == null || due.history.finalRefusal == null || backlog.letters.hasRoom()) {
+                wait = Math.min(wait, lane.nanosUntilDue(now));
+            }
         }
         return wait;
     }
