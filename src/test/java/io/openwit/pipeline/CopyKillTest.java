@@ -10,7 +10,6 @@ import io.openwit.cli.load.LoadRun;
 import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
@@ -23,7 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag(Effort.WIDE)
 class CopyKillTest {
     private static final int ROWS = Effort.of(600, 6_000);
-    private static final String RECOVERED = "recovered from the copy of the WAL";
 
     @TempDir
     Path directory;
@@ -46,7 +44,8 @@ class CopyKillTest {
             loseNodeUnderLoad(loads);
 
             try (NodeInJvm replacement = nodes.start(nodes.settings("n1"))) {
-                awaitRecovery(replacement);
+                soon().untilAsserted(
+                        () -> assertThat(replacement.errors()).contains("recovered from the copy of the WAL"));
 
                 assertStoredOnce(loads);
             }
@@ -87,19 +86,6 @@ class CopyKillTest {
         nodes.deleteDisk("n1");
         nodes.toStorage.mend();
         assertThat(loads.account(nodes.storage).lost()).as("rows that only the bucket has").isPositive();
-    }
-
-    /// The work grows with [#ROWS] and the machine may be busy, so each tenth of the rows has its own time limit.
-    private static void awaitRecovery(RunningNode node) {
-        for (int tenth = 1; tenth <= 10; tenth++) {
-            int rows = ROWS * 2 * tenth / 10;
-            soon().pollInterval(Duration.ofSeconds(1)).untilAsserted(() -> {
-                if (node.metric("openwit_wal_copy_replayed_rows_total") < rows) {
-                    assertThat(node.errors()).contains(RECOVERED);
-                }
-            });
-        }
-        soon().untilAsserted(() -> assertThat(node.errors()).contains(RECOVERED));
     }
 
     private void assertStoredOnce(Loads loads) throws IOException {
