@@ -227,6 +227,13 @@
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId><version>2.21.0</version>
     </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><version>2.21.0</version>
+    </dependency>
+    <!-- The edition that gRPC brings. -->
+    <dependency>
+      <groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.6.0-android</version>
+    </dependency>
 
     <!-- Metrics and traces -->
     <dependency>
