@@ -46,7 +46,8 @@ final class Recovery {
 
     /// The header crc and the times of the last whole group; 0 and null in a new WAL.
     int lastCrc;
-    @Nullable Stamp lastStamp;
+    @Nullable
+    Stamp lastStamp;
 
     /// Sizes of the segment files whose first block is damaged, by number.
     private final TreeMap<Long, Long> unreadable = new TreeMap<>();

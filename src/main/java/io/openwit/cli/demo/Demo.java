@@ -122,7 +122,7 @@ public record Demo(
                     send(options -> options.maxRequests(WARM_UP_REQUESTS).duration(STORED_LIMIT), false);
             double rowsPerSecond = sustainedRate(warmUp);
             say("sending %,.0f logs, spans and points a second for %d s over %s, %.0f %% of the requests over gRPC"
-                            + " and HTTP twice",
+                    + " and HTTP twice",
                     rowsPerSecond,
                     traffic.toSeconds(),
                     broker == null ? "gRPC and HTTP" : "gRPC, HTTP and Kafka",

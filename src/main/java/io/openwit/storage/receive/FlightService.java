@@ -91,7 +91,7 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
         return ServerServiceDefinition.builder(GrpcMethod.FIND_MISSING.service())
                 .addMethod(BatchLookup.METHOD,
                         (call, headers) -> withOneMessage(
-                        call, headers, question -> lookUp(call, lookup, question)))
+                                call, headers, question -> lookUp(call, lookup, question)))
                 .build();
     }
 

@@ -6,7 +6,8 @@ import java.util.function.Function;
 
 /// How gRPC writes and reads one type of messages.
 public record Marshalling<T>(Function<T, InputStream> writer, Function<InputStream, T> reader)
-        implements Marshaller<T> {
+        implements
+            Marshaller<T> {
     /// For messages that this end only sends.
     public static <T> Marshalling<T> sending(Function<T, InputStream> writer) {
         return new Marshalling<>(writer, _ -> {

@@ -297,7 +297,8 @@ public final class OtlpWire implements HandoffWire {
         }
 
         @Override
-        @Nullable ByteBuffer sealed() throws IOException {
+        @Nullable
+        ByteBuffer sealed() throws IOException {
             Frame frame = read(delivery);
             if (frame == null) {
                 return null;
