@@ -11,6 +11,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.Redrives;
+import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.letters.LetterResend;
 import io.openwit.wire.columnar.Schemas;
 import java.nio.ByteBuffer;
@@ -40,7 +41,7 @@ class RedriveTest {
         };
         for (int start = 1; start <= 2; start++) {
             try (RunningStorage storage = RunningStorage.start(RunningStorage.config(dir.resolve("storage")))) {
-                HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", storage.node.port()));
+                HandoffConfig config = UsualWays.flight(new FlightEndpoint("127.0.0.1", storage.node.port()));
                 BatchLetters letters =
                         new BatchLetters(new FileDisk(), dir.resolve("deadletter"), 1 << 20, storage.telemetry);
                 for (int time = 1; time <= 2; time++) {

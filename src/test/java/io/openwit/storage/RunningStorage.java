@@ -14,6 +14,7 @@ import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.StorageInside;
+import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.flight.StorageLookup;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.sql.QueryFailedException;
@@ -181,7 +182,7 @@ public final class RunningStorage implements AutoCloseable {
 
     /// Those of the batches that storage reports as missing to a sender without a token.
     public Set<String> missing(LocalDate day, String... ids) throws IOException {
-        HandoffConfig sender = HandoffConfig.to(new FlightEndpoint("127.0.0.1", node.port(), false));
+        HandoffConfig sender = UsualWays.flight(new FlightEndpoint("127.0.0.1", node.port(), false));
         try (StorageLookup lookup = new StorageLookup(sender)) {
             TenantId tenant = new TenantId("acme");
             return lookup.ask(Stream.of(ids).map(id -> new BatchLookup.Wanted(BatchId.parse(id), day, tenant)).toList())

@@ -9,6 +9,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.flight.EpochNotice;
 import io.openwit.storage.sql.Visible;
 import java.io.IOException;
@@ -171,7 +172,7 @@ public class StorageNodeTest {
     void aNodeThatHasStartedKeepsItsEarlierStartsOutBeforeItSendsABatch() throws Exception {
         NodeId n1 = new NodeId("n1");
         try (RunningStorage storage = RunningStorage.start(RunningStorage.config(dir))) {
-            HandoffConfig endpoint = HandoffConfig.to(FlightEndpoint.parse("grpc://127.0.0.1:" + storage.node.port()));
+            HandoffConfig endpoint = UsualWays.flight(FlightEndpoint.parse("grpc://127.0.0.1:" + storage.node.port()));
             assertThat(EpochNotice.ask(endpoint, n1, LIMIT)).hasValue(0);
             new EpochNotice(endpoint, n1, 4, List.of()).run();
             new EpochNotice(endpoint, n1, 2, List.of()).run();

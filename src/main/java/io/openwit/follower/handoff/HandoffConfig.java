@@ -61,19 +61,6 @@ public record HandoffConfig(
                 compression, Optional.empty(), Optional.empty(), Optional.empty());
     }
 
-    /// With the defaults for everything but the endpoint.
-    public static HandoffConfig to(FlightEndpoint endpoint) {
-        return new HandoffConfig(
-                endpoint,
-                Optional.empty(),
-                Acknowledge.PER_BATCH,
-                DEFAULT_STREAM_BATCHES,
-                DEFAULT_MAX_IN_FLIGHT_BYTES,
-                DEFAULT_ANSWER_TIMEOUT,
-                Handoff.MAX_WINDOW,
-                Compression.LZ4);
-    }
-
     /// The same endpoint with the certificates and proxies of an output, which are opened after the configuration.
     public HandoffConfig forOutput(Optional<ClientTls> newTls) {
         return new HandoffConfig(

@@ -13,6 +13,7 @@ import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.KeptBatch;
 import io.openwit.follower.handoff.Resender;
+import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.WholeAnswers;
 import io.openwit.follower.handoff.flight.FlightResender;
 import io.openwit.storage.RawPut;
@@ -146,7 +147,7 @@ class RetentionTest {
             keep(storage, Duration.ofMinutes(11));
             List<BatchId> answered = new ArrayList<>();
             List<String> refused = new ArrayList<>();
-            HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", storage.node.port(), false));
+            HandoffConfig config = UsualWays.flight(new FlightEndpoint("127.0.0.1", storage.node.port(), false));
             try (Resender restore = new FlightResender(config, RunningStorage.CLOCKS)) {
                 for (int day = 4; day <= 7; day++) {
                     KeptBatch kept = new KeptBatch(

@@ -13,8 +13,8 @@ import io.openwit.follower.handoff.CutProxy.Direction;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.Handoff;
-import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.TestBatches;
+import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.flight.FlightWire;
 import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
@@ -45,7 +45,7 @@ class CutConnectionTest {
                 CutProxy proxy = new CutProxy(storage.node.port());
                 FollowedWal wal = new FollowedWal(dir.resolve("data"), RunningStorage.CLOCKS)) {
             Handoff handoff = FlightWire.handoff(
-                    HandoffConfig.to(new FlightEndpoint("127.0.0.1", proxy.port())),
+                    UsualWays.flight(new FlightEndpoint("127.0.0.1", proxy.port())),
                     wal.follower("handoff", true),
                     batch -> true,
                     new BatchLetters(new FileDisk(), dir.resolve("deadletter"), 1 << 20, telemetry),

@@ -22,6 +22,7 @@ import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.handoff.UniqueRows;
+import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.flight.FlightResender;
 import io.openwit.follower.handoff.flight.FlightWire;
 import io.openwit.guards.Effort;
@@ -297,7 +298,7 @@ class TwoNodesTest {
             Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
             Follower follower = wal.follower("handoff", true);
             handoff = FlightWire.handoff(
-                    HandoffConfig.to(new FlightEndpoint("127.0.0.1", storage.node.port())),
+                    UsualWays.flight(new FlightEndpoint("127.0.0.1", storage.node.port())),
                     follower,
                     batch -> true,
                     new BatchLetters(new FileDisk(), home.resolve(name + "-deadletter"), 1 << 20, telemetry),
@@ -327,7 +328,7 @@ class TwoNodesTest {
 
         /// Sends some of the batches, as a restore of a part of the archive does.
         void restore(RunningStorage storage, Random random) throws Exception {
-            HandoffConfig config = HandoffConfig.to(new FlightEndpoint("127.0.0.1", storage.node.port()));
+            HandoffConfig config = UsualWays.flight(new FlightEndpoint("127.0.0.1", storage.node.port()));
             try (Resender delivery = new FlightResender(config, RunningStorage.CLOCKS)) {
                 UniqueRows unique = new UniqueRows();
                 Follower archive = wal.reader();
