@@ -159,7 +159,9 @@ public final class OtlpJsonWriter {
         if (out.array()[out.length() - 1] != '{') {
             out.put(',');
         }
-        quoted(field.name());
+        out.put('"');
+        out.put(field.nameBytes(), 0, field.nameBytes().length);
+        out.put('"');
         out.put(':');
     }
 
