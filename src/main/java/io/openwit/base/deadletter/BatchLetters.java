@@ -340,8 +340,8 @@ public final class BatchLetters implements PacedScrub.Check {
     /// @return empty if the file has other rows than the letter describes
     private Optional<ByteBuffer> readDescribed(Path path, BatchLetter letter) throws IOException {
         // One more byte shows a file that is too long.
-        return Optional.of(ByteBuffer.wrap(disk.readUpTo(path, letter.bytes() + 1)))
-                .filter(rows -> letter.describing(letter.rows(), rows).equals(letter));
+        ByteBuffer rows = ByteBuffer.wrap(disk.readUpTo(path, letter.bytes() + 1));
+        return letter.describing(letter.rows(), rows).equals(letter) ? Optional.of(rows) : Optional.empty();
     }
 
     /// Raises the alarm for a damaged file of a letter.

@@ -235,7 +235,10 @@ public record ValueType<T>(String form, Reader<T> reader, Function<T, String> wr
 
     /// @throws IllegalArgumentException the value is of another kind
     private static <V extends YamlValue> V as(Class<V> kind, YamlValue value) {
-        return Optional.of(value).filter(kind::isInstance).map(kind::cast).orElseThrow(IllegalArgumentException::new);
+        if (!kind.isInstance(value)) {
+            throw new IllegalArgumentException();
+        }
+        return kind.cast(value);
     }
 
     /// Reads `64MiB`, `1GB` or `4096`.

@@ -129,7 +129,9 @@ public final class Certificates implements Stepper {
             known = new Trusted(check, reloaded(List.of(file), (contents, before) -> {
                 List<X509Certificate> authorities = new PemFile(file, contents.getFirst()).certificates();
                 trust(authorities, check);
-                before.filter(old -> !old.equals(authorities)).ifPresent(_ -> recheck.runSoon());
+                if (before.isPresent() && !before.get().equals(authorities)) {
+                    recheck.runSoon();
+                }
                 return authorities;
             }));
             trusted.put(file, known);
