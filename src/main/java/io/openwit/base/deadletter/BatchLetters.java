@@ -326,7 +326,7 @@ public final class BatchLetters implements PacedScrub.Check {
 
     /// The rows as they were given to [#keep], in one piece.
     ///
-    /// @throws IOException the rows cannot be read, or are damaged
+    /// @throws IOException the rows cannot be read, or are damaged; an alarm names the file
     public ByteBuffer rows(BatchLetter letter) throws IOException {
         Path path = path(letter.batch(), ROWS);
         try {

@@ -23,7 +23,7 @@ public interface Disk {
     DiskFile create(Path path) throws IOException;
 
     /// Creates a file of zeros and forces it. Bytes that later overwrite the zeros are forced without a change of the
-    /// file's metadata, which is faster.
+    /// file's metadata, which is faster. The zeros go past the page cache if the file system allows it.
     ///
     /// @param bytes a multiple of 4,096
     default void createZeros(Path path, long bytes) throws IOException {

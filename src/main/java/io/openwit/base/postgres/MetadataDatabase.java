@@ -334,7 +334,7 @@ public final class MetadataDatabase implements AutoCloseable {
         }
     }
 
-    /// Also ends the open calls, such as a long migration.
+    /// Closes the pool. Open calls, such as a long migration, fail at once, and so do all later calls.
     @Override
     public void close() {
         calls.abort();

@@ -15,7 +15,7 @@ import io.openwit.wire.otlp.wire.MalformedRequestException;
 /// stored together. Lists with the same keys form a group ([AlikeLists]), which is processed position by position.
 ///
 /// ```
-/// add …, end     once for each list
+/// addRun …, end  once for each list
 /// read           reads keys and values of all lists; finds what was mended or exceeds a limit
 /// store          once or more
 /// ```

@@ -24,7 +24,7 @@ final class PointFields {
     /// Names of the metric kinds, followed by bytes that may be read over the end.
     private static final byte[] NAMES = "gauge sum histogram exponential_histogram summary        ".getBytes(US_ASCII);
 
-    /// For each kind: the [Slice] of its name in [#NAMES].
+    /// For each kind: the [Slice] of its name in [#NAMES]. The first match counts, even within a longer name.
     private static final long[] NAME_SLICES = Arrays.stream(MetricKind.values())
             .mapToLong(kind -> Slice.of(new String(NAMES, US_ASCII).indexOf(kind.label), kind.label.length()))
             .toArray();

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The code that creates it has checked its offsets and dictionary indices, so reading a value that is not null never
 /// leaves an array. The arrays may be longer than their content. Nothing changes them while the rows are valid.
+/// The factories and the accessors share the arrays and do not copy them.
 ///
 /// @param validity one bit for each value; empty if no value is null
 /// @param values numbers and ids of `width` bytes each, bits, texts, or dictionary indices
