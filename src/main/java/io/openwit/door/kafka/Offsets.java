@@ -1,13 +1,11 @@
 package io.openwit.door.kafka;
 
 import java.util.BitSet;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /// The state of the records of one partition. Records are settled in any order, but the committed offset moves only up
 /// to the first one that is not settled. Offsets may have gaps, left by compaction and transactions. Not thread-safe.
+///
+/// Design note: a record takes four bits, because in an outage thousands of records can wait in every partition.
 final class Offsets {
     enum State {
         /// The record has not come yet.
@@ -22,8 +20,8 @@ final class Offsets {
         SETTLED
     }
 
-    /// The records that have come and are not settled, by their offsets.
-    private final NavigableMap<Long, State> open = new TreeMap<>();
+    /// The sets are shifted when [#next] is this far from [#base]. A shift copies them.
+    private static final int SHIFT_OFFSETS = 1_024;
 
     /// The offset after the last record that came.
     private long end;
@@ -31,15 +29,24 @@ final class Offsets {
     /// The first offset of [#open], or [#end] if no record is open.
     private long next;
 
-    /// The settled records as distances from [#next]. Those from [#end] on were settled before the partition was
-    /// assigned.
+    /// The offset of bit 0 in the sets below; not after [#next].
+    private long base;
+
+    /// The records that have come and are not settled.
+    private BitSet open = new BitSet();
+
+    private BitSet toReadAgain = new BitSet();
+    private BitSet refused = new BitSet();
+
+    /// The settled records. Those from [#end] on were settled before the partition was assigned.
     private BitSet settled;
 
     /// @param begin first offset to read; not before the offset of `known`
     /// @param known progress of the group when the partition was assigned
     Offsets(long begin, Progress known) {
         end = begin;
-        next = known.next();
+        base = known.next();
+        next = base;
         settled = known.settled();
         advance();
     }
@@ -51,7 +58,7 @@ final class Offsets {
 
     /// The offset to read next: the first record that has to be read again, or the one after the last.
     long toRead() {
-        return toReadAgain(open).findFirst().orElse(end);
+        return toReadAgain.isEmpty() ? end : base + toReadAgain.nextSetBit(0);
     }
 
     /// Whether a record that came is not settled yet.
@@ -66,41 +73,48 @@ final class Offsets {
 
     /// The progress to commit.
     Progress progress() {
-        return Progress.of(next, settled);
+        return Progress.of(next, fromNext(settled));
     }
 
     /// Notes that a record has come, for the first time or again.
     void came(long offset) {
-        if (offset >= end && isMarked(offset)) {
+        if (offset >= end && has(settled, offset)) {
             set(offset, State.SETTLED);
         }
     }
 
     State stateOf(long offset) {
-        return offset >= end ? State.NEW : open.getOrDefault(offset, State.SETTLED);
+        if (offset >= end) {
+            return State.NEW;
+        }
+        if (!has(open, offset)) {
+            return State.SETTLED;
+        }
+        if (has(refused, offset)) {
+            return State.REFUSED;
+        }
+        return has(toReadAgain, offset) ? State.WAITING : State.UNDER_WAY;
     }
 
-    /// Sets the state of a record. A new record is added after all others.
+    /// Sets the state of a record. A new record is added after all others; the caller has checked [#isTooFar].
     void set(long offset, State state) {
-        if (offset < end && !open.containsKey(offset) && !isMarked(offset)) {
+        if (offset < end && !has(open, offset) && !has(settled, offset)) {
             throw new IllegalArgumentException("offset " + offset + " is settled, or never came");
         }
+        if (!isOpen()) {
+            moveNext(offset);
+        }
+        mark(Math.toIntExact(offset - base), state);
         end = Math.max(end, offset + 1);
-        if (state == State.SETTLED) {
-            open.remove(offset);
-        } else {
-            open.put(offset, state);
-        }
         advance();
-        if (offset >= next) {
-            settled.set(Math.toIntExact(offset - next), state == State.SETTLED);
-        }
     }
 
     /// Skips the offsets between `from` and `to`, because they have no records. A record there that had to be read
     /// again counts as settled.
     void pass(long from, long to) {
-        toReadAgain(open.subMap(from, Math.max(from, to))).toList().forEach(offset -> set(offset, State.SETTLED));
+        for (int i = toReadAgain.nextSetBit(index(from)); i >= 0 && i < index(to); i = toReadAgain.nextSetBit(i + 1)) {
+            mark(i, State.SETTLED);
+        }
         if (to > end) {
             settled.clear(index(end), index(to));
             end = to;
@@ -108,28 +122,42 @@ final class Offsets {
         advance();
     }
 
-    private static Stream<Long> toReadAgain(Map<Long, State> records) {
-        return records.entrySet().stream().filter(each -> each.getValue() != State.UNDER_WAY).map(Map.Entry::getKey);
+    private void mark(int index, State state) {
+        open.set(index, state != State.SETTLED);
+        toReadAgain.set(index, state == State.WAITING || state == State.REFUSED);
+        refused.set(index, state == State.REFUSED);
+        settled.set(index, state == State.SETTLED);
     }
 
-    private boolean isMarked(long offset) {
-        return offset >= next && settled.get(index(offset));
+    private boolean has(BitSet records, long offset) {
+        return offset >= next && records.get(index(offset));
     }
 
-    /// The place of an offset in [#settled]; at most the length of that set.
     private int index(long offset) {
-        return Math.clamp(offset - next, 0, settled.length());
+        return Math.clamp(offset - base, 0, Integer.MAX_VALUE);
     }
 
     /// Moves [#next] to the first record that is not settled.
     private void advance() {
-        while (open.isEmpty() && isMarked(end)) {
+        while (!isOpen() && has(settled, end)) {
             end++;
         }
-        long first = open.isEmpty() ? end : open.firstKey();
-        if (first != next && !settled.isEmpty()) {
-            settled = settled.get(index(first), settled.length());
+        moveNext(isOpen() ? base + open.nextSetBit(index(next)) : end);
+    }
+
+    private void moveNext(long offset) {
+        next = offset;
+        if (next - base >= SHIFT_OFFSETS) {
+            open = fromNext(open);
+            toReadAgain = fromNext(toReadAgain);
+            refused = fromNext(refused);
+            settled = fromNext(settled);
+            base = next;
         }
-        next = first;
+    }
+
+    /// A copy whose bit 0 stands for [#next].
+    private BitSet fromNext(BitSet records) {
+        return records.get(index(next), Integer.MAX_VALUE);
     }
 }
