@@ -99,6 +99,7 @@ public final class LoadRun implements AutoCloseable {
     ///
     /// @throws IllegalStateException the run was started before
     public void start() {
+        boolean isGrpc = options.protocol == LoadOptions.Protocol.GRPC;
         change(() -> {
             checkState(!started, "the run was started before: %s", options.runId());
             started = true;
@@ -106,16 +107,12 @@ public final class LoadRun implements AutoCloseable {
             startedWallNanos = clocks.wallNanos();
             beginUntilNanos = startedNanos + options.duration.toNanos();
             giveUpNanos = beginUntilNanos + options.grace.toNanos();
-            startLanes();
+            // One client of HTTP or Kafka serves all lanes. That of HTTP opens a connection for each request in flight.
+            while (senders.size() < (isGrpc ? options.connections : 1)) {
+                senders.add(Sender.open(options, clocks, executor));
+            }
         });
-    }
-
-    private void startLanes() {
-        // One client of HTTP or Kafka serves all lanes. That of HTTP opens a connection for each request in flight.
-        boolean isGrpc = options.protocol == LoadOptions.Protocol.GRPC;
-        while (senders.size() < (isGrpc ? options.connections : 1)) {
-            senders.add(Sender.open(options, clocks, executor));
-        }
+        // A lane needs the lock for each request, so the lanes start without it.
         int lanes = options.connections * (isGrpc && options.rowsPerSecond > 0 ? LANES_AT_A_RATE : 1);
         lanesLeft.set(lanes);
         for (int lane = 0; lane < lanes; lane++) {
