@@ -196,11 +196,13 @@ final class Keeper implements Stepper {
         // The next segment's age is the age at which this one ended.
         boolean isOld = oldest.size() == 2 && !segment.hasRows()
                 && oldest.getLast().header().logAge() < segments.clock().lastAgeNanos() - config.headsAge().toNanos();
-        if (!isOld || segment.end() > headsPassed && (segment.end() > rowsDone || !isHeadsRoomShort())) {
+        boolean isPassed = segment.end() <= headsPassed;
+        boolean mayDelete = isOld && (isPassed || segment.end() <= rowsDone && isHeadsRoomShort());
+        if (!mayDelete) {
             return false;
         }
         segments.dropHeadsTo(oldest.getLast().first());
-        if (segment.end() > headsPassed) {
+        if (!isPassed) {
             LOG.warning("heads file deleted before all followers have passed it: file=" + segment.headsPath()
                     + " end=" + segment.end());
         }

@@ -214,9 +214,14 @@ final class SegmentWriter {
     ///
     /// @return what the caller throws
     private IOException surviveIfFull(IOException cause) throws IOException {
-        IOException failure = cause instanceof WalFullException || !DiskError.isFull(cause) ? cause : abandon(cause);
-        broken = !(failure instanceof WalFullException);
-        return failure;
+        if (cause instanceof WalFullException) {
+            broken = false;
+        } else if (DiskError.isFull(cause)) {
+            WalFullException full = abandon(cause);
+            broken = false;
+            return full;
+        }
+        return cause;
     }
 
     /// Gives up the open segment after the disk was full during a write. The next segment's header says where the last
