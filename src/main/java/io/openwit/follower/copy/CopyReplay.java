@@ -10,7 +10,6 @@ import io.openwit.follower.resend.Resend;
 import io.openwit.follower.resend.Target;
 import java.io.IOException;
 import java.util.ArrayDeque;
-import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.Future;
@@ -77,23 +76,37 @@ final class CopyReplay implements BatchSource {
             Optional<Content> content = StoreCalls.await(downloads.remove());
             isUnbroken &= reader.passMissing(expected, content.isPresent() ? number : number + 1, resend::damaged);
             expected = number + 1;
-            for (CopiedBatch batch : content.map(Content::batches).orElse(List.of())) {
-                if (part.isOwed.test(batch) && selection.takes(batch.tenant(), batch.signal())) {
-                    offer(batch, resend);
-                }
+            if (content.isPresent()) {
+                offerObject(number, content.get(), resend);
             }
-            for (String damage : content.map(Content::damages).orElse(List.of())) {
-                resend.damaged(start.place().object(number) + " is damaged: " + damage);
-            }
-            passed = isUnbroken ? expected : passed;
-            if (isUnbroken && (roundBytes == 0 || roundBytes >= ROUND_BYTES || number % ROUND_OBJECTS == 0)) {
-                resend.awaitAnswers();
-                roundBytes = 0;
-                rounds.ended(passed);
+            // An object that may still be uploaded holds the progress back, so that the next replay reads it.
+            if (isUnbroken) {
+                pass(number, resend);
             }
         }
         resend.finish(to);
         rounds.ended(passed);
+    }
+
+    private void offerObject(long number, Content content, Resend resend) throws IOException, InterruptedException {
+        for (CopiedBatch batch : content.batches()) {
+            if (part.isOwed.test(batch) && selection.takes(batch.tenant(), batch.signal())) {
+                offer(batch, resend);
+            }
+        }
+        for (String damage : content.damages()) {
+            resend.damaged(reader.start().place().object(number) + " is damaged: " + damage);
+        }
+    }
+
+    /// Moves the progress behind an object, and ends the round if it is empty or full.
+    private void pass(long number, Resend resend) throws IOException, InterruptedException {
+        passed = number + 1;
+        if (roundBytes == 0 || roundBytes >= ROUND_BYTES || number % ROUND_OBJECTS == 0) {
+            resend.awaitAnswers();
+            roundBytes = 0;
+            rounds.ended(passed);
+        }
     }
 
     private void offer(CopiedBatch batch, Resend resend) throws IOException, InterruptedException {
