@@ -290,6 +290,7 @@ final class Startup {
 
     private GatewayComponent startGateway(IngestNodes nodes, ClusterComponent cluster, RefusedInput refused)
             throws CommandException {
+        // Steps run in reverse order, so the connections close after the gateway, and also if its start fails.
         stops.add("gateway", nodes.closing()::run);
         GatewayComponent gateway = new GatewayComponent(wiring, clients, quotas, refused, nodes);
         stops.add("gateway", gateway::stop);

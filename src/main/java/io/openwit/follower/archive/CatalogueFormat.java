@@ -14,8 +14,8 @@ import io.openwit.follower.archive.CatalogueEntry.LeftOut;
 import io.openwit.follower.archive.CatalogueEntry.Merged;
 import io.openwit.follower.archive.CatalogueEntry.TenantErased;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// The binary format of a day's catalogue, `archive/day=YYYY-MM-DD/batches.catalogue`. Little-endian.
@@ -121,7 +121,11 @@ final class CatalogueFormat {
                         TenantId tenant = tenant(in);
                         String name = text(in);
                         long bytes = in.getLong();
-                        List<Integer> sources = IntStream.range(0, in.get() & 0xff).mapToObj(_ -> in.getInt()).toList();
+                        int count = in.get() & 0xff;
+                        List<Integer> sources = new ArrayList<>(count);
+                        for (int i = 0; i < count; i++) {
+                            sources.add(in.getInt());
+                        }
                         yield new Merged(file, tenant, signal, name, schemaBytes, bytes, sources);
                     }
                     case ARCHIVED -> {

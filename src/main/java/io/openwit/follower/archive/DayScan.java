@@ -102,6 +102,7 @@ final class DayScan {
         for (StreamName name : names) {
             Path path = folder.resolve(name.text());
             try (ArchivedStream stream = ArchivedStream.open(disk, path)) {
+                // A stream is redundant if it is complete, and merged files hold all of its batches.
                 if (covered.contains(name.first()) && scan(path, stream, key, _ -> {}, covered::contains)) {
                     redundant.add(path);
                     continue;

@@ -108,7 +108,8 @@ final class FlightConnection implements AutoCloseable {
         return headers;
     }
 
-    /// The call for a new [PutStream].
+    /// The call for a new [PutStream]. Over the network, the channel needs the credentials of
+    /// [JoinedMessages#unwrapping].
     ClientCall<InputStream, byte[]> newPut() {
         return channel.newCall(FlightPut.JOINED, PUT);
     }
