@@ -132,7 +132,7 @@ public final class Catalogue {
     /// Adds a landing file, either a new one without batches, or a closed one left by an earlier run.
     public synchronized void add(LandedFile landing) {
         pending.put(landing.number(), landing);
-        count(landing.batches(), 1);
+        countPending(landing.batches());
     }
 
     /// Adds batches to the open landing file. The batches must already be forced to disk.
@@ -142,7 +142,7 @@ public final class Catalogue {
             throw new IllegalStateException("batches landed in a closed file: " + number);
         }
         openBatches.addAll(batches);
-        count(batches, 1);
+        countPending(batches);
     }
 
     /// Asks the lander to close a landing file before its time.
@@ -186,7 +186,7 @@ public final class Catalogue {
         List<LandedBatch> rest = landing.batches().stream().filter(batch -> !damaged.contains(batch)).toList();
         LandedFile left = new LandedFile(landing.number(), landing.file(), rest, landing.openedNanos(), true, true);
         pending.put(landing.number(), left);
-        count(damaged, -1);
+        uncountPending(damaged);
         return left;
     }
 
@@ -197,7 +197,7 @@ public final class Catalogue {
             throw new IllegalStateException("converted twice: " + number);
         }
         parquet.forEach(this::finish);
-        count(landing.batches(), -1);
+        uncountPending(landing.batches());
     }
 
     /// Rows that are on disk but not yet in Parquet.
@@ -226,20 +226,28 @@ public final class Catalogue {
         return pending.values().stream().mapToLong(LandedFile::openedNanos).findFirst();
     }
 
-    /// @param sign 1 for batches that have landed, and -1 for those that leave
-    private void count(Collection<LandedBatch> batches, int sign) {
+    private void countPending(List<LandedBatch> batches) {
         for (LandedBatch batch : batches) {
-            if (sign > 0) {
-                pendingOfTenants.take(batch.tenant(), batch.countedRows());
-            } else {
-                pendingOfTenants.give(batch.tenant(), batch.countedRows());
-            }
-            countedRows += sign * batch.countedRows();
-            pendingRows += (long) sign * batch.rows();
-            pendingBatches += sign;
+            pendingOfTenants.take(batch.tenant(), batch.countedRows());
+            countedRows += batch.countedRows();
+            pendingRows += batch.rows();
         }
+        setPendingBatches(pendingBatches + batches.size());
+    }
+
+    private void uncountPending(Collection<LandedBatch> batches) {
+        for (LandedBatch batch : batches) {
+            pendingOfTenants.give(batch.tenant(), batch.countedRows());
+            countedRows -= batch.countedRows();
+            pendingRows -= batch.rows();
+        }
+        setPendingBatches(pendingBatches - batches.size());
+    }
+
+    private void setPendingBatches(long batches) {
+        pendingBatches = batches;
         metrics.storagePendingRows.set((double) pendingRows);
-        metrics.storagePendingBatches.set((double) pendingBatches);
+        metrics.storagePendingBatches.set((double) batches);
     }
 
     // --- Parquet files
