@@ -142,7 +142,12 @@ public final class LandedService implements ServerCallHandler<byte[], Piece> {
                 }
                 ready.await(TimeUnit.MILLISECONDS.toNanos(ALIVE_MILLIS));
             }
-            return TaskResult.await(task, QueryFailedException.class);
+            try {
+                return TaskResult.await(task, QueryFailedException.class);
+            } catch (IllegalArgumentException e) {
+                // Otherwise `serve` would blame the ticket, and this node would not log its own mistake.
+                throw new IllegalStateException("landed rows cannot be copied", e);
+            }
         }
 
         private void sendBatches(List<LandedPart.Named> batches) throws IOException {

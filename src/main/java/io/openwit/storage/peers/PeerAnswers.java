@@ -18,6 +18,7 @@ import io.openwit.storage.sql.QueryFailedException.Reason;
 import io.openwit.storage.sql.QueryScope;
 import io.openwit.wire.flight.FlightGet.Piece;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,7 +33,7 @@ import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
 
 /// The answers of all other storage nodes to one ticket. Each node is read by a thread of its own, which writes the
-/// copies to `tmp/`. Its methods are called by one thread.
+/// copies to `tmp/`. Closing it ends the calls and deletes the copies. Its methods are called by one thread.
 final class PeerAnswers implements AutoCloseable {
     /// The copies of one query on this disk.
     private static final long MAX_BYTES = 1L << 30;
@@ -77,6 +78,8 @@ final class PeerAnswers implements AutoCloseable {
         } catch (TimeoutException e) {
             throw new QueryFailedException(Reason.TOO_LARGE, "the query has used up its time while it waited for the"
                     + " newest rows of the other storage nodes", e);
+        } catch (InterruptedIOException e) {
+            throw new QueryFailedException(Reason.FAILED, "the query was interrupted", e);
         }
         return readers.stream().flatMap(reader -> reader.parts.stream()).toList();
     }

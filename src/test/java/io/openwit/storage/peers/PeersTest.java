@@ -27,6 +27,8 @@ import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.ledger.PeerTable;
 import io.openwit.storage.lake.ledger.PeerTable.Peer;
 import io.openwit.storage.sql.QueriedLake;
+import io.openwit.storage.sql.QueryFailedException;
+import io.openwit.storage.sql.QueryScope;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.RandomRows;
 import io.openwit.wire.columnar.Sealer;
@@ -115,6 +117,23 @@ class PeersTest {
         }
 
         assertThat(table.all()).extracting(Peer::node).containsExactly(nodes.lake.lake.node());
+    }
+
+    @Test
+    void interruptedWaitForOtherNodesDoesNotBlameTheLake() throws Exception {
+        TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
+        Store store = new SteppedStore(new SimulatedDisk(1), RunningStorage.config(SteppedStore.ROOT), clocks, 1).store;
+        QueryScope scope = PeerMessages.parseTicket("copies", clocks.monotonicNanos() + 10_000_000_000L);
+        try (PeerAnswers answers = new PeerAnswers(store, new Random(1), scope)) {
+            answers.ask(new Peer(new NodeId("s9"), "127.0.0.1", 0, false, "secret"), _ -> {});
+
+            Thread.currentThread().interrupt();
+
+            assertThatThrownBy(answers::await).isInstanceOf(QueryFailedException.class)
+                    .hasMessage("the query was interrupted");
+        } finally {
+            var _ = Thread.interrupted();
+        }
     }
 
     @Test
