@@ -84,6 +84,7 @@ public final class LakeTables implements Closeable {
         }
     }
 
+    /// What [#checked] throws for a failure of Iceberg.
     public static IOException failureOf(RuntimeException e) {
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause instanceof IOException known && !(known instanceof NoSuchFileException)) {

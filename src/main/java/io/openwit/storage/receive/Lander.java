@@ -78,7 +78,7 @@ public final class Lander implements Stepper, AutoCloseable {
     private final Wakeup wakeup = new Wakeup();
     private final BlockingQueue<Told> told = new ArrayBlockingQueue<>(MAX_TOLD);
 
-    /// Limited by [#bytesInFlight].
+    /// Limited by [#bytesInFlight]. Any thread may add to the queue, but only one at a time may take from it.
     private final Queue<Waiting> queue = new ConcurrentLinkedQueue<>();
 
     private final ReentrantLock lock = new ReentrantLock();

@@ -33,6 +33,7 @@ final class SqlTree {
                     .build())
             .build();
 
+    /// Reads each object as a [Node], at any depth, because the searches of the tree skip other maps.
     private static final ObjectMapper MAPPER =
             new ObjectMapper(JSON).registerModule(new SimpleModule().addAbstractTypeMapping(Map.class, Node.class));
 
@@ -72,7 +73,7 @@ final class SqlTree {
                     : List.of();
         }
 
-        /// The number with this name as it is written, or an empty string.
+        /// The number with this name as text, or an empty string.
         String digits(String name) {
             return get(name) instanceof Number number ? number.toString() : "";
         }
@@ -111,7 +112,7 @@ final class SqlTree {
         try {
             return MAPPER.writeValueAsString(tree);
         } catch (IOException e) {
-            throw new UncheckedIOException("a string cannot be written to", e);
+            throw new UncheckedIOException("the syntax tree cannot be written", e);
         }
     }
 

@@ -35,7 +35,8 @@ record Upkeep(Lake lake, Store store, RandomGenerator random, BooleanSupplier mu
         }
     }
 
-    /// A filter of 4 MiB. With five million objects it errs for one in 25 others, and the next filter for other ones.
+    /// A filter of 4 MiB, with 4 % false positives at five million objects. Each filter has its own seed, so that a
+    /// false positive of one pass does not repeat in each later pass.
     BloomFilter<ObjectUrl> newFilter() {
         long seed = random.nextLong();
         Funnel<ObjectUrl> seeded = (url, hash) -> hash.putLong(seed).putUnencodedChars(String.valueOf(url));
