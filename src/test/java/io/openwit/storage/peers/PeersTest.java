@@ -124,7 +124,9 @@ class PeersTest {
         TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
         Store store = new SteppedStore(new SimulatedDisk(1), RunningStorage.config(SteppedStore.ROOT), clocks, 1).store;
         QueryScope scope = PeerMessages.parseTicket("copies", clocks.monotonicNanos() + 10_000_000_000L);
-        try (PeerAnswers answers = new PeerAnswers(store, new Random(1), scope)) {
+        // The answers stay open, because closing waits for the reader, which never runs.
+        PeerAnswers answers = new PeerAnswers(store, new Random(1), scope);
+        try {
             answers.ask(new Peer(new NodeId("s9"), "127.0.0.1", 0, false, "secret"), _ -> {});
 
             Thread.currentThread().interrupt();
