@@ -17,6 +17,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
@@ -44,7 +45,9 @@ public final class Announcer implements Stepper {
     private final String secret;
     private final Executor threads;
 
-    /// Guarded by this object, as are the three fields below it. Each call to Postgres holds that lock.
+    /// Held during each call to Postgres. Guards the four fields below it.
+    private final ReentrantLock lock = new ReentrantLock();
+
     private final Job job;
     private long calledNanos;
     private long forgetNanos;
@@ -81,13 +84,20 @@ public final class Announcer implements Stepper {
         if (!peer.equals(self)) {
             self = peer;
             job.runSoon();
-            awaitBriefly(this::step);
+            awaitBriefly(job::step);
         }
     }
 
     @Override
-    public synchronized boolean step() {
-        return job.step();
+    public boolean step() {
+        if (lock.tryLock()) {
+            try {
+                job.step();
+            } finally {
+                lock.unlock();
+            }
+        }
+        return false;
     }
 
     private void announce() throws IOException {
@@ -117,7 +127,7 @@ public final class Announcer implements Stepper {
         }
     }
 
-    private synchronized void withdraw(Peer peer) {
+    private void withdraw(Peer peer) {
         try {
             table.withdraw(peer);
         } catch (IOException e) {
@@ -125,9 +135,17 @@ public final class Announcer implements Stepper {
         }
     }
 
-    /// Runs a call on another thread.
+    /// Runs a call under the lock, on another thread.
     private void awaitBriefly(Runnable call) {
-        FutureTask<Boolean> task = new FutureTask<>(call, true);
+        FutureTask<Boolean> task = new FutureTask<>(() -> {
+            lock.lock();
+            try {
+                call.run();
+                return true;
+            } finally {
+                lock.unlock();
+            }
+        });
         threads.execute(task);
         try {
             task.get(MAX_WAIT.toNanos(), TimeUnit.NANOSECONDS);

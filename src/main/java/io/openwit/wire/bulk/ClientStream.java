@@ -45,7 +45,7 @@ final class ClientStream extends ClientCall.Listener<AppendResponse> {
     private final ArrayDeque<Sent> sent = new ArrayDeque<>();
 
     private long bytesInFlight;
-    private volatile @Nullable Status end;
+    private @Nullable Status end;
     private volatile boolean answering;
     private volatile boolean silent;
     private final AtomicBoolean failed = new AtomicBoolean();
@@ -83,7 +83,12 @@ final class ClientStream extends ClientCall.Listener<AppendResponse> {
     }
 
     boolean alive() {
-        return end == null;
+        lock.lock();
+        try {
+            return end == null;
+        } finally {
+            lock.unlock();
+        }
     }
 
     /// Sends a batch and waits for its answer, each for at most `timeout`.
@@ -213,13 +218,14 @@ final class ClientStream extends ClientCall.Listener<AppendResponse> {
     }
 
     private void end(Status status) {
+        ArrayDeque<Sent> unanswered;
         lock.lock();
         try {
             if (end != null) {
                 return;
             }
             end = status;
-            sent.forEach(batch -> batch.answer.complete(ended(status)));
+            unanswered = new ArrayDeque<>(sent);
             sent.clear();
             metrics.bulkBytesInFlight.labelValues(node).dec(bytesInFlight);
             bytesInFlight = 0;
@@ -228,6 +234,7 @@ final class ClientStream extends ClientCall.Listener<AppendResponse> {
             lock.unlock();
         }
         hello.completeExceptionally(new IOException(describe(status)));
+        unanswered.forEach(batch -> batch.answer.complete(ended(status)));
     }
 
     private static Outcome ended(Status status) {
