@@ -6,6 +6,7 @@ import static io.openwit.cluster.Sightings.view;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Maps;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.DrainOrder;
@@ -115,7 +116,7 @@ class DrainStateTest {
         postgres.orders.put(N1, drained);
         drain.step();
         assertThat(drain.drains()).isFalse();
-        assertThat(postgres.drains()).isEmpty();
+        assertThat(storedDrains()).isEmpty();
     }
 
     @Test
@@ -149,7 +150,7 @@ class DrainStateTest {
 
         postgres.orders.clear();
         follow(leader, drain);
-        assertThat(postgres.drains()).as("the leader writes the row again").containsExactly(N1);
+        assertThat(storedDrains()).as("the leader writes the row again").containsExactly(N1);
 
         postgres.orders.clear();
         leader = newLeader(drain);
@@ -193,7 +194,7 @@ class DrainStateTest {
         restarted.step();
         restarted.step();
 
-        assertThat(postgres.drains()).containsExactly(N1);
+        assertThat(storedDrains()).containsExactly(N1);
         assertThat(restarted.drains()).isTrue();
     }
 
@@ -241,5 +242,9 @@ class DrainStateTest {
         drain.waitFor(() -> !hasWork);
         drain.follow(store, () -> cluster);
         return drain;
+    }
+
+    private Set<NodeId> storedDrains() throws IOException {
+        return Maps.filterValues(postgres.orders(), DrainOrder::drains).keySet();
     }
 }

@@ -6,8 +6,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
 
 /// The state that all control nodes share: which of them leads, and which nodes an operator wants to empty.
 /// Thread-safe.
@@ -33,14 +31,6 @@ public interface ControlStore {
 
     /// The last order for each node that has one.
     Map<NodeId, DrainOrder> orders() throws IOException;
-
-    /// The nodes that an operator wants to empty.
-    default Set<NodeId> drains() throws IOException {
-        return orders().entrySet().stream()
-                .filter(order -> order.getValue().drains())
-                .map(Map.Entry::getKey)
-                .collect(Collectors.toUnmodifiableSet());
-    }
 
     /// Records that an operator wants to empty a node, or wants it to take work again.
     ///

@@ -201,7 +201,7 @@ class MetadataDatabaseTest {
             newer.prepare();
             ControlTables control = new ControlTables(newer);
             assertThat(control.lease("c1", 0, Duration.ofSeconds(10)).holder()).isEqualTo("c1");
-            assertThat(control.drains()).isEmpty();
+            assertThat(control.orders()).isEmpty();
             BatchFinder finder = new BatchFinder(newer);
             assertThat(finder.search(new BatchSearch(
                     Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), 10)))
@@ -220,7 +220,7 @@ class MetadataDatabaseTest {
 
         try (MetadataDatabase newer = new MetadataDatabase(postgres.connectionString(), 2)) {
             newer.prepare();
-            assertThat(new ControlTables(newer).drains()).isEmpty();
+            assertThat(new ControlTables(newer).orders()).isEmpty();
             assertThat(newer.<String>ask(connection -> {
                 try (ResultSet rows = connection
                         .createStatement()

@@ -151,7 +151,7 @@ class ControlTablesTest {
         NodeId node = new NodeId("n1");
         tables.drain(node, true, DrainOrder.NONE);
         DrainOrder drain = tables.drain(node, true, DrainOrder.NONE);
-        assertThat(tables.drains()).contains(node);
+        assertThat(tables.orders().get(node).drains()).isTrue();
 
         DrainOrder undrain = tables.drain(node, false, DrainOrder.NONE);
         tables.restore(node, drain);
