@@ -2,6 +2,7 @@ package io.openwit.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.disk.FileDisk;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,7 +14,6 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
-import java.util.zip.CRC32C;
 
 /// Keeps the gossip addresses of the other members in a file, so that the next start finds them without a seed. Best
 /// effort: a node works without the file. Used by one thread at a time.
@@ -76,8 +76,7 @@ public final class MemberFile {
     private static String format(List<String> addresses) {
         StringBuilder lines = new StringBuilder();
         addresses.forEach(address -> lines.append(address).append('\n'));
-        CRC32C checksum = new CRC32C();
-        checksum.update(lines.toString().getBytes(UTF_8));
-        return "crc32c=" + Long.toHexString(checksum.getValue()) + "\n" + lines;
+        int checksum = Crc32cMath.of(UTF_8.encode(lines.toString()));
+        return "crc32c=" + Integer.toHexString(checksum) + "\n" + lines;
     }
 }

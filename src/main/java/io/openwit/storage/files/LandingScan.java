@@ -5,6 +5,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.MalformedBatchException;
+import io.openwit.storage.parquet.FileChecksums;
 import io.openwit.wire.flight.BatchMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -178,11 +179,7 @@ final class LandingScan {
     }
 
     private int checksum(CRC32C crc, long from, long bytes) throws IOException {
-        long end = Math.min(size, from + bytes);
-        for (long at = from; at < end; at += PIECE_BYTES) {
-            in.read(piece.clear().limit((int) Math.min(PIECE_BYTES, end - at)), at);
-            crc.update(piece.flip());
-        }
+        FileChecksums.update(crc, in, from, Math.min(size, from + bytes), piece);
         return (int) crc.getValue();
     }
 

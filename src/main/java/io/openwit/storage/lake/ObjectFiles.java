@@ -1,5 +1,6 @@
 package io.openwit.storage.lake;
 
+import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
@@ -7,6 +8,7 @@ import io.openwit.storage.files.OneLine;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.Map;
 import java.util.Objects;
@@ -14,7 +16,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
-import java.util.zip.CRC32C;
 import org.apache.iceberg.TableMetadataParser;
 import org.apache.iceberg.exceptions.NotFoundException;
 import org.apache.iceberg.inmemory.InMemoryInputFile;
@@ -37,7 +38,7 @@ public final class ObjectFiles implements FileIO {
     private final UnaryOperator<byte[]> correction;
 
     /// The CRC-32C of each `*.metadata.json` that [#checkMetadata] has passed, so that it parses a version only once.
-    private final Set<Long> parsed = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> parsed = ConcurrentHashMap.newKeySet();
 
     /// The metadata of a table may exist, but cannot be read. After any exception of another class Iceberg tries twenty
     /// more times, for up to ten minutes, and logs a stack trace each time.
@@ -90,9 +91,8 @@ public final class ObjectFiles implements FileIO {
 
     /// Parses the metadata before Iceberg does, which would repeat a failure; see [MetadataOutOfReachException].
     private void checkMetadata(String location, byte[] bytes) throws IOException {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes);
-        if (parsed.contains(crc.getValue())) {
+        int crc = Crc32cMath.of(ByteBuffer.wrap(bytes));
+        if (parsed.contains(crc)) {
             return;
         }
         try {
@@ -104,7 +104,7 @@ public final class ObjectFiles implements FileIO {
         if (parsed.size() >= MAX_PARSED) {
             parsed.clear();
         }
-        parsed.add(crc.getValue());
+        parsed.add(crc);
     }
 
     private final class Input implements InputFile {

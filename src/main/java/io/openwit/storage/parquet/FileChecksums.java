@@ -137,7 +137,7 @@ public final class FileChecksums {
     }
 
     /// Adds the bytes of a file from `from` up to `end` to a checksum.
-    static void update(CRC32C crc, DiskFile in, long from, long end, ByteBuffer buffer) throws IOException {
+    public static void update(CRC32C crc, DiskFile in, long from, long end, ByteBuffer buffer) throws IOException {
         for (long at = from; at < end; at += buffer.capacity()) {
             in.read(buffer.clear().limit((int) Math.min(buffer.capacity(), end - at)), at);
             crc.update(buffer.flip());
