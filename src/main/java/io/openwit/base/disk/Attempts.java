@@ -55,10 +55,6 @@ public final class Attempts implements Closeable {
         GIVE_UP
     }
 
-    public interface Work<T> {
-        T run() throws IOException;
-    }
-
     private Attempts(Path path, DiskFile file, Clocks clocks) {
         this.path = path;
         this.file = file;
@@ -112,7 +108,7 @@ public final class Attempts implements Closeable {
 
     /// Runs the work. It counts as a death unless it returns or throws an [IOException]. Earlier deaths are
     /// forgotten when it returns.
-    public <T> T run(String work, Work<T> steps) throws IOException {
+    public <T> T run(String work, IoWork<T> steps) throws IOException {
         Long name = hash(work);
         if (deathsAt(name) < POSTPONED_AT) {
             return run(name, steps);
@@ -127,7 +123,7 @@ public final class Attempts implements Closeable {
         return deaths.getOrDefault(work, 0);
     }
 
-    private <T> T run(Long name, Work<T> steps) throws IOException {
+    private <T> T run(Long name, IoWork<T> steps) throws IOException {
         begin(name);
         boolean hasEnded = false;
         try {

@@ -1,6 +1,7 @@
 package io.openwit.storage.files;
 
 import io.openwit.base.disk.DamagedFileException;
+import io.openwit.base.disk.IoWork;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
@@ -39,10 +40,6 @@ public final class ParquetFiles {
 
     /// The file that the alarm names because it could be neither read nor moved away.
     private final AtomicReference<@Nullable Path> unreadable = new AtomicReference<>();
-
-    private interface Reading<T> {
-        T run() throws IOException;
-    }
 
     /// The metadata of a file, with its batches.
     public record Described(ParquetFile file, BatchRanges batches) {}
@@ -285,7 +282,7 @@ public final class ParquetFiles {
     }
 
     /// A failed read may succeed later, so only wrong bytes and a missing file make a gap.
-    private <T> Optional<T> read(DayPartition partition, Path path, Reading<T> reading) throws IOException {
+    private <T> Optional<T> read(DayPartition partition, Path path, IoWork<T> reading) throws IOException {
         try {
             try {
                 return Optional.of(reading.run());

@@ -1,5 +1,6 @@
 package io.openwit.storage.lake;
 
+import io.openwit.base.disk.IoWork;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectStore;
@@ -62,11 +63,6 @@ public final class LakeTables implements Closeable {
 
     private record Loaded(LakeTable table, long nanos) {}
 
-    /// Work with Iceberg, which reports all failures as unchecked exceptions.
-    public interface Work<T> {
-        T run() throws IOException;
-    }
-
     /// @param opener called again after it has failed
     public LakeTables(LakeConfig config, Supplier<OpenCatalog> opener, ObjectStore objects, Clocks clocks) {
         this.config = config;
@@ -75,8 +71,8 @@ public final class LakeTables implements Closeable {
         this.clocks = clocks;
     }
 
-    /// Turns Iceberg's failures into an [IOException] with one line.
-    public static <T> T checked(Work<T> work) throws IOException {
+    /// Turns Iceberg's failures, which are all unchecked, into an [IOException] with one line.
+    public static <T> T checked(IoWork<T> work) throws IOException {
         try {
             return work.run();
         } catch (RuntimeException e) {

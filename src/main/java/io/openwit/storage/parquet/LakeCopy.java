@@ -2,6 +2,7 @@ package io.openwit.storage.parquet;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
+import io.openwit.base.disk.IoWork;
 import io.openwit.base.model.BatchId;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -43,11 +44,6 @@ public final class LakeCopy implements AutoCloseable {
         }
     }
 
-    private interface Reading<T> {
-
-        T run() throws IOException;
-    }
-
     /// Creates the file.
     ///
     /// @param day the `batch_day` of all rows
@@ -82,7 +78,7 @@ public final class LakeCopy implements AutoCloseable {
         }
     }
 
-    private static <T> T ofSource(Reading<T> reading) throws SourceException {
+    private static <T> T ofSource(IoWork<T> reading) throws SourceException {
         try {
             return reading.run();
         } catch (IOException e) {

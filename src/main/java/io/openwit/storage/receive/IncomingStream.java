@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.openwit.base.disk.IoWork;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Origin;
 import io.openwit.base.model.Signal;
@@ -221,15 +222,11 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
         });
     }
 
-    private interface Reading {
-        WholeBatch read() throws IOException;
-    }
-
     /// Takes a batch when there is room for it.
     ///
     /// @param json the metadata, as they were sent
     /// @param reading called when the memory for the batch is reserved
-    private void takeBatch(BatchMetadata metadata, byte[] json, int sealedBytes, Reading reading)
+    private void takeBatch(BatchMetadata metadata, byte[] json, int sealedBytes, IoWork<WholeBatch> reading)
             throws MalformedBatchException, IOException, InterruptedException {
         Signal ofStream = ofStream();
         if (!lander.awaitRoom(metadata.tenant(), sealedBytes, () -> call.isCancelled() || isEnding())) {
@@ -245,7 +242,7 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
                 throw new MalformedBatchException("it contains " + metadata.signal().label() + " in a stream of "
                         + ofStream.label());
             }
-            WholeBatch batch = reading.read();
+            WholeBatch batch = reading.run();
             long newestNanos = batch.isSealedHere()
                     ? NewestTime.of(metadata, batch.sealed())
                     : check.newestNanos(metadata, batch.sealed());

@@ -1,5 +1,6 @@
 package io.openwit.storage.lake.maintenance;
 
+import io.openwit.base.disk.IoWork;
 import io.openwit.base.job.Job;
 import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Signal;
@@ -127,7 +128,7 @@ public final class Maintenance implements Stepper {
     }
 
     /// @param work returns whether more is due at once
-    private void add(Task task, String tables, LakeTables.Work<Boolean> work) {
+    private void add(Task task, String tables, IoWork<Boolean> work) {
         String subject = task.label() + " of " + tables;
         schedule.add(new Scheduled(subject, Job.inRounds(task.period, upkeep.store().clocks, () -> run(task, work))
                 .after(task.delay)
@@ -152,7 +153,7 @@ public final class Maintenance implements Stepper {
         }
     }
 
-    private boolean run(Task task, LakeTables.Work<Boolean> work) throws IOException {
+    private boolean run(Task task, IoWork<Boolean> work) throws IOException {
         try {
             boolean hasMore = LakeTables.checked(work);
             count(task, "ok");
