@@ -1,5 +1,6 @@
 package io.openwit.door;
 
+import io.openwit.base.disk.BlockInput;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.zip.CRC32;

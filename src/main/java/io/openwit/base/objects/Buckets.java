@@ -1,5 +1,6 @@
 package io.openwit.base.objects;
 
+import io.openwit.base.disk.BlockInput;
 import io.openwit.base.net.Hosts;
 import java.io.IOException;
 import java.io.InputStream;
@@ -92,7 +93,7 @@ final class Buckets implements ObjectStore {
     }
 
     /// The JDK's HTTP client reports a body that was cut off as one that has ended, so this counts the bytes.
-    private static final class Download extends InputStream {
+    private static final class Download extends BlockInput {
         private final ObjectUrl url;
         private final ResponseInputStream<GetObjectResponse> body;
         private long left;
@@ -101,12 +102,6 @@ final class Buckets implements ObjectStore {
             this.url = url;
             this.body = body;
             left = Objects.requireNonNullElse(body.response().contentLength(), 0L);
-        }
-
-        @Override
-        public int read() throws IOException {
-            byte[] one = new byte[1];
-            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
         }
 
         @Override

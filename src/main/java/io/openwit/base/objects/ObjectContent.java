@@ -1,5 +1,6 @@
 package io.openwit.base.objects;
 
+import io.openwit.base.disk.BlockInput;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import java.io.ByteArrayInputStream;
@@ -25,7 +26,7 @@ public record ObjectContent(long bytes, Source source) {
         return new ObjectContent(bytes, () -> new FileBytes(disk.openForReading(file), bytes));
     }
 
-    private static final class FileBytes extends InputStream {
+    private static final class FileBytes extends BlockInput {
         private final DiskFile file;
         private final long end;
         private long at;
@@ -33,12 +34,6 @@ public record ObjectContent(long bytes, Source source) {
         FileBytes(DiskFile file, long end) {
             this.file = file;
             this.end = end;
-        }
-
-        @Override
-        public int read() throws IOException {
-            byte[] one = new byte[1];
-            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
         }
 
         @Override

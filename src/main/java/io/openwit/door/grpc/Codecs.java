@@ -4,7 +4,7 @@ import io.grpc.Codec;
 import io.grpc.Decompressor;
 import io.grpc.DecompressorRegistry;
 import io.grpc.KnownLength;
-import io.openwit.door.BlockInput;
+import io.openwit.base.disk.BlockInput;
 import io.openwit.door.Compression;
 import io.openwit.gateway.limits.BufferPool;
 import java.io.IOException;

@@ -1,15 +1,15 @@
 package io.openwit.follower.archive;
 
+import io.openwit.base.disk.BlockInput;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.follower.archive.DayTail.Located;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.List;
 
 /// The bytes of batches from several streams, one batch after the other. Owned by one thread.
-final class LocatedBytes extends InputStream {
+final class LocatedBytes extends BlockInput {
     private final OpenStreams streams;
     private final List<Located> batches;
     private int index;
@@ -18,12 +18,6 @@ final class LocatedBytes extends InputStream {
     LocatedBytes(Disk disk, List<Located> batches) {
         streams = new OpenStreams(disk);
         this.batches = batches;
-    }
-
-    @Override
-    public int read() throws IOException {
-        byte[] one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
     }
 
     @Override

@@ -1,4 +1,4 @@
-package io.openwit.door;
+package io.openwit.base.disk;
 
 import java.io.IOException;
 import java.io.InputStream;
