@@ -13,17 +13,7 @@ import java.util.Arrays;
 /// otherwise later on another thread.
 public final class LentBytes extends ByteArrayInputStream implements Drainable, KnownLength {
     /// For a method whose messages are streams already, such as these.
-    public static final Marshaller<InputStream> MARSHALLER = new Marshaller<>() {
-        @Override
-        public InputStream stream(InputStream message) {
-            return message;
-        }
-
-        @Override
-        public InputStream parse(InputStream message) {
-            return message;
-        }
-    };
+    public static final Marshaller<InputStream> MARSHALLER = new Marshalling<>(message -> message, message -> message);
 
     public LentBytes(byte[] bytes, int offset, int length) {
         super(bytes, offset, length);

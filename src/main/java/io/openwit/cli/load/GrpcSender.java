@@ -20,13 +20,12 @@ import io.grpc.stub.MetadataUtils;
 import io.openwit.base.model.GrpcMethod;
 import io.openwit.base.net.GrpcChannels;
 import io.openwit.base.net.Hosts;
+import io.openwit.base.net.Marshalling;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.base.tls.TlsFailure;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -45,6 +44,11 @@ final class GrpcSender implements Sender {
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
     private static final Metadata.Key<String> TENANT =
             Metadata.Key.of(Export.TENANT_HEADER, Metadata.ASCII_STRING_MARSHALLER);
+    private static final Marshalling<ByteBuffer> UNCHANGED = new Marshalling<>(BytesStream::new, response -> {
+        try (response) {
+            return ByteBuffer.wrap(response.readAllBytes());
+        }
+    });
 
     private final ManagedChannel channel;
     private final Metadata metadata = new Metadata();
@@ -65,7 +69,7 @@ final class GrpcSender implements Sender {
 
     @Override
     public Answer send(Export request, long timeoutNanos) throws InterruptedException {
-        MethodDescriptor<ByteBuffer, ByteBuffer> method = MethodDescriptor.newBuilder(new Unchanged(), new Unchanged())
+        MethodDescriptor<ByteBuffer, ByteBuffer> method = MethodDescriptor.newBuilder(UNCHANGED, UNCHANGED)
                 .setType(MethodDescriptor.MethodType.UNARY)
                 .setFullMethodName(GrpcMethod.export(request.signal()).fullName())
                 .build();
@@ -135,22 +139,6 @@ final class GrpcSender implements Sender {
         @Override
         public int drainTo(OutputStream target) throws IOException {
             return (int) transferTo(target);
-        }
-    }
-
-    private static final class Unchanged implements MethodDescriptor.Marshaller<ByteBuffer> {
-        @Override
-        public InputStream stream(ByteBuffer request) {
-            return new BytesStream(request);
-        }
-
-        @Override
-        public ByteBuffer parse(InputStream response) {
-            try (response) {
-                return ByteBuffer.wrap(response.readAllBytes());
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
         }
     }
 }

@@ -10,11 +10,11 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.GrpcMethod;
 import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.net.Marshalling;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 
 /// The gRPC methods `Append` and `Recognise` of `openwit.bulk.v1.Bulk`, for both ends.
 final class BulkMethod {
@@ -47,7 +47,7 @@ final class BulkMethod {
         return copy;
     }
 
-    private static AppendResponse readResponse(InputStream stream) {
+    private static AppendResponse readResponse(InputStream stream) throws IOException {
         try {
             return AppendResponse.decode(readAll(stream));
         } catch (MalformedBatchException e) {
@@ -62,16 +62,12 @@ final class BulkMethod {
                 .build();
     }
 
-    private static byte[] readAll(InputStream stream) {
-        try {
-            if (!(stream instanceof KnownLength)) {
-                return stream.readAllBytes();
-            }
-            byte[] bytes = new byte[stream.available()];
-            new DataInputStream(stream).readFully(bytes);
-            return bytes;
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+    private static byte[] readAll(InputStream stream) throws IOException {
+        if (!(stream instanceof KnownLength)) {
+            return stream.readAllBytes();
         }
+        byte[] bytes = new byte[stream.available()];
+        new DataInputStream(stream).readFully(bytes);
+        return bytes;
     }
 }

@@ -11,10 +11,9 @@ import io.grpc.Status;
 import io.openwit.base.model.GrpcMethod;
 import io.openwit.base.model.Signal;
 import io.openwit.base.net.LentBytes;
+import io.openwit.base.net.Marshalling;
 import io.openwit.follower.handoff.otlp.Reply;
-import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Objects;
@@ -31,6 +30,10 @@ final class GrpcCall extends ClientCall.Listener<ByteString> {
             Metadata.Key.of("grpc-status-details-bin", Metadata.BINARY_BYTE_MARSHALLER);
     private static final Metadata.Key<String> RETRY_AFTER =
             Metadata.Key.of("retry-after", Metadata.ASCII_STRING_MARSHALLER);
+
+    /// Reads only the beginning of a long response, as over HTTP.
+    private static final Marshalling<ByteString> RESPONSES = new Marshalling<>(
+            ByteString::newInput, message -> ByteString.copyFrom(message.readNBytes(AnswerBody.MAX_BYTES)));
 
     /// How gRPC describes an answer that is HTTP but not gRPC. Source: grpc-java, `Http2ClientStreamTransportState`.
     private static final Pattern HTTP_STATUS = Pattern.compile("HTTP status code (\\d{3})");
@@ -64,7 +67,7 @@ final class GrpcCall extends ClientCall.Listener<ByteString> {
     /// @param body compressed as the options say; borrowed until this returns
     void start(Channel channel, Signal signal, CallOptions options, Metadata headers, ByteBuffer body) {
         MethodDescriptor<InputStream, ByteString> method = MethodDescriptor
-                .newBuilder(LentBytes.MARSHALLER, new Response())
+                .newBuilder(LentBytes.MARSHALLER, RESPONSES)
                 .setType(MethodDescriptor.MethodType.UNARY)
                 .setFullMethodName(GrpcMethod.export(signal).fullName())
                 .build();
@@ -139,23 +142,6 @@ final class GrpcCall extends ClientCall.Listener<ByteString> {
                     backendTrailers = trailers;
                 }
             };
-        }
-    }
-
-    private static final class Response implements MethodDescriptor.Marshaller<ByteString> {
-        @Override
-        public InputStream stream(ByteString message) {
-            return message.newInput();
-        }
-
-        /// Reads only the beginning of a long response, as over HTTP.
-        @Override
-        public ByteString parse(InputStream message) {
-            try {
-                return ByteString.copyFrom(message.readNBytes(AnswerBody.MAX_BYTES));
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
         }
     }
 }

@@ -1,13 +1,18 @@
-package io.openwit.wire.bulk;
+package io.openwit.base.net;
 
 import io.grpc.MethodDescriptor.Marshaller;
+import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.util.function.Function;
 
 /// How gRPC writes and reads one type of messages.
-public record Marshalling<T>(Function<T, InputStream> writer, Function<InputStream, T> reader)
-        implements
-            Marshaller<T> {
+public record Marshalling<T>(Function<T, InputStream> writer, Reader<T> reader) implements Marshaller<T> {
+    /// Reads one message. An [IOException] fails the call.
+    public interface Reader<T> {
+        T read(InputStream stream) throws IOException;
+    }
+
     /// For messages that this end only sends.
     public static <T> Marshalling<T> sending(Function<T, InputStream> writer) {
         return new Marshalling<>(writer, _ -> {
@@ -22,6 +27,10 @@ public record Marshalling<T>(Function<T, InputStream> writer, Function<InputStre
 
     @Override
     public T parse(InputStream stream) {
-        return reader.apply(stream);
+        try {
+            return reader.read(stream);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 }
