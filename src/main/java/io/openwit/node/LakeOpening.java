@@ -4,7 +4,6 @@ import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.postgres.MetastoreConfigException;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Wiring;
-import io.openwit.config.rules.LakeRules;
 import io.openwit.storage.config.LakeSettings;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeConfig;
@@ -25,7 +24,7 @@ final class LakeOpening {
     ///
     /// @param metadata the caller stops it, after the lake
     static Lake open(Wiring wiring, ObjectsComponent objects, MetadataComponent metadata) throws CommandException {
-        LakeConfig config = LakeRules.lake(wiring.config());
+        LakeConfig config = new LakeConfig(wiring.config());
         Lake lake = Lake.open(
                 wiring.get(NodeSettings.NODE_ID_KEY), config, objects.open(LakeSettings.LAKE_WAREHOUSE),
                 metadata.database(), wiring.clocks());

@@ -21,6 +21,7 @@ import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.archive.bucket.ShippedMarks;
 import io.openwit.follower.archive.run.ArchiveFollowing;
 import io.openwit.storage.config.LakeSettings;
+import io.openwit.storage.lake.LakeConfig;
 import io.openwit.wal.ingest.IngestSettings;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -78,7 +79,7 @@ public final class NodeBuckets {
         Config config = wiring.config().beforeIsolation();
         return config.get(keyOf(kind))
                 .filter(_ -> kind == Kind.LAKE ? LakeRules.isOn(config) : wiring.role().hasIngest())
-                .map(url -> new Bucket(kind, String.valueOf(kind == Kind.LAKE ? LakeRules.lake(config) : url)));
+                .map(url -> new Bucket(kind, String.valueOf(kind == Kind.LAKE ? new LakeConfig(config) : url)));
     }
 
     /// What release 0.3.0 leaves of the buckets that it has used.

@@ -1,11 +1,13 @@
 package io.openwit.base.keys;
 
 import io.openwit.base.model.NodeId;
+import io.openwit.base.model.ResourceText;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Function;
@@ -17,6 +19,11 @@ import java.util.stream.Stream;
 /// The values of all keys, with the place where each one was set. Immutable; made by `ConfigReader`.
 public final class Config extends Settings {
     public static final String DEFAULT = "default";
+
+    /// The keys that the first release knew. Some later checks only warn about a configuration that has no other keys,
+    /// because it has to keep working.
+    private static final Set<String> FIRST_RELEASE_KEYS =
+            Set.copyOf(ResourceText.read("/config/keys-of-first-release.txt").lines().toList());
 
     private final Optional<Path> file;
     private final boolean fileHasKeys;
@@ -126,7 +133,7 @@ public final class Config extends Settings {
     public boolean isOfFirstRelease() {
         return written()
                 .map(setting -> setting.key().name())
-                .allMatch(name -> FirstRelease.KEYS.contains(name) || name.startsWith("shutdown."));
+                .allMatch(name -> FIRST_RELEASE_KEYS.contains(name) || name.startsWith("shutdown."));
     }
 
     /// The keys that were changed but have no effect, one line each.

@@ -2,6 +2,7 @@ package io.openwit.base.objects;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.Throwables;
 import io.openwit.base.net.Hosts;
 import io.openwit.base.net.Proxies;
 import java.io.ByteArrayInputStream;
@@ -112,10 +113,7 @@ final class BucketErrors {
 
     /// The request was not sent, or was not answered.
     static IOException withoutAnswer(String failure, BucketConfig config, RuntimeException e) {
-        Throwable cause = e;
-        while (cause.getCause() != null) {
-            cause = cause.getCause();
-        }
+        Throwable cause = Throwables.getRootCause(e);
         String reason = line(cause instanceof AwsServiceException answer
                 ? words(answer)
                 : (cause instanceof UnknownHostException ? "unknown host " : "")

@@ -1,14 +1,10 @@
 package io.openwit.base.postgres;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.openwit.base.postgres.address.AddressException;
 import io.openwit.base.postgres.address.PostgresAddress;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -19,7 +15,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -253,15 +248,6 @@ public final class MetadataDatabase implements AutoCloseable {
                 return Optional.of(e);
             }
         });
-    }
-
-    /// The text of a resource with SQL.
-    public static String script(String path) {
-        try (InputStream in = MetadataDatabase.class.getResourceAsStream(path)) {
-            return new String(Objects.requireNonNull(in).readAllBytes(), UTF_8);
-        } catch (IOException e) {
-            throw new UncheckedIOException("this program is incomplete", e);
-        }
     }
 
     /// Statements that return a result.

@@ -2,6 +2,7 @@ package io.openwit.base.postgres;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.base.model.ResourceText;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -58,7 +59,7 @@ final class Migrations {
         }
         if (!exists("openwit_drains")) {
             rights.require(Rights.Use.NEW_TABLES);
-            Sql.execute(connection, MetadataDatabase.script("/db/control.sql"));
+            Sql.execute(connection, ResourceText.read("/db/control.sql"));
         }
     }
 
@@ -94,7 +95,7 @@ final class Migrations {
                    success        boolean       not null)""");
         for (int next = version + 1; next <= SCRIPTS.size(); next++) {
             String name = SCRIPTS.get(next - 1);
-            String script = MetadataDatabase.script("/db/migration/" + name);
+            String script = ResourceText.read("/db/migration/" + name);
             Sql.execute(connection, script);
             record(next, name, script);
         }

@@ -16,7 +16,6 @@ import io.openwit.config.Overrides;
 import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.storage.config.LakeSettings;
 import io.openwit.storage.config.StorageSettings;
-import io.openwit.storage.lake.LakeConfig;
 import io.openwit.wal.ingest.IngestSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -46,11 +45,6 @@ public final class LakeRules {
     /// Whether this node has a storage, and that uses the lake. The other roles may share the configuration.
     public static boolean isOn(Config config) {
         return config.get(LakeSettings.LAKE_WAREHOUSE).isPresent() && FlightEndpoints.isStorageInside(config);
-    }
-
-    /// The lake of a configuration that has a warehouse.
-    public static LakeConfig lake(Config config) {
-        return new LakeConfig(config);
     }
 
     /// Where the queries of other storage nodes reach this one. Port 0 stands for the port of the Flight server.

@@ -1,6 +1,7 @@
 package io.openwit.follower.metastore;
 
 import io.openwit.base.model.NodeId;
+import io.openwit.base.model.ResourceText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.MetadataDatabase;
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// `db/outputs.sql`. If the user of Postgres may not create or change the table, nothing is recorded. Thread-safe.
 final class OutputRanges {
     private static final Logger LOG = Logger.getLogger(OutputRanges.class.getName());
-    private static final String CREATE = MetadataDatabase.script("/db/outputs.sql");
+    private static final String CREATE = ResourceText.read("/db/outputs.sql");
 
     /// The position of the output of row `r`; with a suffix, a related position.
     static final String POSITION = """

@@ -1,5 +1,6 @@
 package io.openwit.wire.columnar;
 
+import static com.google.common.base.Preconditions.checkState;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.openwit.base.model.Batch;
@@ -416,11 +417,5 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
     /// The fields of the schema. The ids of the dictionaries are numbered in the order of the schema.
     final List<Field> fields() {
         return all.field("", false, new Column.DictionaryIds()).getChildren();
-    }
-
-    private static void checkState(boolean holds, String message) {
-        if (!holds) {
-            throw new IllegalStateException(message);
-        }
     }
 }

@@ -2,6 +2,7 @@ package io.openwit.storage.lake.ledger;
 
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
+import io.openwit.base.model.ResourceText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.MetastoreConfigException;
@@ -20,7 +21,7 @@ import java.util.Set;
 
 /// The [Ledger] in the tables of `db/lake.sql`, which it creates at its first use.
 public final class PostgresLedger implements Ledger {
-    private static final String CREATE = MetadataDatabase.script("/db/lake.sql");
+    private static final String CREATE = ResourceText.read("/db/lake.sql");
 
     /// `clock_timestamp()` is the time after the wait for the row's lock, unlike `now()`. A lease that ends far
     /// later than a new one was given while the clock was ahead.
