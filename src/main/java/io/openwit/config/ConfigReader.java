@@ -44,17 +44,6 @@ public final class ConfigReader {
 
     private ConfigReader() {}
 
-    /// Reads a configuration without `--forward`, in which the environment sets no key.
-    public static Config read(
-            Optional<Path> file,
-            List<String> sets,
-            Optional<String> role,
-            Function<String, @Nullable String> environment,
-            Function<Config, List<String>> rules)
-            throws ConfigException {
-        return read(file, new Overrides(sets, role, Optional.empty()), environment, rules);
-    }
-
     /// Reads the file, then the variables of `overrides`, then the command line. Later values replace earlier ones.
     ///
     /// @param environment returns the value of a variable that the file names, or null if it is not set

@@ -35,6 +35,7 @@ import io.openwit.cluster.Drain;
 import io.openwit.cluster.OwnMember;
 import io.openwit.cluster.OwnState;
 import io.openwit.config.ConfigReader;
+import io.openwit.config.Overrides;
 import io.openwit.door.kafka.KafkaSettings;
 import io.openwit.door.kafka.KafkaStatus;
 import io.openwit.door.kafka.Partition;
@@ -117,7 +118,8 @@ class AdminServerTest {
     @BeforeEach
     void start(@TempDir Path directory) throws Exception {
         List<String> sets = List.of("node.id=n1", "admin.port=0", KafkaSettings.KAFKA_BROKERS.name() + "=127.0.0.1:1");
-        config = ConfigReader.read(Optional.empty(), sets, Optional.empty(), _ -> null, _ -> List.of());
+        Overrides overrides = new Overrides(sets, Optional.empty(), Optional.empty());
+        config = ConfigReader.read(Optional.empty(), overrides, _ -> null, _ -> List.of());
         drain = new Drain(BATCH.node(), directory.resolve("drain"), Duration.ZERO, new SystemClocks());
         erasures = new Erasures(new SimulatedDisk(1), Path.of("/simulated"), new SystemClocks(), telemetry);
         server = server(Optional.empty());

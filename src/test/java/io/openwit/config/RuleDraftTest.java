@@ -19,7 +19,8 @@ class RuleDraftTest {
             "größe", "日本", "😀", "tab\there", "a\u007fb", "a\ufeffb", "k".repeat(1100));
 
     private static Config config(String... sets) throws ConfigException {
-        return ConfigReader.read(Optional.empty(), List.of(sets), Optional.empty(), _ -> null, _ -> List.of());
+        Overrides overrides = new Overrides(List.of(sets), Optional.empty(), Optional.empty());
+        return ConfigReader.read(Optional.empty(), overrides, _ -> null, _ -> List.of());
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.openwit.base.keys.Config;
 import io.openwit.base.tls.Authority;
 import io.openwit.base.tls.Authority.Signed;
 import io.openwit.config.ConfigReader;
+import io.openwit.config.Overrides;
 import io.openwit.config.rules.ConfigRules;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,8 +44,9 @@ class PageConfigurationsTest {
     @ParameterizedTest
     @ValueSource(strings = {"docs/cluster.md", "docs/tls.md"})
     void eachBlockHasOnlyKnownKeysAndValidValues(Path page) throws Exception {
+        Overrides overrides = new Overrides(List.of(), Optional.empty(), Optional.empty());
         assertThat(yaml(Block.of(page))).isNotEmpty().allSatisfy(block -> ConfigReader.read(
-                Optional.of(write(block.text())), List.of(), Optional.empty(), _ -> null, _ -> List.of()));
+                Optional.of(write(block.text())), overrides, _ -> null, _ -> List.of()));
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.openwit.base.model.RetentionDays;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.tls.ServerTls;
 import io.openwit.config.ConfigReader;
+import io.openwit.config.Overrides;
 import io.openwit.storage.config.PeerConfig;
 import io.openwit.storage.config.RetentionConfig;
 import io.openwit.storage.config.StorageConfig;
@@ -47,7 +48,8 @@ public record StorageSetup(
 
     public static Config keys(List<String> sets) {
         try {
-            return ConfigReader.read(Optional.empty(), sets, Optional.empty(), _ -> null, _ -> List.of());
+            Overrides overrides = new Overrides(sets, Optional.empty(), Optional.empty());
+            return ConfigReader.read(Optional.empty(), overrides, _ -> null, _ -> List.of());
         } catch (ConfigException e) {
             throw new AssertionError(e);
         }

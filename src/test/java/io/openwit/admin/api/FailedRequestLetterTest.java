@@ -15,6 +15,7 @@ import io.openwit.base.process.Loops;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.config.ConfigReader;
+import io.openwit.config.Overrides;
 import io.openwit.door.DoorFixture;
 import io.openwit.gateway.Encoding;
 import io.openwit.gateway.ExportRequest;
@@ -38,7 +39,8 @@ class FailedRequestLetterTest {
     void aRequestThatFailedTwiceIsKeptAndSentAgainWhenTheMistakeIsCorrected(@TempDir Path directory) throws Exception {
         SystemClocks clocks = new SystemClocks();
         Telemetry telemetry = new Telemetry(clocks, io.opentelemetry.api.OpenTelemetry.noop());
-        Config config = ConfigReader.read(Optional.empty(), List.of(), Optional.empty(), _ -> null, _ -> List.of());
+        Overrides overrides = new Overrides(List.of(), Optional.empty(), Optional.empty());
+        Config config = ConfigReader.read(Optional.empty(), overrides, _ -> null, _ -> List.of());
         Loops loops = new Loops(telemetry, Duration.ofSeconds(1), Assertions::fail);
         Loops.Group threads = loops.group(() -> Duration.ofSeconds(30));
         RefusedInput refused = new RefusedInput(config, directory, clocks, telemetry, threads);

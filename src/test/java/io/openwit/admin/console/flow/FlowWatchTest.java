@@ -22,6 +22,7 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.config.ConfigReader;
+import io.openwit.config.Overrides;
 import io.openwit.follower.FollowerPart;
 import io.openwit.follower.output.StorageFollowing;
 import io.openwit.gateway.limits.Quota;
@@ -52,7 +53,8 @@ class FlowWatchTest {
     private final FlowPage flow;
 
     FlowWatchTest() throws ConfigException {
-        Config config = ConfigReader.read(Optional.empty(), List.of(), Optional.empty(), _ -> null, _ -> List.of());
+        Overrides overrides = new Overrides(List.of(), Optional.empty(), Optional.empty());
+        Config config = ConfigReader.read(Optional.empty(), overrides, _ -> null, _ -> List.of());
         flow = new FlowPage(watch, config, Instant.EPOCH, false, () -> new NodeStatus(
                 true, "ready", Optional.empty(), "n1", "gateway", Map.of("http", "0.0.0.0:4318"), true, List.of()));
     }
