@@ -231,7 +231,6 @@ public final class Followers implements Iterable<Follower> {
 
     /// Deletes the position of a follower that is not open. When it is opened again, it is a new one.
     public void forget(String name) throws IOException {
-        disk.delete(path(name));
-        disk.syncDirectory(directory);
+        disk.deleteDurably(path(name));
     }
 }

@@ -115,8 +115,7 @@ final class Keeper implements Stepper {
         if (disk.exists(confirmation)) {
             try {
                 // Delete the file durably first: it must not confirm the clock again after a restart.
-                disk.delete(confirmation);
-                disk.syncDirectory(config.directory());
+                disk.deleteDurably(confirmation);
                 segments.clock().confirm();
                 LOG.log(Level.INFO, "clock confirmed, arrivals follow it again: file={0}", confirmation);
             } catch (IOException e) {

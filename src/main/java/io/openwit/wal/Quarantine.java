@@ -1,12 +1,9 @@
 package io.openwit.wal;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.openwit.base.disk.Disk;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
@@ -79,7 +76,7 @@ final class Quarantine {
 
     private void record(long from, long to, String where) throws IOException {
         Path file = directory.resolve("damage-" + from + "-" + to + ".txt");
-        disk.replace(file, ByteBuffer.wrap((where + "\n").getBytes(UTF_8)));
+        disk.replaceText(file, where + "\n");
     }
 
     /// Whether the position lies in a damaged range.

@@ -31,7 +31,7 @@ final class WalFiles {
 
     /// Whether the directory has a file with the name of a segment or heads file. Files that cannot be read count too.
     static boolean isWal(Disk disk, Path directory) throws IOException {
-        return disk.exists(directory) && disk.list(directory).stream().anyMatch(name -> NAME.matcher(name).matches());
+        return disk.listIfExists(directory).stream().anyMatch(name -> NAME.matcher(name).matches());
     }
 
     /// The node in the first intact header; empty if there is none.

@@ -1,5 +1,6 @@
 package io.openwit.base.disk;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import java.io.Closeable;
@@ -90,11 +91,22 @@ public interface Disk {
         syncDirectory(requireNonNull(path.toAbsolutePath().getParent()));
     }
 
+    /// As [#replace], for a text in UTF-8.
+    default void replaceText(Path path, String text) throws IOException {
+        replace(path, ByteBuffer.wrap(text.getBytes(UTF_8)));
+    }
+
     /// Renames a file. An existing file with the name `to` is replaced.
     void rename(Path from, Path to) throws IOException;
 
     /// Deletes a file or an empty directory, if it exists.
     void delete(Path path) throws IOException;
+
+    /// As [#delete], but the name is off the disk when this returns. Its directory must exist.
+    default void deleteDurably(Path path) throws IOException {
+        delete(path);
+        syncDirectory(requireNonNull(path.toAbsolutePath().getParent()));
+    }
 
     /// Deletes a file, or a directory with everything below it, if it exists. It is off the disk when this returns.
     default void deleteTree(Path path) throws IOException {
@@ -135,6 +147,11 @@ public interface Disk {
 
     /// The names in a directory, sorted.
     List<String> list(Path directory) throws IOException;
+
+    /// As [#list], but empty if the directory does not exist.
+    default List<String> listIfExists(Path directory) throws IOException {
+        return exists(directory) ? list(directory) : List.of();
+    }
 
     void syncDirectory(Path directory) throws IOException;
 

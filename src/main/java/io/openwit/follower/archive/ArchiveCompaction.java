@@ -222,8 +222,7 @@ final class ArchiveCompaction {
 
     private void remove(Path path) throws IOException {
         LOG.info("deleting archive file left by an interrupted compaction: file=" + path);
-        disk.delete(path);
-        disk.syncDirectory(requireNonNull(path.getParent()));
+        disk.deleteDurably(path);
     }
 
     /// Plans to merge adjacent small files. A file is small if it has less than half the maximum size, so that copying

@@ -1,12 +1,8 @@
 package io.openwit.follower.archive;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-import static java.util.Objects.requireNonNull;
-
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Clocks;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -48,14 +44,12 @@ public record ArchiveGap(long first, long end, Path file) {
     static List<ArchiveGap> list(Disk disk, Path dir) throws IOException {
         List<ArchiveGap> gaps = new ArrayList<>();
         for (Path folder : folders(dir)) {
-            if (disk.exists(folder)) {
-                for (String name : disk.list(folder)) {
-                    Matcher positions = NAME.matcher(name);
-                    if (positions.matches()) {
-                        gaps.add(new ArchiveGap(
-                                Long.parseLong(positions.group(1)), Long.parseLong(positions.group(2)),
-                                folder.resolve(name)));
-                    }
+            for (String name : disk.listIfExists(folder)) {
+                Matcher positions = NAME.matcher(name);
+                if (positions.matches()) {
+                    gaps.add(new ArchiveGap(
+                            Long.parseLong(positions.group(1)), Long.parseLong(positions.group(2)),
+                            folder.resolve(name)));
                 }
             }
         }
@@ -90,13 +84,12 @@ public record ArchiveGap(long first, long end, Path file) {
         ArchiveGap gap = new ArchiveGap(first, end, folder.resolve(first + "-" + end + ".json"));
         String json = "{\"first\":" + first + ",\"end\":" + end + ",\"bytes\":" + gap.bytes() + ",\"left_at\":\"" + now
                 + "\"}\n";
-        disk.replace(gap.file, ByteBuffer.wrap(json.getBytes(US_ASCII)));
+        disk.replaceText(gap.file, json);
         return gap;
     }
 
     /// Deletes the file, because the WAL still has this part.
     void remove(Disk disk) throws IOException {
-        disk.delete(file);
-        disk.syncDirectory(requireNonNull(file.getParent()));
+        disk.deleteDurably(file);
     }
 }

@@ -35,7 +35,7 @@ public record ArchivedTenant(Disk disk, Path dir, TenantId tenant) {
 
     /// The directory names of all days, also of those that retention has begun to delete.
     public List<String> days() throws IOException {
-        return (disk.exists(dir) ? disk.list(dir) : List.<String>of()).stream()
+        return disk.listIfExists(dir).stream()
                 .filter(name -> DayFiles.dateOf(name) != null || name.startsWith(ArchiveRetention.DROPPED))
                 .toList();
     }

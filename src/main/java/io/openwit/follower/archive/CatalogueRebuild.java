@@ -1,7 +1,5 @@
 package io.openwit.follower.archive;
 
-import static java.util.Objects.requireNonNull;
-
 import io.openwit.base.disk.BlockAppender;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
@@ -70,8 +68,7 @@ final class CatalogueRebuild {
         disk.syncDirectory(dir);
         for (Path stream : scan.redundant) {
             LOG.info("deleting archive file whose batches are all in a merged file: file=" + stream);
-            disk.delete(stream);
-            disk.syncDirectory(requireNonNull(stream.getParent()));
+            disk.deleteDurably(stream);
         }
     }
 }

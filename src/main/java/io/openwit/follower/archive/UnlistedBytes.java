@@ -1,10 +1,7 @@
 package io.openwit.follower.archive;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.openwit.base.disk.Disk;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +22,7 @@ final class UnlistedBytes {
     static void note(Disk disk, Path dir, Map<Path, ArchiveDamage> unlisted) throws IOException {
         for (ArchiveDamage damage : unlisted.values()) {
             String text = "damaged at " + damage.offset() + ": " + damage.what() + "\n";
-            disk.replace(noteOf(damage.file()), ByteBuffer.wrap(text.getBytes(UTF_8)));
+            disk.replaceText(noteOf(damage.file()), text);
         }
         for (Path stream : noted(disk, dir)) {
             if (!unlisted.containsKey(stream)) {

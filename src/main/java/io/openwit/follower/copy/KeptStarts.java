@@ -61,8 +61,7 @@ public final class KeptStarts {
     /// Deletes the file, if there is one.
     public static void forget(Disk disk, Path file) throws IOException {
         if (disk.exists(file)) {
-            disk.delete(file);
-            disk.syncDirectory(requireNonNull(file.getParent()));
+            disk.deleteDurably(file);
         }
     }
 

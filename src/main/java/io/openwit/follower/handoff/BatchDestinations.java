@@ -64,7 +64,7 @@ public final class BatchDestinations {
         }
         String after = destinations.text();
         if (!after.equals(before)) {
-            EndpointFile.write(disk, path, after);
+            disk.replaceText(path, after);
         }
         destinations.updateFollowers(wal.followers());
         return destinations;

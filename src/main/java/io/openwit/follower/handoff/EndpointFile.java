@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.disk.CheckedText;
 import io.openwit.base.disk.Disk;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -23,10 +22,6 @@ final class EndpointFile {
     /// The text of the file; empty if there is no such file.
     static String read(Disk disk, Path path) throws IOException {
         return disk.exists(path) ? new String(disk.readUpTo(path, Integer.MAX_VALUE), UTF_8) : "";
-    }
-
-    static void write(Disk disk, Path path, String text) throws IOException {
-        disk.replace(path, ByteBuffer.wrap(text.getBytes(UTF_8)));
     }
 
     /// The lines before the checksum. Earlier releases wrote no checksum.

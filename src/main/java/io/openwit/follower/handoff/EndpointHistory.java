@@ -228,7 +228,7 @@ public final class EndpointHistory {
     /// Replaces the file in the archive. It is on disk when this returns.
     public void write(Disk disk, Path archive) throws IOException {
         disk.createDirectories(archive);
-        EndpointFile.write(disk, archive.resolve(EndpointFile.NAME), EndpointFile.text(lines()));
+        disk.replaceText(archive.resolve(EndpointFile.NAME), EndpointFile.text(lines()));
     }
 
     /// The endpoint that a batch belongs to, with its last address; empty if it is unknown.

@@ -36,7 +36,7 @@ final class LossAlarms {
         this.disk = disk;
         this.directory = directory;
         this.alarms = alarms;
-        for (String name : disk.exists(directory) ? disk.list(directory) : List.<String>of()) {
+        for (String name : disk.listIfExists(directory)) {
             if (name.endsWith(SUFFIX)) {
                 String subject = name.substring(0, name.length() - SUFFIX.length());
                 read(subject).ifPresent(text -> notes.put(subject, text));
@@ -81,8 +81,7 @@ final class LossAlarms {
     /// Ends the alarm, and deletes its note.
     void clear(String subject) throws IOException {
         if (notes.containsKey(subject)) {
-            disk.delete(note(subject));
-            disk.syncDirectory(directory);
+            disk.deleteDurably(note(subject));
             notes.remove(subject);
         }
         alarms.clear(alarmOf.apply(subject), subject);

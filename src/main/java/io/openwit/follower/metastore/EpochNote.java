@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.NodeId;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.OptionalLong;
@@ -54,12 +53,11 @@ public final class EpochNote {
     public void write(long epoch) throws IOException {
         try {
             disk.createDirectories(directory);
-            disk.replace(file, ByteBuffer.wrap((prefix + epoch + "\n").getBytes(UTF_8)));
+            disk.replaceText(file, prefix + epoch + "\n");
         } catch (IOException e) {
             LOG.warning("the epoch cannot be noted, so the next start waits for Postgres: " + e);
             if (disk.exists(file)) {
-                disk.delete(file);
-                disk.syncDirectory(directory);
+                disk.deleteDurably(file);
             }
         }
     }

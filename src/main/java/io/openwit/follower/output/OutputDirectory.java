@@ -37,7 +37,7 @@ public record OutputDirectory(Disk disk, Path path) {
     /// Those that exist, also of outputs that are not configured any more.
     public static List<OutputDirectory> all(Disk disk, Path data) throws IOException {
         Path folder = data.resolve(FOLDER);
-        List<String> names = disk.exists(folder) ? disk.list(folder) : List.of();
+        List<String> names = disk.listIfExists(folder);
         return names.stream().map(name -> of(disk, data, name)).filter(each -> disk.isDirectory(each.path)).toList();
     }
 
@@ -109,7 +109,7 @@ public record OutputDirectory(Disk disk, Path path) {
     }
 
     boolean hasLetters() throws IOException {
-        return disk.exists(letters()) && !disk.list(letters()).isEmpty();
+        return !disk.listIfExists(letters()).isEmpty();
     }
 
     /// Deletes what only a configured output needs. Gaps and dead letters stay.

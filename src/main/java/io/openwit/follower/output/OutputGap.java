@@ -1,7 +1,5 @@
 package io.openwit.follower.output;
 
-import static java.util.Objects.requireNonNull;
-
 import io.openwit.base.disk.CheckedText;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
@@ -37,8 +35,7 @@ public record OutputGap(WalRange span, Path file) {
     /// The gaps of an output, in WAL order.
     public static List<OutputGap> list(OutputDirectory output) throws IOException {
         List<OutputGap> gaps = new ArrayList<>();
-        for (String name : output.disk().exists(output.gaps()) ? output.disk().list(output.gaps())
-                : List.<String>of()) {
+        for (String name : output.disk().listIfExists(output.gaps())) {
             Matcher span = NAME.matcher(name);
             if (span.matches() && Long.parseLong(span.group(1)) < Long.parseLong(span.group(2))) {
                 gaps.add(new OutputGap(
@@ -105,7 +102,6 @@ public record OutputGap(WalRange span, Path file) {
 
     /// Deletes the file, because the output has the batches, or will get them from the WAL.
     public void remove(Disk disk) throws IOException {
-        disk.delete(file);
-        disk.syncDirectory(requireNonNull(file.getParent()));
+        disk.deleteDurably(file);
     }
 }

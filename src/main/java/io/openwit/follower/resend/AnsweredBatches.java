@@ -2,6 +2,7 @@ package io.openwit.follower.resend;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.BatchId;
@@ -15,7 +16,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
-import java.util.zip.CRC32C;
 
 /// The batches that the endpoint has acknowledged during a restore or a replay. They are recorded in a file, so that an
 /// interrupted one can resume.
@@ -128,9 +128,7 @@ public final class AnsweredBatches implements Closeable {
     }
 
     private static String withChecksum(String text) {
-        CRC32C crc = new CRC32C();
-        crc.update(text.getBytes(US_ASCII));
-        return text + CHECKSUM + Long.toHexString(crc.getValue());
+        return text + CHECKSUM + Integer.toHexString(Crc32cMath.of(ByteBuffer.wrap(text.getBytes(US_ASCII))));
     }
 
     public Path path() {

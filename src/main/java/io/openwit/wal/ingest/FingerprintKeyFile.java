@@ -4,7 +4,6 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
@@ -62,11 +61,8 @@ final class FingerprintKeyFile {
     }
 
     private static @Nullable FingerprintKey read(Disk disk, Path path) throws IOException {
-        ByteBuffer in = ByteBuffer.allocate(BYTES).order(LITTLE_ENDIAN);
-        try (DiskFile file = disk.openForReading(path)) {
-            file.read(in, 0);
-        }
-        boolean whole = in.position() == BYTES
+        ByteBuffer in = ByteBuffer.wrap(disk.readUpTo(path, BYTES)).order(LITTLE_ENDIAN);
+        boolean whole = in.remaining() == BYTES
                 && in.getLong(0) == MAGIC
                 && in.getInt(8) == VERSION
                 && in.getInt(12) == crcOf(in);

@@ -462,6 +462,10 @@ class ArchiveCompactionTest {
 
         private <T> T dying(Class<T> type, T target) {
             InvocationHandler handler = (proxy, method, arguments) -> {
+                if (method.getName().equals("deleteDurably")) {
+                    // The disk can die at either of its two changes.
+                    return InvocationHandler.invokeDefault(proxy, method, arguments);
+                }
                 if (CHANGES.contains(method.getName()) && --left <= 0) {
                     if (left == 0 && method.getName().equals("write")) {
                         ByteBuffer first = ((ByteBuffer[]) arguments[0])[0];

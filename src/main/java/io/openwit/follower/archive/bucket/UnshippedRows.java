@@ -3,12 +3,9 @@ package io.openwit.follower.archive.bucket;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.LocalDate;
 import java.util.HashMap;
@@ -58,7 +55,7 @@ final class UnshippedRows {
     private void write() {
         try {
             for (Map.Entry<String, String> file : Map.copyOf(unwritten).entrySet()) {
-                disk.replace(archive.resolve(file.getKey()), ByteBuffer.wrap((file.getValue() + "\n").getBytes(UTF_8)));
+                disk.replaceText(archive.resolve(file.getKey()), file.getValue() + "\n");
                 unwritten.remove(file.getKey());
             }
         } catch (IOException e) {
@@ -69,12 +66,11 @@ final class UnshippedRows {
     /// Makes the alarm agree with the files.
     synchronized void review() throws IOException {
         write();
-        List<String> names = disk.exists(archive) ? disk.list(archive) : List.of();
+        List<String> names = disk.listIfExists(archive);
         for (String name : names) {
             if (name.startsWith(PREFIX) && name.endsWith(SUFFIX) && !told.contains(name)) {
-                try (InputStream in = ObjectContent.of(disk, archive.resolve(name)).source().open()) {
-                    tell(name, new String(in.readNBytes(1_000), UTF_8).lines().findFirst().orElse(name));
-                }
+                String text = new String(disk.readUpTo(archive.resolve(name), 1_000), UTF_8);
+                tell(name, text.lines().findFirst().orElse(name));
             }
         }
         for (String name : List.copyOf(told)) {

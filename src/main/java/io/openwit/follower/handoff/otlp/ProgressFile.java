@@ -2,6 +2,7 @@ package io.openwit.follower.handoff.otlp;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.BatchId;
@@ -20,7 +21,6 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.logging.Logger;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// Which rows behind an output's position the backend has taken, and which were sent without an answer. A backend knows
@@ -105,9 +105,7 @@ public final class ProgressFile implements AutoCloseable {
     }
 
     private static String checksum(String text) {
-        CRC32C crc = new CRC32C();
-        crc.update(text.getBytes(US_ASCII));
-        return HexFormat.of().toHexDigits((int) crc.getValue());
+        return HexFormat.of().toHexDigits(Crc32cMath.of(ByteBuffer.wrap(text.getBytes(US_ASCII))));
     }
 
     // --- what is known
