@@ -19,6 +19,9 @@ import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
+import java.time.Instant;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeFormatterBuilder;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,6 +43,7 @@ import org.jspecify.annotations.Nullable;
 /// Design note: `jackson-databind` would add about half a second of CPU time to each command.
 public final class PageJson {
     private static final JsonFactory JSON = new JsonFactory();
+    private static final DateTimeFormatter TIME = new DateTimeFormatterBuilder().appendInstant(9).toFormatter();
 
     /// The accessors of a record, by the names of their fields.
     private static final ClassValue<Map<String, Method>> FIELDS = new ClassValue<>() {
@@ -55,6 +59,11 @@ public final class PageJson {
     };
 
     private PageJson() {}
+
+    /// Nanoseconds since 1970 as a time in UTC. It always has nine decimals, so that times sort as texts.
+    public static String time(long nanos) {
+        return TIME.format(Instant.ofEpochSecond(0, nanos));
+    }
 
     /// The body of an answer.
     static byte[] indented(Record page) {

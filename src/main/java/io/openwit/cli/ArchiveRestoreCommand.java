@@ -33,6 +33,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -284,8 +285,7 @@ final class ArchiveRestoreCommand extends Subcommand {
             return absent;
         }
         try {
-            Instant instant = Instant.parse(text);
-            return Math.addExact(Math.multiplyExact(instant.getEpochSecond(), 1_000_000_000L), instant.getNano());
+            return Instant.EPOCH.until(Instant.parse(text), ChronoUnit.NANOS);
         } catch (DateTimeException | ArithmeticException e) {
             throw CommandException.usage(option + " must be a time such as 2026-11-24T10:00:00Z, not " + text, e);
         }

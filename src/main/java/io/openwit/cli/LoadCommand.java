@@ -2,6 +2,7 @@ package io.openwit.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.openwit.base.keys.ValueType;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
@@ -21,7 +22,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -123,11 +123,7 @@ final class LoadCommand extends Subcommand {
 
     private static void stop(LoadRun run, CountDownLatch reported) {
         run.stop();
-        try {
-            reported.await(LAST_WAIT.toSeconds(), TimeUnit.SECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        var _ = Uninterruptibles.awaitUninterruptibly(reported, LAST_WAIT);
     }
 
     private LoadRun start() throws CommandException {

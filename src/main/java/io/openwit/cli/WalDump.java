@@ -2,6 +2,7 @@ package io.openwit.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.admin.PageJson;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.MalformedBatchException;
@@ -17,9 +18,6 @@ import io.openwit.wire.otlp.write.RowJson;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
-import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -39,9 +37,6 @@ public final class WalDump implements BatchReader {
 
     private static final byte[] NULL = "null".getBytes(UTF_8);
     private static final byte[] END_OF_LINE = "}\n".getBytes(UTF_8);
-
-    private static final DateTimeFormatter ARRIVAL =
-            DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSSSSS'Z'").withZone(ZoneOffset.UTC);
 
     private final Selection selection;
     private final OutputStream out;
@@ -123,10 +118,10 @@ public final class WalDump implements BatchReader {
     /// Escapes nothing, because none of these names can have a character that JSON escapes.
     private void line(StoredBatch batch, int row, boolean hasContent) {
         lines++;
-        Instant arrival = Instant.ofEpochSecond(0, batch.arrivalNanos());
+        String arrival = PageJson.time(batch.arrivalNanos());
         String line = "{\"batch_id\":\"" + batch.id() + "\",\"position\":" + batch.position() + ",\"tenant\":\""
                 + batch.header().tenant() + "\",\"signal\":\"" + batch.header().signal().label() + "\",\"arrival\":\""
-                + ARRIVAL.format(arrival) + "\",\"row\":" + row + ",\"duplicate\":" + batch.duplicate(row)
+                + arrival + "\",\"row\":" + row + ",\"duplicate\":" + batch.duplicate(row)
                 + ",\"otlp\":";
         try {
             out.write(line.getBytes(UTF_8));

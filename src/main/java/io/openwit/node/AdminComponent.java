@@ -3,9 +3,7 @@ package io.openwit.node;
 import io.openwit.admin.AdminPath;
 import io.openwit.admin.AdminServer;
 import io.openwit.admin.NodeStatus;
-import io.openwit.admin.api.ArchiveSizes;
 import io.openwit.admin.api.BatchPages;
-import io.openwit.admin.api.ClusterPage;
 import io.openwit.admin.api.Credentials;
 import io.openwit.admin.api.ImportPages;
 import io.openwit.admin.api.KafkaPages;
@@ -170,10 +168,7 @@ final class AdminComponent {
             rejects = Optional.of(new RejectPages(letters, wiring.config(), wiring.clocks()));
             rejects.get().addTo(routes());
         }
-        new ClusterPage(
-                self, cluster::view, cluster::isOutOfReach, cluster.drain(), cluster.store(), cluster::wakeControl,
-                wiring.telemetry().audit()).addTo(routes());
-        routes().add(AdminPath.ARCHIVE, new ArchiveSizes(wiring, cluster.archives()));
+        cluster.addPagesTo(routes());
         routes().endStart();
     }
 

@@ -1,5 +1,9 @@
 package io.openwit.node;
 
+import io.openwit.admin.AdminPath;
+import io.openwit.admin.AdminServer;
+import io.openwit.admin.api.ArchiveSizes;
+import io.openwit.admin.api.ClusterPage;
 import io.openwit.base.job.Job;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.ClusterView;
@@ -152,29 +156,13 @@ final class ClusterComponent {
         outOfReach = nodes;
     }
 
-    /// The members; only this node if it belongs to no cluster.
-    ClusterView view() {
-        return view.get();
-    }
-
-    /// Whether the gateway of this process cannot use the ingest node.
-    boolean isOutOfReach(NodeId node) {
-        return outOfReach.test(node);
-    }
-
-    /// Empty before [#follow], and if the nodes share no Postgres.
-    Optional<ControlStore> store() {
-        return store;
-    }
-
-    /// Empty before [#follow], and if the nodes share no Postgres.
-    Optional<Function<NodeId, ArchiveTables>> archives() {
-        return archives;
-    }
-
-    /// Lets the control plane of this process, if there is one, plan at once.
-    void wakeControl() {
-        wakeControl.run();
+    /// Adds the pages about the members and their archives. Call this after [#follow].
+    void addPagesTo(AdminServer routes) {
+        // The lambdas read their fields at each call, because the gateway and the control plane start later.
+        new ClusterPage(
+                wiring.get(NodeSettings.NODE_ID_KEY), view, node -> outOfReach.test(node), drain, store,
+                () -> wakeControl.run(), wiring.telemetry().audit()).addTo(routes);
+        routes.add(AdminPath.ARCHIVE, new ArchiveSizes(wiring, archives));
     }
 
     /// Tells the clients and the other members that this process is about to stop.

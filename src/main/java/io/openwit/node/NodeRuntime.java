@@ -36,7 +36,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -174,17 +173,17 @@ public final class NodeRuntime {
 
     /// Rows of one signal that were acknowledged since the start.
     public long acceptedRows(Signal signal) {
-        return rows(signal, metrics -> metrics.rowsAccepted);
+        return rows(signal, metrics().rowsAccepted);
     }
 
     /// Rows of one signal that were counted as duplicates since the start.
     public long duplicateRows(Signal signal) {
-        return rows(signal, metrics -> metrics.rowsDuplicate);
+        return rows(signal, metrics().rowsDuplicate);
     }
 
     /// Rows of one signal that the storage of this process has taken since the start. SQL finds them from then on.
     public long storedRows(Signal signal) {
-        return rows(signal, metrics -> metrics.storageRows);
+        return rows(signal, metrics().storageRows);
     }
 
     /// The metrics of this node.
@@ -198,13 +197,9 @@ public final class NodeRuntime {
         return counted.metrics();
     }
 
-    private long rows(Signal signal, Function<Metrics, Counter> counter) {
-        Telemetry counted = telemetry;
-        if (counted == null) {
-            return 0;
-        }
+    private static long rows(Signal signal, Counter counter) {
         double sum = 0;
-        for (CounterDataPointSnapshot point : counter.apply(counted.metrics()).collect().getDataPoints()) {
+        for (CounterDataPointSnapshot point : counter.collect().getDataPoints()) {
             if (signal.label().equals(point.getLabels().get("signal"))) {
                 sum += point.getValue();
             }

@@ -2,6 +2,7 @@ package io.openwit.admin.api;
 
 import io.openwit.admin.AdminPath;
 import io.openwit.admin.AdminServer;
+import io.openwit.admin.PageJson;
 import io.openwit.admin.Question;
 import io.openwit.admin.RouteException;
 import io.openwit.base.model.BatchHeader.SourceRange;
@@ -14,12 +15,9 @@ import io.openwit.follower.metastore.BatchSearch;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -31,9 +29,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Finds and searches batches in Postgres, for the admin port. Thread-safe.
 public final class BatchPages {
-
-    private static final DateTimeFormatter TIME =
-            DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.nnnnnnnnn'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
     /// The fields by which batches can be searched.
     private static final List<String> SEARCHED = List.of("tenant", "from", "to", "state", "limit");
@@ -131,8 +126,8 @@ public final class BatchPages {
                 batch.id(), batch.tenant(), batch.signal(), batch.rows(), batch.duplicates(), batch.sourceBytes(),
                 batch.state(), times, batch.archivedAt().map(BatchPages::seconds).orElse(null), batch.id().node(),
                 batch.segment(), batch.segmentOffset(), batch.position(), batch.endPosition(),
-                batch.minTimeNanos().map(BatchPages::time).orElse(null),
-                batch.maxTimeNanos().map(BatchPages::time).orElse(null),
+                batch.minTimeNanos().map(PageJson::time).orElse(null),
+                batch.maxTimeNanos().map(PageJson::time).orElse(null),
                 batch.sources(), shown(batch.failure()), outputs.isEmpty() ? Optional.empty() : Optional.of(outputs));
     }
 
@@ -142,10 +137,5 @@ public final class BatchPages {
 
     private static Instant seconds(Instant instant) {
         return instant.truncatedTo(ChronoUnit.SECONDS);
-    }
-
-    /// Formats the time of a row with all its digits.
-    private static String time(long nanos) {
-        return TIME.format(Instant.ofEpochSecond(0, nanos));
     }
 }

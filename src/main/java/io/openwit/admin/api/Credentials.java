@@ -11,7 +11,6 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ProcessSettings;
 import io.openwit.base.process.Wiring;
 import io.openwit.base.reload.MistakenFileException;
-import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.config.AdminSettings;
 import io.openwit.config.rules.TlsRules;
@@ -31,7 +30,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.util.Base64;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
@@ -152,20 +150,13 @@ public final class Credentials {
             return Optional.empty();
         }
         try {
-            ReloadedFiles<String> token = ReloadedFiles.open(
-                    alarm,
-                    List.of(file.get()),
-                    (contents, _) -> {
-                        String text = new String(contents.getFirst(), UTF_8).strip();
-                        if (text.isEmpty()) {
-                            throw new MistakenFileException(file.get() + ": has no token");
-                        }
-                        return text;
-                    },
-                    wiring.clocks(),
-                    wiring.telemetry());
-            wiring.loops().start(loop, token);
-            return Optional.of(token::current);
+            return Optional.of(wiring.watch(loop, alarm, file.get(), (contents, _) -> {
+                String text = new String(contents.getFirst(), UTF_8).strip();
+                if (text.isEmpty()) {
+                    throw new MistakenFileException(file.get() + ": has no token");
+                }
+                return text;
+            }));
         } catch (MistakenFileException e) {
             throw CommandException.usage(key.name() + ": " + e.getMessage(), e);
         }

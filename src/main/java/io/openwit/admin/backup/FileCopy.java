@@ -12,7 +12,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.LongConsumer;
-import java.util.zip.CRC32C;
 
 /// Moves and compares the bytes of single files. Used by one thread.
 final class FileCopy implements Closeable {
@@ -64,9 +63,7 @@ final class FileCopy implements Closeable {
         int crc = present.crc();
         while (source.read(chunk, at, source.length()).hasRemaining()) {
             int bytes = chunk.limit();
-            CRC32C ofChunk = new CRC32C();
-            ofChunk.update(chunk.duplicate());
-            crc = Crc32cMath.join(crc, (int) ofChunk.getValue(), bytes);
+            crc = Crc32cMath.join(crc, Crc32cMath.of(chunk), bytes);
             // Zeros become a hole. Each backup has a segment of Postgres with nearly 16 MiB of them.
             if (!chunk.equals(zeros.slice(0, bytes))) {
                 out.write(new ByteBuffer[] {chunk}, 1, at);

@@ -2,6 +2,7 @@ package io.openwit.admin.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.admin.PageJson;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -9,9 +10,6 @@ import io.openwit.wire.columnar.read.OpenedColumn;
 import io.openwit.wire.columnar.read.SealedRows;
 import java.math.BigDecimal;
 import java.math.MathContext;
-import java.time.Instant;
-import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeFormatterBuilder;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -21,7 +19,6 @@ import org.jspecify.annotations.Nullable;
 
 /// One opened row as the console and `openwit tail` show it: the same fields for logs, spans and metric points.
 public final class ShownRow {
-    private static final DateTimeFormatter TIME = new DateTimeFormatterBuilder().appendInstant(9).toFormatter();
     private static final String CUT_MARK = "…";
     private static final MathContext DURATION_DIGITS = new MathContext(3);
     private static final int STATUS_ERROR = 2;
@@ -171,7 +168,7 @@ public final class ShownRow {
     }
 
     private @Nullable String time(String column) {
-        return has(column) ? TIME.format(Instant.ofEpochSecond(0, number(column))) : null;
+        return has(column) ? PageJson.time(number(column)) : null;
     }
 
     private @Nullable String id(String name) {

@@ -9,6 +9,7 @@ import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.io.Writer;
 import java.util.HexFormat;
+import java.util.function.Consumer;
 
 /// Keeps the texts of clients and backends from steering a terminal. Each control character except the tab and the line
 /// feed, and each character that changes the direction of text, is written as a backslash, `u` and four hex digits.
@@ -37,10 +38,15 @@ public final class TerminalText {
 
     /// A writer that filters what it passes on, and flushes each line.
     public static PrintWriter filtered(PrintWriter out) {
+        return intercepted(out, text -> out.write(lines(text)));
+    }
+
+    /// A writer that gives its text to `write`, and flushes `out` after each line.
+    public static PrintWriter intercepted(PrintWriter out, Consumer<String> write) {
         return new PrintWriter(new Writer() {
             @Override
             public void write(char[] text, int from, int length) {
-                out.write(lines(new String(text, from, length)));
+                write.accept(new String(text, from, length));
             }
 
             @Override

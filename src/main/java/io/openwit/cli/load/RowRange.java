@@ -11,10 +11,6 @@ public record RowRange(long first, long last) {
         }
     }
 
-    public long rows() {
-        return last - first + 1;
-    }
-
     @Override
     public String toString() {
         return first + "-" + last;

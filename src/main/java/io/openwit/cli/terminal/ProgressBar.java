@@ -4,9 +4,9 @@ import io.openwit.base.disk.DelegatingDisk;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.process.TerminalText;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.io.Writer;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -170,25 +170,12 @@ public final class ProgressBar implements AutoCloseable {
 
     /// A writer whose lines take the place of the bar.
     PrintWriter above(PrintWriter out) {
-        return new PrintWriter(new Writer() {
-            @Override
-            public void write(char[] text, int from, int length) {
-                synchronized (ProgressBar.this) {
-                    erase();
-                    out.write(text, from, length);
-                }
+        return TerminalText.intercepted(out, text -> {
+            synchronized (this) {
+                erase();
+                out.write(text);
             }
-
-            @Override
-            public void flush() {
-                out.flush();
-            }
-
-            @Override
-            public void close() {
-                out.close();
-            }
-        }, true);
+        });
     }
 
     private synchronized void erase() {

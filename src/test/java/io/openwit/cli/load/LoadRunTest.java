@@ -93,7 +93,7 @@ final class LoadRunTest {
     }
 
     private static long rows(List<RowRange> ranges) {
-        return ranges.stream().mapToLong(RowRange::rows).sum();
+        return ranges.stream().mapToLong(range -> range.last() - range.first() + 1).sum();
     }
 
     @ParameterizedTest

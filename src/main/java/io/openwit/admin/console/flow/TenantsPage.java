@@ -1,5 +1,6 @@
 package io.openwit.admin.console.flow;
 
+import com.google.common.collect.Maps;
 import io.openwit.admin.AdminRoute;
 import io.openwit.admin.Question;
 import io.openwit.admin.console.flow.FlowFigures.TenantFlow;
@@ -8,7 +9,6 @@ import io.openwit.base.telemetry.Balance;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.gateway.limits.Quota;
 import java.io.IOException;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,13 +40,8 @@ public record TenantsPage(FlowWatch watch) implements AdminRoute {
         return new Sent(
                 tenant.name(), tenant.rates().received(), tenant.bytesPerSecond(),
                 rows.received(), rows.accepted(), rows.duplicate(), rows.rejected(), rows.refused(),
-                counts(tenant.rejectedRows()), counts(tenant.refusedRequests()), quotas(tenant, quotas));
-    }
-
-    private static Map<String, Long> counts(Map<String, Double> byReason) {
-        Map<String, Long> counts = new LinkedHashMap<>();
-        byReason.forEach((reason, count) -> counts.put(reason, count.longValue()));
-        return counts;
+                Maps.transformValues(tenant.rejectedRows(), Double::longValue),
+                Maps.transformValues(tenant.refusedRequests(), Double::longValue), quotas(tenant, quotas));
     }
 
     private List<Use> quotas(TenantFlow tenant, Map<TenantId, Quota> quotas) {
