@@ -64,6 +64,10 @@ final class AdminReply {
     }
 
     void whole(int status, String contentType, byte[] body) {
+        if (status >= HttpStatus.BAD_REQUEST_400 && !response.getRequest().consumeAvailable()) {
+            // Jetty closes a connection with an unread body. Without notice, the client's next request would fail.
+            response.getHeaders().put(HttpHeader.CONNECTION, "close");
+        }
         response.setStatus(status);
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, contentType);
         response.getHeaders().put(HttpHeader.CONTENT_LENGTH, body.length);

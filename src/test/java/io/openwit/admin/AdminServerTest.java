@@ -50,6 +50,7 @@ import io.openwit.storage.sql.SqlQuery;
 import io.openwit.storage.sql.Visible;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -280,6 +281,16 @@ class AdminServerTest {
 
         assertThat(post("/api/erase?tenant=acme", "", "root").statusCode()).isEqualTo(200);
         assertThat(erasures.find(new TenantId("acme"))).isPresent();
+    }
+
+    @Test
+    void aRefusalBeforeTheBodyHasArrivedSaysThatTheConnectionEnds() throws Exception {
+        try (Socket socket = new Socket("127.0.0.1", server.port())) {
+            String head = "POST /api/cluster/drain HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 2\r\n\r\n";
+            socket.getOutputStream().write(head.getBytes(UTF_8));
+
+            assertThat(socket.getInputStream()).asString(UTF_8).contains(" 401 ", "Connection: close");
+        }
     }
 
     @Test
