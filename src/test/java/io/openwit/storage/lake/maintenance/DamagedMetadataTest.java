@@ -185,7 +185,8 @@ class DamagedMetadataTest {
     private static String flipped(String name) {
         char[] letters = name.toCharArray();
         int last = name.lastIndexOf('.') - 1;
-        letters[last] = (char) (letters[last] ^ 0x10);
+        // The name is random. These bits turn each hex digit into a letter, and none into a quote.
+        letters[last] = (char) (letters[last] ^ (Character.isDigit(letters[last]) ? 0x40 : 0x10));
         return new String(letters);
     }
 
