@@ -74,7 +74,7 @@ public final class LossWatch extends PagedWatch {
         node.start().lostArchive().ifPresent(held -> {
             ledger.lostArchive = Optional.of(held);
             LOG.warning("the node starts with an empty disk; storage has the only copy of what its earlier archive"
-                    + " held, unless the earlier disk was kept: " + held);
+                    + " held, unless archive.url or the earlier disk has it: " + held);
         });
         nextRecountNanos = clocks.monotonicNanos();
         nextSaveNanos = clocks.monotonicNanos();
