@@ -50,6 +50,9 @@ int __xstat(int version __attribute__((unused)), const char *path, struct stat *
     if (result == 0 && S_ISDIR(status->st_mode)) {
         status->st_uid = USER;
         status->st_mode &= ~(S_IRWXG | S_IRWXO);
+    } else if (result == 0 && status->st_uid != 0 && status->st_uid == syscall(SYS_geteuid)) {
+        // Postgres takes a private key only if root or the user of getuid owns it.
+        status->st_uid = USER;
     }
     return result;
 }

@@ -104,9 +104,11 @@ public final class PostgresProcess implements AutoCloseable, Killable {
         }
     }
 
-    /// Sends `STOP`, `CONT` or `KILL`. It is no error if the process has ended.
-    static void signal(String name, long pid) throws IOException, InterruptedException {
-        new ProcessBuilder("kill", "-" + name, Long.toString(pid)).start().waitFor();
+    /// Sends `STOP`, `CONT` or `KILL`. It uses the shell's `kill`, because a small system has no such program.
+    ///
+    /// @return 0, unless the process has ended
+    static int signal(String name, long pid) throws IOException, InterruptedException {
+        return new ProcessBuilder("sh", "-c", "kill -" + name + " " + pid).start().waitFor();
     }
 
     private static void run(String... command) throws IOException, InterruptedException {

@@ -55,6 +55,6 @@ class ReconnectTest {
     }
 
     private static void signal(NodeProcess node, String name) throws IOException, InterruptedException {
-        assertThat(new ProcessBuilder("kill", "-" + name, Long.toString(node.pid())).start().waitFor()).isZero();
+        assertThat(PostgresProcess.signal(name, node.pid())).isZero();
     }
 }

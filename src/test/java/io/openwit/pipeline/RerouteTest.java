@@ -119,6 +119,6 @@ class RerouteTest {
     }
 
     private static void signal(String name, NodeProcess node) throws IOException, InterruptedException {
-        assertThat(new ProcessBuilder("kill", "-" + name, Long.toString(node.pid())).start().waitFor()).isZero();
+        assertThat(PostgresProcess.signal(name, node.pid())).isZero();
     }
 }

@@ -155,7 +155,7 @@ class ZombieTest {
     }
 
     private static void signal(String name, NodeProcess node) throws IOException, InterruptedException {
-        assertThat(new ProcessBuilder("kill", "-" + name, Long.toString(node.pid())).start().waitFor()).isZero();
+        assertThat(PostgresProcess.signal(name, node.pid())).isZero();
     }
 
     private static void copy(Path from, Path to) throws IOException {
