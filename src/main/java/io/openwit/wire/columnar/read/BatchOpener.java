@@ -1,12 +1,14 @@
 package io.openwit.wire.columnar.read;
 
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufInputStream;
-import io.netty.buffer.Unpooled;
+import com.fasterxml.jackson.databind.util.ByteBufferBackedInputStream;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.Schemas;
 import io.openwit.wire.columnar.codec.CompressionCodecs;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.ipc.ArrowReader;
 import org.apache.arrow.vector.ipc.ArrowStreamReader;
@@ -21,8 +23,15 @@ public final class BatchOpener {
     /// @param rows dictionaries and a record batch, from position to limit; borrowed until the reader is closed
     /// @param allocator limits the memory; the caller closes it after the reader
     public static ArrowReader open(Signal signal, ByteBuffer rows, BufferAllocator allocator) {
-        ByteBuf stream = Unpooled.wrappedBuffer(
-                ByteBuffer.wrap(Schemas.schemaMessage(signal)), rows.slice(), ByteBuffer.wrap(Schemas.endMark()));
-        return new ArrowStreamReader(new ByteBufInputStream(stream), allocator, new CompressionCodecs());
+        List<InputStream> parts = List.of(
+                stream(ByteBuffer.wrap(Schemas.schemaMessage(signal))), stream(rows),
+                stream(ByteBuffer.wrap(Schemas.endMark())));
+        InputStream in = new SequenceInputStream(Collections.enumeration(parts));
+        return new ArrowStreamReader(in, allocator, new CompressionCodecs());
+    }
+
+    /// Not Netty's stream: a command would have to load Netty, which warns where there is no temporary directory.
+    private static InputStream stream(ByteBuffer bytes) {
+        return new ByteBufferBackedInputStream(bytes.duplicate());
     }
 }
