@@ -67,8 +67,10 @@ class ClusterTest {
         try (Namespaces namespaces = Namespaces.create()) {
             Path said = directory.resolve("network-faults.log");
             Process program = new ProcessBuilder(List.of(
-                    "ip", "netns", "exec", namespaces.hub(),
+                    // The program measures a time, so neither other tests nor C2 may take its cores.
+                    "nice", "-n", "-5", "ip", "netns", "exec", namespaces.hub(),
                     Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                    "-XX:TieredStopAtLevel=1",
                     "--add-opens=java.base/java.nio=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow",
                     "--enable-native-access=ALL-UNNAMED", "-Dopenwit.nightly=true", "-cp",
                     System.getProperty("java.class.path"),
