@@ -6,10 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.opentelemetry.proto.trace.v1.Span;
+import io.openwit.cli.demo.BrokerProcess;
 import io.openwit.guards.Effort;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -105,10 +104,7 @@ class TracingTest {
     @Test
     void aNodeThatReceivesItsOwnSpansDoesNotTraceThem(@TempDir Path directory) throws Exception {
         Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+        int port = BrokerProcess.freePort();
         settings.put("ingestion.http.port", Integer.toString(port));
         settings.put("observability.tracing.endpoint", "http://127.0.0.1:" + port);
         try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {

@@ -2,21 +2,23 @@ package io.openwit.base.objects;
 
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.cli.demo.BrokerProcess;
 import io.openwit.faults.Command;
 import io.openwit.faults.Needs;
 import io.openwit.pipeline.Installation;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.awaitility.core.ConditionTimeoutException;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.core.exception.SdkException;
@@ -39,6 +41,8 @@ public final class SharedS3 {
             "s3.port", "s3.port.grpc", "master.port", "master.port.grpc", "volume.port", "volume.port.grpc",
             "filer.port", "filer.port.grpc");
 
+    private static final Duration START_LIMIT = Duration.ofMinutes(1);
+
     private static SharedS3 running;
     private static SharedS3 runningMinio;
 
@@ -53,7 +57,7 @@ public final class SharedS3 {
     public static synchronized SharedS3 get() throws IOException, InterruptedException {
         if (running == null) {
             Needs.need(Command.exists("micromamba"), "SeaweedFS cannot be installed: install micromamba");
-            running = new SharedS3(Installation.ofCondaForge("seaweedfs", "4.18").resolve("weed"), SharedS3::seaweed);
+            running = start(Installation.ofCondaForge("seaweedfs", "4.18").resolve("weed"), SharedS3::seaweed);
         }
         return running;
     }
@@ -62,13 +66,23 @@ public final class SharedS3 {
     static synchronized SharedS3 minio() throws IOException, InterruptedException {
         if (runningMinio == null) {
             Needs.need(Command.exists("micromamba"), "MinIO cannot be installed: install micromamba");
-            runningMinio = new SharedS3(
+            runningMinio = start(
                     Installation.ofCondaForge("minio-server", "2025.01.20.14.49.07").resolve("minio"),
                     (home, ports) -> List.of(
                             "server", "--certs-dir", home + "/certs", "--address", "127.0.0.1:" + ports.getFirst(),
                             home + "/data"));
         }
         return runningMinio;
+    }
+
+    /// Tries a second time with other ports, because another process can take a port before the store binds it.
+    private static SharedS3 start(Path program, Arguments arguments) throws IOException {
+        try {
+            return new SharedS3(program, arguments);
+        } catch (IOException e) {
+            System.err.println(e.getMessage());
+            return new SharedS3(program, arguments);
+        }
     }
 
     private interface Arguments {
@@ -109,20 +123,14 @@ public final class SharedS3 {
     }
 
     private static List<Integer> freePorts() throws IOException {
-        List<ServerSocket> sockets = new ArrayList<>();
-        try {
-            while (sockets.size() < PORTS.size()) {
-                sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-            }
-            return sockets.stream().map(ServerSocket::getLocalPort).toList();
-        } finally {
-            for (ServerSocket socket : sockets) {
-                socket.close();
-            }
+        Set<Integer> ports = new HashSet<>();
+        while (ports.size() < PORTS.size()) {
+            ports.add(BrokerProcess.freePort());
         }
+        return List.copyOf(ports);
     }
 
-    private void awaitBucket(Path log) {
+    private void awaitBucket(Path log) throws IOException {
         try (S3Client client = S3Client.builder()
                 .httpClientBuilder(UrlConnectionHttpClient.builder())
                 .endpointOverride(endpoint())
@@ -130,9 +138,13 @@ public final class SharedS3 {
                 .forcePathStyle(true)
                 .credentialsProvider(StaticCredentialsProvider.create(AwsBasicCredentials.create(KEY, SECRET)))
                 .build()) {
-            await(log.toString()).atMost(Duration.ofMinutes(2)).ignoreExceptionsInstanceOf(SdkException.class)
-                    .until(() -> !keeper.isAlive() || !client.listBuckets().buckets().isEmpty()
+            await().atMost(START_LIMIT).ignoreExceptionsInstanceOf(SdkException.class)
+                    .until(() -> !client.listBuckets().buckets().isEmpty()
                             || client.createBucket(create -> create.bucket(BUCKET)) != null);
+        } catch (ConditionTimeoutException e) {
+            String said = Files.readString(log);
+            keeper.getOutputStream().close();
+            throw new IOException("the store did not start; its log:\n" + said, e);
         }
     }
 

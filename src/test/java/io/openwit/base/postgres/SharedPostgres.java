@@ -2,10 +2,9 @@ package io.openwit.base.postgres;
 
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.cli.demo.BrokerProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -105,9 +104,7 @@ public final class SharedPostgres {
         Path log = directory.resolve("server.log");
         PostgresTemplate.copyTo(directory);
         password = Files.readString(directory.resolve("password")).strip();
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+        port = BrokerProcess.freePort();
         List<String> command = new ArrayList<>(List.of("sh", "-c", KEEPER, directory.toString()));
         command.addAll(PostgresTemplate.command("postgres", "-D", directory.resolve("data").toString(),
                 "--port=" + port, "--listen_addresses=127.0.0.1", "--unix_socket_directories=", "--max_connections=200",

@@ -10,13 +10,12 @@ import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceResponse;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.cli.demo.BrokerProcess;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.Target.Received;
 import io.openwit.cli.load.Target.Reply;
 import io.openwit.cli.load.Target.Script;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -330,10 +329,7 @@ final class LoadRunTest {
     @ParameterizedTest
     @EnumSource(names = {"GRPC", "HTTP"})
     void nothingListensAndTheRunStillEndsWithItsAccount(Protocol protocol) throws Exception {
-        int port;
-        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = taken.getLocalPort();
-        }
+        int port = BrokerProcess.freePort();
 
         LoadReport report = finish(start(
                 options(protocol, port).duration(Duration.ofMillis(200)).grace(Duration.ofMillis(500))));

@@ -13,6 +13,7 @@ import io.openwit.base.postgres.PostgresTemplate;
 import io.openwit.base.postgres.SharedKey;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.cli.demo.BrokerProcess;
 import io.openwit.follower.WatchedPosition;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.TestBatches;
@@ -23,7 +24,6 @@ import io.openwit.wal.Follower;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -226,7 +226,7 @@ class MetastoreTest {
     @Test
     void whilePostgresIsAwayAnAlarmStandsAndNothingIsLost() throws Exception {
         database.close();
-        int port = freePort();
+        int port = BrokerProcess.freePort();
         connect(postgres.connectionString().replace(":" + postgres.port() + "/", ":" + port + "/"));
         BatchId id = wal.append(TestBatches.logs(ACME, "a"));
         long before = follower.durable().bytes();
@@ -403,13 +403,6 @@ class MetastoreTest {
         for (int second = 0; second < seconds; second++) {
             clocks.advanceMillis(1_000);
             metastore.step();
-        }
-    }
-
-    /// Returns a port on which no process listens.
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0)) {
-            return socket.getLocalPort();
         }
     }
 
