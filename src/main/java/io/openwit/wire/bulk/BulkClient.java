@@ -73,7 +73,8 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
     private final RandomGenerator random;
     private final ManagedChannel channel;
     private final NodeHealth health;
-    private final HangWatch hangs;
+    private final HangWatch batchWatch;
+    private final HangWatch questionWatch;
     private final Wakeup wakeup = new Wakeup();
     private final ReentrantLock connecting = new ReentrantLock();
     private volatile @Nullable ClientStream stream;
@@ -112,7 +113,8 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
         this.telemetry = telemetry;
         this.random = random;
         health = new NodeHealth(clocks);
-        hangs = new HangWatch(clocks);
+        batchWatch = new HangWatch(clocks);
+        questionWatch = new HangWatch(clocks);
         retryNanos = clocks.monotonicNanos();
         ChannelCredentials credentials = config.tls()
                 .map(tls -> NettySslContextChannelCredentials.create(tls.forGrpc()))
@@ -259,7 +261,7 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
     @Override
     public boolean step() {
         ClientStream present = stream;
-        if (present != null && config.node().isPresent() && hangs.isDue(present.oldest()) && !saysHello()) {
+        if (present != null && config.node().isPresent() && isOverdue(present) && !saysHello()) {
             health.hangs();
             present.giveUp("the node answers neither batches nor a hello");
         }
@@ -271,6 +273,17 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
             return false;
         }
         return liveStream() != null;
+    }
+
+    /// A question counts too: while batches for other nodes wait for it, this node may get no batch.
+    private boolean isOverdue(ClientStream present) {
+        boolean batchIsDue = batchWatch.isDue(present.oldest());
+        boolean questionIsDue = questionWatch.isDue(present.alive() ? oldestQuestion() : null);
+        return batchIsDue || questionIsDue;
+    }
+
+    private synchronized @Nullable Object oldestQuestion() {
+        return questions == null ? null : questions.oldest();
     }
 
     @Override

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 
 /// The gateway's end of one stream of questions to an ingest node. Questions that are open when it ends get no answer.
 ///
@@ -82,6 +83,11 @@ final class QuestionStream extends ClientCall.Listener<AppendResponse> implement
             fail("sending failed: " + e);
         }
         return question.answer();
+    }
+
+    /// The first question without an answer; null if there is none.
+    synchronized @Nullable Object oldest() {
+        return open.peek();
     }
 
     /// Whether the stream has ended, and another one may do better. That is not so if the node is of a release that

@@ -161,6 +161,18 @@ class HangingNodeTest {
         });
     }
 
+    /// Batches for other nodes wait for the question, so the next batch for this node may come seconds later.
+    @Test
+    void aNodeThatHangsOverAQuestionIsLeftOutAsSoon() {
+        connect(Duration.ofMillis(200));
+        network.lose(CutProxy.Direction.ANSWERS);
+
+        var _ = client.recognise(header());
+        client.step(); // sees the question for the first time
+
+        assertThat(timeUntilFailing().plus(HangWatch.HELLO_TIMEOUT)).isEqualTo(Duration.ofSeconds(3));
+    }
+
     @Test
     void aNodeWithASlowDiskKeepsItsBatches() throws Exception {
         connect(LIMIT);
@@ -175,10 +187,14 @@ class HangingNodeTest {
         assertThat(answer.get(LIMIT.toSeconds(), SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
     }
 
-    private Future<Outcome> send() throws InterruptedException {
+    private static BatchHeader header() {
         BatchHeader.Writer header = new BatchHeader.Writer(Signal.LOGS, new TenantId("acme"), 1, 1, List.of());
         header.row(0, 1, true);
-        Batch batch = new Batch(header.part(1, 2, 1, true).finish(), ByteBuffer.allocate(100));
+        return header.part(1, 2, 1, true).finish();
+    }
+
+    private Future<Outcome> send() throws InterruptedException {
+        Batch batch = new Batch(header(), ByteBuffer.allocate(100));
         Future<Outcome> answer = threads.submit(() -> client.consume(batch));
         assertThat(arrived.await(LIMIT.toSeconds(), SECONDS)).isTrue();
         client.step(); // sees the batch for the first time
