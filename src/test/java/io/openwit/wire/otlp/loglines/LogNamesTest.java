@@ -31,8 +31,8 @@ class LogNamesTest {
 
     @Test
     void theDocumentListsEachNameInTheOrderInWhichTheyWin() throws Exception {
-        String page = Files.readString(Path.of("docs/ndjson.md"));
-        String table = page.substring(page.indexOf("## Names"), page.indexOf("## Times"));
+        String page = Files.readString(Path.of("docs/reference/sources.md"));
+        String table = page.substring(page.indexOf("### Names"), page.indexOf("### Times"));
         Set<String> listed = new HashSet<>();
         for (MatchResult row : ROW.matcher(table).results().toList()) {
             int rank = -1;
