@@ -99,7 +99,7 @@ final class SentRows {
         return columns.map(row::get).filter(Objects::nonNull).map(Long.class::cast).findFirst();
     }
 
-    /// As `docs/lake-engines.md` describes it.
+    /// As `docs/reference/lake.md` describes it.
     private static Map<String, Object> inTable(List<Field> fields, Map<?, ?> row) {
         Map<String, Object> values = new LinkedHashMap<>();
         for (Field field : fields) {
