@@ -40,7 +40,8 @@ class QueryExamplesTest {
     }
 
     static Stream<String> examples() throws IOException {
-        return EXAMPLE.matcher(Files.readString(Path.of("docs/sql.md"))).results().map(example -> example.group(1));
+        String pages = Files.readString(Path.of("docs/sql.md")) + Files.readString(Path.of("docs/reference/sql.md"));
+        return EXAMPLE.matcher(pages).results().map(example -> example.group(1));
     }
 
     @ParameterizedTest
