@@ -24,7 +24,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// PyIceberg or Spark in a process of its own, started with the lines of `docs/lake-engines.md`. Used by one thread.
+/// PyIceberg or Spark in a process of its own, started with the lines of `docs/engines.md`. Used by one thread.
 public final class OtherReader implements AutoCloseable {
     private static final Path CLIENTS = Path.of("src/test/clients").toAbsolutePath();
     private static final Path JDKS = Path.of("/usr/lib/jvm");
@@ -36,12 +36,12 @@ public final class OtherReader implements AutoCloseable {
 
     /// PyIceberg with the catalog in this Postgres.
     public static OtherReader pyIceberg(Path home, String postgres, ObjectUrl warehouse) throws Exception {
-        return withPyIceberg(home, recipe("## PyIceberg", postgres, warehouse));
+        return withPyIceberg(home, recipe("### PyIceberg", postgres, warehouse));
     }
 
     /// PyIceberg with the version hints.
     static OtherReader pyIcebergByHint(Path home, String postgres, ObjectUrl warehouse) throws Exception {
-        return withPyIceberg(home, recipe("### Without the catalog", postgres, warehouse));
+        return withPyIceberg(home, recipe("### PyIceberg without the catalog", postgres, warehouse));
     }
 
     private static OtherReader withPyIceberg(Path home, String recipe) throws Exception {
@@ -77,7 +77,7 @@ public final class OtherReader implements AutoCloseable {
         }
         return new OtherReader(
                 home, Installation.ofPython("spark", CLIENTS.resolve("lake/spark.txt")),
-                recipe("## Spark", postgres, warehouse),
+                recipe("### Spark with Iceberg", postgres, warehouse),
                 Map.of("JAVA_HOME", jdk17().toString(), "SPARK_CONF_DIR", home.toString(),
                         "SPARK_LOCAL_IP", "127.0.0.1"));
     }
@@ -108,7 +108,7 @@ public final class OtherReader implements AutoCloseable {
 
     /// The first block of Python below a heading, with the addresses of the test.
     private static String recipe(String heading, String postgres, ObjectUrl warehouse) throws IOException {
-        String page = Files.readString(Path.of("docs/lake-engines.md"));
+        String page = Files.readString(Path.of("docs/engines.md"));
         Matcher block = Pattern.compile("(?s)\n" + heading + "\n.*?```python\n(.*?)```").matcher(page);
         assertThat(block.find()).as(heading).isTrue();
         URI database = URI.create(postgres);
