@@ -72,7 +72,7 @@ class ClusterRowsTest {
 
     @Test
     void theDocumentListsExactlyTheCasesThatTheOracleExcuses() throws IOException {
-        String page = Files.readString(Path.of("docs/durability.md"));
+        String page = Files.readString(Path.of("docs/reference/duplicates.md"));
         String section = page.split("(?m)^## When a row is stored twice$", 2)[1].split("(?m)^## ", 2)[0];
 
         List<String> listed = CASE.matcher(section).results().map(found -> found.group(1)).toList();

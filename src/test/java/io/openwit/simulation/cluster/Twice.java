@@ -1,12 +1,12 @@
 package io.openwit.simulation.cluster;
 
-/// The cases in which a row is stored twice. They are those of docs/durability.md, "When a row is stored twice".
+/// The cases in which a row is stored twice. Source: docs/reference/duplicates.md, "When a row is stored twice".
 enum Twice {
     NO_IDENTITY("no identity"),
     LATE("late retry"),
     NODE_OUT_OF_REACH("first node out of reach"),
     OVERLAP("overlap"),
-    UNSEEN_DETOUR("unseen detour"),
+    UNSEEN_DETOUR("unseen failover"),
     PARTIAL_COPY("partial copy");
 
     private final String title;
