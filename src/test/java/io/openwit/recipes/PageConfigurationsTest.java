@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Checks the configurations on the pages about clusters, also where [ClusterRecipesTest] cannot run.
+/// Checks the configurations on the pages about deployment, also where [ClusterRecipesTest] cannot run.
 class PageConfigurationsTest {
     private static final Optional<String> COMMON = Optional.of("common.yaml");
 
@@ -42,7 +42,7 @@ class PageConfigurationsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"docs/cluster.md", "docs/tls.md"})
+    @ValueSource(strings = {"docs/cluster.md", "docs/install.md", "docs/security.md", "docs/reference/security.md"})
     void eachBlockHasOnlyKnownKeysAndValidValues(Path page) throws Exception {
         Overrides overrides = new Overrides(List.of(), Optional.empty(), Optional.empty());
         assertThat(yaml(Block.of(page))).isNotEmpty().allSatisfy(block -> ConfigReader.read(
