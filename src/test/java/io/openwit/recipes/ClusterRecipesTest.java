@@ -54,7 +54,7 @@ class ClusterRecipesTest {
             operator = built;
             try {
                 operator.installPrograms();
-                operator.followUpTo("Try it");
+                operator.followUpTo("Check");
                 allNodesBecomeReady();
                 theFirstRowIsStored();
                 strangersAreRefused();
