@@ -172,7 +172,8 @@ public final class ClusterRoutes implements Stepper {
         try {
             return Optional.of(HostPort.parse(door));
         } catch (IllegalArgumentException e) {
-            LOG.log(Level.WARNING, "a member is ignored, because its address is malformed: node=" + member.node(), e);
+            LOG.warning("a member is ignored, because its address is malformed: node=" + member.node() + " reason="
+                    + e.getMessage());
             return Optional.empty();
         }
     }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.model.FailureText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -51,7 +52,7 @@ public final class MemberFile {
             return addresses;
         } catch (IOException e) {
             LOG.warning("the list of known members is ignored, so only the seeds are asked: file=" + file + " reason="
-                    + e.getMessage());
+                    + FailureText.of(e));
             return List.of();
         }
     }
@@ -68,7 +69,8 @@ public final class MemberFile {
             hasFailed = false;
         } catch (IOException e) {
             LOG.log(hasFailed ? Level.FINE : Level.WARNING,
-                    "the list of known members cannot be written; the node tries again: file=" + file + " reason=" + e);
+                    "the list of known members cannot be written; the node tries again: file=" + file + " reason="
+                            + FailureText.of(e));
             hasFailed = true;
         }
     }

@@ -4,6 +4,7 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.config.rules.FlightEndpoints;
 import io.openwit.config.rules.GossipRules;
@@ -65,7 +66,7 @@ public final class StartEpoch {
         } catch (IOException e) {
             long epoch = ofClock(clocks);
             LOG.warning("the archive cannot be read, so the clock gives the epoch of new batches: dir=" + archive
-                    + " epoch=" + epoch + " reason=" + e);
+                    + " epoch=" + epoch + " reason=" + FailureText.of(e));
             return epoch;
         }
     }

@@ -1,5 +1,6 @@
 package io.openwit.gateway;
 
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
@@ -84,7 +85,7 @@ final class FailedRequests {
         if (request.body().length() > MAX_KEPT_BYTES || !keeping.compareAndSet(false, true)) {
             return CompletableFuture.completedFuture(outcome);
         }
-        String reason = "internal error in OpenWit: " + mistake;
+        String reason = "internal error in OpenWit: " + FailureText.of(mistake);
         byte[] value = Arrays.copyOf(request.body().array(), request.body().length());
         Rejects.Rows whole = new Rejects.Rows(0, reason, request.encoding(), value);
         // Called from a stage, so that an exception also reaches the next one.

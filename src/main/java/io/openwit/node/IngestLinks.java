@@ -3,6 +3,7 @@ package io.openwit.node;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RowMask;
@@ -49,7 +50,8 @@ final class IngestLinks implements ClusterRoutes.Connector {
             return file.isEmpty() ? "" : Files.readString(file.get()).strip();
         } catch (IOException e) {
             throw new UncheckedIOException(
-                    BulkSettings.GATEWAY_TOKEN_FILE.name() + ": " + file.get() + " cannot be read: " + e, e);
+                    BulkSettings.GATEWAY_TOKEN_FILE.name() + ": " + file.get() + " cannot be read: "
+                            + FailureText.of(e), e);
         }
     }
 

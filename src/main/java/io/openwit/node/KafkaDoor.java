@@ -57,7 +57,7 @@ public final class KafkaDoor {
             try {
                 reader = join();
             } catch (CommandException e) {
-                LOG.log(Level.SEVERE, "Kafka is not read again until the node is restarted", e);
+                LOG.severe("Kafka is not read again until the node is restarted: " + e.getMessage());
             }
         }
     }

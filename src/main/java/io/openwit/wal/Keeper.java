@@ -3,6 +3,7 @@ package io.openwit.wal;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.LoopTimes.State;
@@ -67,8 +68,9 @@ final class Keeper implements Stepper {
             pausedUntilNanos = now + SECOND_NANOS; // the gauges, the alarm and every refused request report it
         } catch (IOException e) {
             pausedUntilNanos = now + SECOND_NANOS;
-            LOG.log(Level.WARNING, "housekeeping of the WAL failed and will be tried again: {0}", String.valueOf(e));
-            telemetry.alarms().raise(Alarm.WAL_KEEPER_FAILING, "segments are not prepared or recycled: " + e);
+            LOG.log(Level.WARNING, "housekeeping of the WAL failed and will be tried again: {0}", FailureText.of(e));
+            telemetry.alarms().raise(Alarm.WAL_KEEPER_FAILING,
+                    "segments are not prepared or recycled: " + FailureText.of(e));
         }
         return false;
     }
@@ -120,7 +122,7 @@ final class Keeper implements Stepper {
                 LOG.log(Level.INFO, "clock confirmed, arrivals follow it again: file={0}", confirmation);
             } catch (IOException e) {
                 LOG.log(Level.WARNING, "clock not confirmed, because the file cannot be removed: file={0} reason={1}",
-                        new Object[] {confirmation, e});
+                        new Object[] {confirmation, FailureText.of(e)});
             }
         }
     }

@@ -3,6 +3,7 @@ package io.openwit.base.deadletter;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.PacedScrub;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
@@ -337,7 +338,7 @@ public final class InputLetters implements PacedScrub.Check {
             lines(number, text);
             return OptionalLong.of(text.length);
         } catch (IOException e) {
-            damaged.put(number, path(number) + " cannot be read: " + e);
+            damaged.put(number, path(number) + " cannot be read: " + FailureText.of(e));
             reportDamage();
             return OptionalLong.of(0);
         }

@@ -2,6 +2,7 @@ package io.openwit.base.deadletter;
 
 import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Alarm;
@@ -133,7 +134,8 @@ public final class LetterQueue implements Stepper {
             }
             return kept;
         } catch (IOException e) {
-            telemetry.alarms().raise(Alarm.DEAD_LETTERS_FULL, letters.toString(), letters + " cannot be written: " + e);
+            telemetry.alarms().raise(Alarm.DEAD_LETTERS_FULL, letters.toString(),
+                    letters + " cannot be written: " + FailureText.of(e));
             return new BitSet();
         }
     }
@@ -146,7 +148,8 @@ public final class LetterQueue implements Stepper {
                 telemetry.alarms().clear(Alarm.DEAD_LETTERS_FULL, letters.toString());
             }
         } catch (IOException e) {
-            telemetry.alarms().raise(Alarm.DEAD_LETTERS_FULL, letters.toString(), letters + " cannot be read: " + e);
+            telemetry.alarms().raise(Alarm.DEAD_LETTERS_FULL, letters.toString(),
+                    letters + " cannot be read: " + FailureText.of(e));
         }
     }
 

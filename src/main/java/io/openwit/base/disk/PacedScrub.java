@@ -1,6 +1,7 @@
 package io.openwit.base.disk;
 
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Stepper;
 import java.io.IOException;
 import java.util.OptionalLong;
@@ -57,7 +58,7 @@ public final class PacedScrub implements Stepper {
                 wait = Math.max(MIN_STEP_BYTES, bytes.getAsLong()) * SECOND_NANOS / BYTES_PER_SECOND;
             }
         } catch (IOException e) {
-            LOG.warning("scrub is paused and tried again: reason=" + e);
+            LOG.warning("scrub is paused and tried again: reason=" + FailureText.of(e));
         }
         nextNanos = clocks.monotonicNanos() + wait;
         return true;

@@ -6,6 +6,7 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Erased;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
@@ -24,7 +25,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -423,7 +423,7 @@ public final class Erasures implements Erased, Stepper {
             wait.ifPresent(what -> run.waits.put(part, what));
             return wait.isEmpty() && noteDone(tenant, run, part, done);
         } catch (IOException e) {
-            run.waits.put(part, Objects.requireNonNullElse(e.getMessage(), e.toString()));
+            run.waits.put(part, FailureText.of(e));
             run.retryAtNanos.put(part, clocks.monotonicNanos() + RETRY.toNanos());
             return false;
         }

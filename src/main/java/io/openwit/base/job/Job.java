@@ -2,6 +2,7 @@ package io.openwit.base.job;
 
 import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Alarm;
@@ -35,7 +36,8 @@ public final class Job implements Stepper {
     private Optional<Backoff> retry = Optional.empty();
     private Optional<Alarming> alarming = Optional.empty();
     private Function<IOException, String> detail =
-            e -> "a job of " + Thread.currentThread().getName() + " has failed, and is tried again: " + e.getMessage();
+            e -> "a job of " + Thread.currentThread().getName() + " has failed, and is tried again: "
+                    + FailureText.of(e);
     private long dueNanos;
     private int failures;
 
@@ -141,7 +143,7 @@ public final class Job implements Stepper {
             return false;
         } catch (RuntimeException e) {
             // The alarm of the loop ends with its next step, so the job's own alarm has to stand for the mistake.
-            pauseNanos = failed(new IOException(e));
+            pauseNanos = failed(new IOException(FailureText.of(e), e));
             throw e;
         } finally {
             dueNanos = clocks.monotonicNanos() + pauseNanos;

@@ -3,6 +3,7 @@ package io.openwit.base.objects;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Throwables;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.net.Hosts;
 import io.openwit.base.net.Proxies;
 import java.io.ByteArrayInputStream;
@@ -11,8 +12,6 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.UnknownHostException;
-import java.nio.file.NoSuchFileException;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -114,11 +113,7 @@ final class BucketErrors {
     /// The request was not sent, or was not answered.
     static IOException withoutAnswer(String failure, BucketConfig config, RuntimeException e) {
         Throwable cause = Throwables.getRootCause(e);
-        String reason = line(cause instanceof AwsServiceException answer
-                ? words(answer)
-                : (cause instanceof UnknownHostException ? "unknown host " : "")
-                        + (cause instanceof NoSuchFileException ? "no file " : "")
-                        + Objects.requireNonNullElse(cause.getMessage(), String.valueOf(e.getMessage())));
+        String reason = line(cause instanceof AwsServiceException answer ? words(answer) : FailureText.of(cause));
         if (e instanceof BucketKeys.KeyServiceException) {
             return new IOException(failure + e.getMessage() + " gives no keys: " + reason, e);
         }

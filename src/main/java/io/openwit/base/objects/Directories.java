@@ -3,6 +3,7 @@ package io.openwit.base.objects;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.model.FailureText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
@@ -52,8 +53,8 @@ final class Directories implements ObjectStore {
     }
 
     private static IOException explained(ObjectUrl url, FileSystemException e) {
-        String reason = e.getReason() != null ? e.getReason() : e.getClass().getSimpleName();
-        String message = url + " cannot be written: " + e.getFile() + ": " + reason;
+        String reason = String.valueOf(e.getReason());
+        String message = url + " cannot be written: " + FailureText.of(e);
         boolean isRefusal = e instanceof AccessDeniedException || e instanceof FileAlreadyExistsException
                 || reason.equals("Read-only file system") || reason.equals("Not a directory");
         return isRefusal ? new ObjectsRefusedException(message, e) : new IOException(message, e);

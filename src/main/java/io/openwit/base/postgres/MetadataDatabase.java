@@ -2,6 +2,7 @@ package io.openwit.base.postgres;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.postgres.address.AddressException;
 import io.openwit.base.postgres.address.PostgresAddress;
 import java.io.IOException;
@@ -132,7 +133,7 @@ public final class MetadataDatabase implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted while Postgres starts", e);
         } catch (ExecutionException e) {
-            throw new IOException("Postgres does not start: " + e.getCause(), e);
+            throw new IOException("Postgres does not start: " + FailureText.of(e), e);
         }
     }
 
@@ -350,7 +351,6 @@ public final class MetadataDatabase implements AutoCloseable {
     }
 
     static String oneLine(Throwable e) {
-        String message = e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
-        return message.strip().replaceAll("\\s*\\R\\s*", " ");
+        return FailureText.of(e).strip().replaceAll("\\s*\\R\\s*", " ");
     }
 }

@@ -8,6 +8,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.natives.CodeDirectory;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -100,7 +101,7 @@ public final class PostgresPrograms {
                     ? Optional.empty()
                     : Optional.of(directory + " belongs to another user");
         } catch (IOException e) {
-            return Optional.of(directory + " cannot be created (" + e + ")");
+            return Optional.of(directory + " cannot be created (" + FailureText.of(e) + ")");
         }
     }
 

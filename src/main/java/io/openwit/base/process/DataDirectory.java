@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.natives.UnpackedLibraries;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -56,7 +57,7 @@ public final class DataDirectory implements AutoCloseable {
             throw CommandException.usage("node.data_dir: " + path + " cannot be written: permission denied; "
                     + "give it to the user of this process with chown -R, or in Kubernetes with fsGroup", e);
         } catch (IOException e) {
-            throw CommandException.usage("node.data_dir: " + path + " cannot be used: " + e
+            throw CommandException.usage("node.data_dir: " + path + " cannot be used: " + FailureText.of(e)
                     + "; name a directory on a writable volume", e);
         }
     }

@@ -2,6 +2,7 @@ package io.openwit.base.process;
 
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.HostPort;
+import io.openwit.base.model.FailureText;
 import java.io.IOException;
 import java.net.BindException;
 import java.time.Duration;
@@ -49,7 +50,7 @@ public final class Doors {
         if (reason != null && reason.contains("in use")) {
             return address + " is in use by another process: stop it, or choose another port (0 picks a free one)";
         }
-        return "cannot listen on " + address + ": " + (reason == null ? e.getMessage() : reason);
+        return "cannot listen on " + address + ": " + (reason == null ? FailureText.of(e) : reason);
     }
 
     /// Why the operating system has refused the address; null if something else has failed.

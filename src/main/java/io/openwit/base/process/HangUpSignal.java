@@ -1,12 +1,12 @@
 package io.openwit.base.process;
 
 import io.openwit.base.disk.Libc;
+import io.openwit.base.model.FailureText;
 import java.lang.foreign.Linker;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandleProxies;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
-import java.util.Objects;
 import java.util.logging.Logger;
 
 /// Handles SIGHUP, which would otherwise end the JVM.
@@ -29,7 +29,7 @@ public final class HangUpSignal {
             }
         } catch (ReflectiveOperationException e) {
             // For example, the operator has started the JVM with -Xrs.
-            LOG.warning("SIGHUP is not handled: " + Objects.requireNonNullElse(e.getCause(), e));
+            LOG.warning("SIGHUP is not handled: " + FailureText.of(e));
         }
     }
 

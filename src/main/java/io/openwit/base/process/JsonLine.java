@@ -26,8 +26,9 @@ final class JsonLine extends Formatter {
         field(line, "thread", thread.getName().isEmpty() ? "virtual-" + thread.threadId() : thread.getName());
         field(line, "node", node);
         field(line, "message", ProcessLog.Line.message(record));
-        if (record.getThrown() != null) {
-            field(line, "stack_trace", ProcessLog.Line.stackTrace(record));
+        String trace = ProcessLog.Line.stackTrace(record);
+        if (!trace.isEmpty()) {
+            field(line, "stack_trace", trace);
         }
         return line.append("}\n").toString();
     }

@@ -1,5 +1,6 @@
 package io.openwit.base.process;
 
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Invariant;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.telemetry.Alarm;
@@ -178,7 +179,7 @@ public final class Loops {
                 LOG.log(Level.SEVERE, "step failed: loop=" + name, thrown);
             }
             isFailing = true;
-            String what = "a step of " + name + " failed: " + thrown;
+            String what = "a step of " + name + " failed: " + FailureText.of(thrown);
             if (isFatal) {
                 isStopping = true;
                 fatal.accept(what + "; start the node again, and report this");

@@ -4,9 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
+import io.openwit.base.model.FailureText;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -167,22 +169,29 @@ public final class ProcessLog {
         /// within a parameter stays, because it may be the text of a client.
         static String message(LogRecord record) {
             String message = String.valueOf(record.getMessage());
+            String reason = isOrdinaryFailure(record) ? ": " + FailureText.of(record.getThrown()) : "";
             Object[] parameters = record.getParameters();
             if (parameters == null) {
-                return message;
+                return message + reason;
             }
             return PLACEHOLDER.matcher(message).replaceAll(found -> {
                 int index = Integer.parseInt(found.group(1));
                 return Matcher.quoteReplacement(
                         index < parameters.length ? String.valueOf(parameters[index]) : found.group());
-            });
+            }) + reason;
         }
 
-        /// Empty if the record has no exception.
+        /// A checked exception below the level of errors comes from a disk or a peer, and needs no stack trace.
+        private static boolean isOrdinaryFailure(LogRecord record) {
+            return record.getThrown() instanceof Exception thrown && !record.getLevel().equals(Level.SEVERE)
+                    && (thrown instanceof UncheckedIOException || !(thrown instanceof RuntimeException));
+        }
+
+        /// Empty if the record has no exception, or an ordinary failure.
         static String stackTrace(LogRecord record) {
             StringWriter trace = new StringWriter();
             Throwable thrown = record.getThrown();
-            if (thrown != null) {
+            if (thrown != null && !isOrdinaryFailure(record)) {
                 thrown.printStackTrace(new PrintWriter(trace, true));
             }
             return trace.toString();

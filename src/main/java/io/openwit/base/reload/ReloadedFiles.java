@@ -2,6 +2,7 @@ package io.openwit.base.reload;
 
 import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
@@ -185,6 +186,7 @@ public final class ReloadedFiles<T> implements Stepper {
     }
 
     private static String unreadable(Path file, IOException e) {
-        return file + (e instanceof NoSuchFileException ? ": the file does not exist" : ": cannot be read: " + e);
+        return file + (e instanceof NoSuchFileException ? ": the file does not exist"
+                : ": cannot be read: " + FailureText.of(e));
     }
 }

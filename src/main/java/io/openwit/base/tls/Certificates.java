@@ -4,6 +4,7 @@ import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.grpc.util.AdvancedTlsX509TrustManager;
 import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
@@ -171,7 +172,7 @@ public final class Certificates implements Stepper {
         try {
             check.updateTrustCredentials(authorities.toArray(X509Certificate[]::new));
         } catch (IOException | GeneralSecurityException e) {
-            throw new IllegalStateException("the JDK refuses a CA that it has read: " + e.getMessage(), e);
+            throw new IllegalStateException("the JDK refuses a CA that it has read: " + FailureText.of(e), e);
         }
     }
 

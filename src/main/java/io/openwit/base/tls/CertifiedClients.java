@@ -1,6 +1,7 @@
 package io.openwit.base.tls;
 
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.PKIXBuilderParameters;
@@ -110,7 +111,7 @@ final class CertifiedClients {
             factory.init(new CertPathTrustManagerParameters(parameters));
             return (X509TrustManager) factory.getTrustManagers()[0];
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("the JDK refuses CAs that it has read: " + e.getMessage(), e);
+            throw new IllegalStateException("the JDK refuses CAs that it has read: " + FailureText.of(e), e);
         }
     }
 }

@@ -10,6 +10,7 @@ import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.reload.MistakenFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -95,7 +96,7 @@ public record ClientTls(SSLContext context) {
             context.getServerSessionContext().setSessionTimeout(SESSION_SECONDS);
             return context;
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("TLS cannot be used: " + e.getMessage(), e);
+            throw new IllegalStateException("TLS cannot be used: " + FailureText.of(e), e);
         }
     }
 }

@@ -235,7 +235,7 @@ final class GossipTransport implements Transport, Stepper {
         try {
             selector.select(_ -> {}, Math.max(1, maxNanos / 1_000_000));
         } catch (ClosedSelectorException e) {
-            LOG.log(Level.FINE, "the transport was stopped", e);
+            LOG.fine("the transport was stopped");
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -3,6 +3,7 @@ package io.openwit.cluster.gossip;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.model.DrainOrder;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
@@ -115,7 +116,7 @@ final class MemberCodec {
         try {
             return new Fields().read(in);
         } catch (BufferUnderflowException | IllegalArgumentException e) {
-            ProtocolException malformed = new ProtocolException("not a member: " + e);
+            ProtocolException malformed = new ProtocolException("not a member: " + FailureText.of(e));
             malformed.initCause(e);
             throw malformed;
         }

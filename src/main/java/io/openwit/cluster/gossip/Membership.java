@@ -3,6 +3,7 @@ package io.openwit.cluster.gossip;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ClusterView;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.telemetry.Telemetry;
@@ -168,7 +169,7 @@ public final class Membership {
         OwnName.withAddress(() -> starting.start().subscribe(null, failure::set));
         Throwable thrown = failure.get();
         if (thrown != null) {
-            throw new IOException("gossip does not start: " + thrown, thrown);
+            throw new IOException("gossip does not start: " + FailureText.of(thrown), thrown);
         }
         cluster = starting;
         isSearching = true;
@@ -199,7 +200,7 @@ public final class Membership {
         self = changed;
         members.alive(changed, start, transport.address());
         joined.updateMetadata(MemberCodec.encode(changed))
-                .subscribe(null, e -> LOG.log(Level.WARNING, "the node''s state was not announced", e));
+                .subscribe(null, e -> LOG.warning("the node's state was not announced: " + FailureText.of(e)));
     }
 
     /// All members that this node knows, with itself.
@@ -223,7 +224,7 @@ public final class Membership {
             try {
                 joined.onShutdown().block(limit);
             } catch (IllegalStateException e) {
-                LOG.log(Level.WARNING, "the other members may not know yet that this node has left", e);
+                LOG.warning("the other members may not know yet that this node has left: " + FailureText.of(e));
             }
         }
         close();

@@ -1,5 +1,6 @@
 package io.openwit.cluster.gossip;
 
+import io.openwit.base.model.FailureText;
 import io.scalecube.cluster.transport.api.Message;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -75,7 +76,7 @@ final class MessageFormat {
             }
             throw new ProtocolException("not a message");
         } catch (IOException | RuntimeException e) {
-            ProtocolException malformed = new ProtocolException("not a message: " + e);
+            ProtocolException malformed = new ProtocolException("not a message: " + FailureText.of(e));
             malformed.initCause(e);
             throw malformed;
         }

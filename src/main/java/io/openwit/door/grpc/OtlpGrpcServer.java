@@ -8,6 +8,7 @@ import io.grpc.ServerCredentials;
 import io.grpc.netty.NettyServerBuilder;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.HostPort;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.GrpcMethod;
 import io.openwit.base.model.Signal;
 import io.openwit.base.net.GrpcPort;
@@ -130,7 +131,7 @@ public final class OtlpGrpcServer implements OtlpDoor {
         try {
             server.start();
         } catch (IOException e) {
-            String why = e.getCause() == null ? e.getMessage() : e.getCause().getMessage();
+            String why = FailureText.of(e.getCause() == null ? e : e.getCause());
             throw new IOException(
                     "OTLP/gRPC cannot listen on " + address.host() + ":" + address.port() + ": " + why, e);
         }

@@ -2,6 +2,7 @@ package io.openwit.door.kafka;
 
 import static java.util.stream.Collectors.toMap;
 
+import io.openwit.base.model.FailureText;
 import io.openwit.door.kafka.KafkaClient.TopicId;
 import java.time.Duration;
 import java.util.Collection;
@@ -14,7 +15,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
@@ -132,7 +132,7 @@ final class BrokerQueries implements AutoCloseable {
             if (!hasComplained) {
                 hasComplained = true;
                 String what = "topic ids cannot be looked up, so a recreated topic is noticed only by its end";
-                LOG.log(Level.WARNING, what, e);
+                LOG.warning(what + ": " + FailureText.of(e));
             }
             return null;
         }

@@ -2,6 +2,7 @@ package io.openwit.door.kafka;
 
 import static java.util.Objects.requireNonNull;
 
+import io.openwit.base.model.FailureText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -412,7 +413,7 @@ final class JavaClient implements KafkaClient {
     /// The messages of an exception and its causes, which most often say more.
     private static String words(Exception e) {
         return Stream.iterate((Throwable) e, cause -> cause != null, Throwable::getCause)
-                .map(cause -> String.valueOf(cause.getMessage()))
+                .map(FailureText::of)
                 .distinct()
                 .collect(Collectors.joining(": "));
     }

@@ -1,5 +1,6 @@
 package io.openwit.door.kafka;
 
+import io.openwit.base.model.FailureText;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.tls.Pkcs8;
 import java.io.IOException;
@@ -138,7 +139,8 @@ final class JavaProperties {
         try {
             return Files.readString(Path.of(path));
         } catch (IOException e) {
-            throw new KafkaFailure("ingestion.kafka.properties." + what + ".location cannot be read: " + e, e);
+            throw new KafkaFailure(
+                    "ingestion.kafka.properties." + what + ".location cannot be read: " + FailureText.of(e), e);
         }
     }
 }

@@ -4,6 +4,7 @@ import io.openwit.base.deadletter.InputLetters;
 import io.openwit.base.keys.Settings;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Rejected;
@@ -334,7 +335,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             String what = "internal error, record not accepted: " + work.partition() + " offset " + offset;
             LOG.log(Level.SEVERE, what, mistake);
         }
-        String reason = "internal error in OpenWit: " + mistake;
+        String reason = "internal error in OpenWit: " + FailureText.of(mistake);
         if (tries < MAX_TRIES) {
             work.waits(offset);
         } else {

@@ -4,6 +4,7 @@ import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.openwit.base.model.FailureText;
 import io.openwit.base.natives.CFunction;
 import io.openwit.door.kafka.PartitionList.Element;
 import java.lang.foreign.Arena;
@@ -173,7 +174,7 @@ final class LibrdkafkaClient implements KafkaClient {
             }
         } catch (Throwable e) {
             // An exception cannot pass through native code.
-            trouble = "a rebalance failed: " + e;
+            trouble = "a rebalance failed: " + FailureText.of(e);
         }
     }
 
@@ -200,7 +201,7 @@ final class LibrdkafkaClient implements KafkaClient {
             }
         } catch (Throwable e) {
             // An exception cannot pass through native code.
-            trouble = "the answer to a commit was not handled: " + e;
+            trouble = "the answer to a commit was not handled: " + FailureText.of(e);
         }
     }
 

@@ -3,6 +3,7 @@ package io.openwit.door.kafka;
 import io.openwit.base.deadletter.InputLetter;
 import io.openwit.base.deadletter.InputLetters;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.Gateway;
@@ -150,7 +151,7 @@ final class RefusedRecords {
         boolean failed = done.kept.state() == Future.State.FAILED;
         BitSet kept = failed ? new BitSet() : done.kept.resultNow();
         String trouble = failed
-                ? "dead letters cannot be written, so partitions wait: " + done.kept.exceptionNow()
+                ? "dead letters cannot be written, so partitions wait: " + FailureText.of(done.kept.exceptionNow())
                 : "there is no room for dead letters, so partitions wait: raise deadletter.max_bytes, or redrive some"
                         + " letters";
         for (int i = 0; i < done.records.size(); i++) {

@@ -1,6 +1,7 @@
 package io.openwit.follower.archive;
 
 import io.openwit.base.disk.Disk;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import java.io.IOException;
@@ -71,8 +72,8 @@ final class ArchiveRetention {
         if (first == null) {
             alarms.clear(Alarm.ARCHIVE_RETENTION_FAILING);
         } else {
-            alarms.raise(Alarm.ARCHIVE_RETENTION_FAILING,
-                    config.dir() + ": " + first + "; the days are kept for now, and deletion is retried");
+            alarms.raise(Alarm.ARCHIVE_RETENTION_FAILING, config.dir() + ": " + FailureText.of(first)
+                    + "; the days are kept for now, and deletion is retried");
         }
     }
 

@@ -3,6 +3,7 @@ package io.openwit.follower.archive;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.PacedScrub;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
@@ -139,7 +140,7 @@ public final class ArchiveScrub implements PacedScrub.Check {
                 }
             } catch (IOException e) {
                 if (disk.exists(judged.dir())) {
-                    damaged(judged.catalogue(), catalogueAt, e.toString(), "repair the disk and restart the node");
+                    damaged(judged.catalogue(), catalogueAt, FailureText.of(e), "repair the disk and restart the node");
                 }
             }
             for (Path stream : reader.unlisted(judged)) {

@@ -2,6 +2,7 @@ package io.openwit.follower.archive;
 
 import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import java.util.random.RandomGenerator;
@@ -68,7 +69,7 @@ final class ArchiveStall {
         failures = before + 1;
         retryAtNanos = clocks.monotonicNanos() + Backoff.USUAL.randomPauseNanos(before, random);
         alarms.raise(Alarm.ARCHIVE_FAILING,
-                config.dir() + ": " + cause.getMessage() + "; batches stay in the WAL and are retried");
+                config.dir() + ": " + FailureText.of(cause) + "; batches stay in the WAL and are retried");
     }
 
     void succeeded() {

@@ -1,5 +1,6 @@
 package io.openwit.follower.handoff;
 
+import io.openwit.base.model.FailureText;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.wal.WalPosition;
@@ -79,7 +80,8 @@ public final class Skipping {
             return true;
         } catch (IOException e) {
             retryAtNanos = now + PAUSE_NANOS;
-            LOG.warning(backlog.recipient + " holds up the WAL, because its gap cannot be recorded: " + e);
+            LOG.warning(
+                    backlog.recipient + " holds up the WAL, because its gap cannot be recorded: " + FailureText.of(e));
             return false;
         }
     }

@@ -1,5 +1,6 @@
 package io.openwit.follower.loss;
 
+import io.openwit.base.model.FailureText;
 import io.openwit.follower.archive.ArchiveReader;
 import java.io.IOException;
 import java.time.LocalDate;
@@ -23,7 +24,8 @@ public record OwnArchive(ArchiveReader reader, boolean isEnabled, Optional<Strin
         try {
             return reader.exists() ? reader.days() : List.of();
         } catch (IOException e) {
-            LOG.warning("the days of the archive cannot be listed: dir=" + reader.directory() + " reason=" + e);
+            LOG.warning("the days of the archive cannot be listed: dir=" + reader.directory() + " reason="
+                    + FailureText.of(e));
             return List.of();
         }
     }

@@ -3,6 +3,7 @@ package io.openwit.follower.metastore;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.disk.Disk;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.NodeId;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -55,7 +56,7 @@ public final class EpochNote {
             disk.createDirectories(directory);
             disk.replaceText(file, prefix + epoch + "\n");
         } catch (IOException e) {
-            LOG.warning("the epoch cannot be noted, so the next start waits for Postgres: " + e);
+            LOG.warning("the epoch cannot be noted, so the next start waits for Postgres: " + FailureText.of(e));
             if (disk.exists(file)) {
                 disk.deleteDurably(file);
             }

@@ -2,6 +2,7 @@ package io.openwit.follower.metastore;
 
 import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Pace;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.postgres.MetastoreConfigException;
@@ -221,7 +222,7 @@ public final class Metastore implements Stepper {
         } catch (IOException | MetastoreConfigException e) {
             // A wrong configuration ends a node only while it starts. In a running node it is retried, because the
             // cause is a change in Postgres that an operator can undo.
-            failed(e.getMessage() == null ? e.toString() : e.getMessage());
+            failed(FailureText.of(e));
             askedNanos = now;
         }
         firstAttempt.countDown();

@@ -2,6 +2,7 @@ package io.openwit.follower.output;
 
 import io.openwit.base.deadletter.BatchLetter;
 import io.openwit.base.disk.Disk;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.process.Wiring;
 import io.openwit.base.telemetry.Alarm;
@@ -128,7 +129,7 @@ public final class StorageFollowing extends HandoffFollowing {
         try {
             return Optional.of(EndpointHistory.before(disk, archive, wal, node.node(), node.epoch()));
         } catch (IOException e) {
-            LOG.warning(NOT_RECORDED + e);
+            LOG.warning(NOT_RECORDED + FailureText.of(e));
             return Optional.empty();
         }
     }
@@ -137,7 +138,7 @@ public final class StorageFollowing extends HandoffFollowing {
         try {
             history.write(disk, archive);
         } catch (IOException e) {
-            LOG.warning(NOT_RECORDED + e);
+            LOG.warning(NOT_RECORDED + FailureText.of(e));
         }
     }
 

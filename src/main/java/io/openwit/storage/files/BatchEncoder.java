@@ -2,6 +2,7 @@ package io.openwit.storage.files;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.storage.parquet.ExpandedSize;
@@ -73,7 +74,7 @@ public final class BatchEncoder {
         try {
             return encode(target, schema, landed, batches);
         } catch (MalformedBatchException | RuntimeException e) {
-            LOG.log(Level.FINE, "a batch cannot be written as Parquet: {0}", String.valueOf(e));
+            LOG.log(Level.FINE, "a batch cannot be written as Parquet: {0}", FailureText.of(e));
         }
         List<LandedBatch> good = new ArrayList<>();
         for (LandedBatch batch : batches) {
@@ -87,7 +88,7 @@ public final class BatchEncoder {
         try {
             return encode(target, schema, landed, good);
         } catch (MalformedBatchException | RuntimeException e) {
-            throw new IOException("batches can be written alone, but not together: " + e.getMessage(), e);
+            throw new IOException("batches can be written alone, but not together: " + FailureText.of(e), e);
         }
     }
 

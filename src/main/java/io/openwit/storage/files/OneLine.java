@@ -1,5 +1,7 @@
 package io.openwit.storage.files;
 
+import io.openwit.base.model.FailureText;
+
 /// Shortens a text from a library or a user to one line, for an alarm or an error message.
 public final class OneLine {
     private static final int MAX_CHARS = 300;
@@ -7,7 +9,7 @@ public final class OneLine {
     private OneLine() {}
 
     public static String of(Exception failure) {
-        return of(String.valueOf(failure.getMessage()));
+        return of(FailureText.of(failure));
     }
 
     public static String of(String message) {

@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -87,7 +86,7 @@ public final class LakeTables implements Closeable {
                 return known;
             }
         }
-        return new IOException(OneLine.of(Objects.requireNonNullElse(e.getMessage(), e.toString())), e);
+        return new IOException(OneLine.of(e), e);
     }
 
     /// Asks the catalog for the namespace, so that a start finds a wrong token and missing rights.

@@ -1,6 +1,7 @@
 package io.openwit.storage.lake;
 
 import io.openwit.base.disk.Crc32cMath;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
@@ -98,7 +99,7 @@ public final class ObjectFiles implements FileIO {
         try {
             var _ = TableMetadataParser.read(new InMemoryInputFile(location, bytes));
         } catch (RuntimeException e) {
-            String finding = String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage());
+            String finding = FailureText.of(Objects.requireNonNullElse(e.getCause(), e));
             throw new DamagedMetadataException(location, OneLine.of(finding), e);
         }
         if (parsed.size() >= MAX_PARSED) {

@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.toSet;
 import io.openwit.base.disk.Attempts.Advice;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.LoopTimes.State;
@@ -91,9 +92,8 @@ public final class Converter implements Stepper {
         }
         // The watch of the lake raises this alarm, with its cause and its remedy.
         if (alarm != Alarm.LAKE_SET_BACK) {
-            store.telemetry.alarms().raise(alarm, landing.file() + ": " + e.getClass().getSimpleName() + ": "
-                    + OneLine.of(e) + "; retrying every " + conversion.pause().toSeconds()
-                    + " s");
+            store.telemetry.alarms().raise(alarm, landing.file() + ": " + OneLine.of(e)
+                    + "; retrying every " + conversion.pause().toSeconds() + " s");
         }
     }
 
@@ -165,7 +165,8 @@ public final class Converter implements Stepper {
                 disk.syncDirectory(store.layout.landing());
             }
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "{0} stays until the next start: {1}", new Object[] {landing.file(), e});
+            LOG.log(Level.WARNING, "{0} stays until the next start: {1}",
+                    new Object[] {landing.file(), FailureText.of(e)});
         }
     }
 }

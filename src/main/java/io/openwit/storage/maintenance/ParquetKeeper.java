@@ -3,6 +3,7 @@ package io.openwit.storage.maintenance;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.job.Job;
 import io.openwit.base.model.Backoff;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
@@ -67,11 +68,13 @@ public final class ParquetKeeper implements Stepper {
         startNanos = store.clocks.monotonicNanos();
         Alarms alarms = store.telemetry.alarms();
         rounds = Job.inRounds(Duration.ZERO, store.clocks, this::round).retrying(new Backoff(RETRY, RETRY)).alarm(
-                alarms, Alarm.STORAGE_COMPACTION_FAILED, "", 1, e -> "Parquet files cannot be listed or deleted: " + e);
+                alarms, Alarm.STORAGE_COMPACTION_FAILED, "", 1,
+                e -> "Parquet files cannot be listed or deleted: " + FailureText.of(e));
         looks = Job.every(LOOK_EVERY, store.clocks, this::dropDays).alarm(alarms, Alarm.STORAGE_RETENTION_FAILED, "", 1,
-                e -> "no days are dropped, because the first day to keep cannot be saved: " + e.getMessage());
+                e -> "no days are dropped, because the first day to keep cannot be saved: " + FailureText.of(e));
         limits = Job.every(Duration.ZERO, store.clocks, room::limit)
-                .alarm(alarms, Alarm.STORAGE_RETENTION_FAILED, SIZE, 1, e -> "no days are dropped for size: " + e);
+                .alarm(alarms, Alarm.STORAGE_RETENTION_FAILED, SIZE, 1,
+                        e -> "no days are dropped for size: " + FailureText.of(e));
     }
 
     @Override
@@ -130,7 +133,7 @@ public final class ParquetKeeper implements Stepper {
             store.quarantine.look();
             store.closeSettledGaps(partition -> true);
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "cannot check whether missing rows are back: {0}", e.getMessage());
+            LOG.log(Level.WARNING, "cannot check whether missing rows are back: {0}", FailureText.of(e));
         }
     }
 

@@ -3,6 +3,7 @@ package io.openwit.storage.maintenance;
 import io.openwit.base.disk.Attempts.Advice;
 import io.openwit.base.job.Job;
 import io.openwit.base.model.Backoff;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Stepper;
 import io.openwit.storage.files.BatchRanges.Range;
 import io.openwit.storage.files.Catalogue;
@@ -65,9 +66,9 @@ public final class Scrub implements Stepper {
         progress = new StateFile(store, "scrub", "scrub");
         Backoff minute = new Backoff(Duration.ofMinutes(1), Duration.ofMinutes(1));
         rebuild = Job.inRounds(Duration.ZERO, store.clocks, new FilterRebuild(store)::round).retrying(minute)
-                .saying(e -> "the index of batches is rebuilt further in a minute: " + e);
+                .saying(e -> "the index of batches is rebuilt further in a minute: " + FailureText.of(e));
         checks = Job.inRounds(Duration.ZERO, store.clocks, this::checkInPace).retrying(minute)
-                .saying(e -> "the scrub continues in a minute: " + e);
+                .saying(e -> "the scrub continues in a minute: " + FailureText.of(e));
         notBeforeNanos = store.clocks.monotonicNanos();
         savedNanos = notBeforeNanos;
     }
@@ -174,7 +175,7 @@ public final class Scrub implements Stepper {
             try {
                 progress.write(List.of(partition.toString()));
             } catch (IOException e) {
-                LOG.log(Level.FINE, "{0} cannot be written: {1}", new Object[] {progress.path(), e.getMessage()});
+                LOG.log(Level.FINE, "{0} cannot be written: {1}", new Object[] {progress.path(), FailureText.of(e)});
             }
         }
     }

@@ -1,6 +1,7 @@
 package io.openwit.storage.parquet;
 
 import io.openwit.base.disk.DamagedFileException;
+import io.openwit.base.model.FailureText;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -54,7 +55,7 @@ public record FileTimes(boolean zoned, Map<String, Range> ranges) {
             return of(footer);
         } catch (RuntimeException e) {
             // The library leaves missing parts null.
-            throw new DamagedFileException(file + " has incomplete metadata: " + e, e);
+            throw new DamagedFileException(file + " has incomplete metadata: " + FailureText.of(e), e);
         }
     }
 

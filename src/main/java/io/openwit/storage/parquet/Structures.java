@@ -1,7 +1,9 @@
 package io.openwit.storage.parquet;
 
+import io.openwit.base.model.FailureText;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import org.apache.parquet.format.FileMetaData;
 import org.apache.parquet.format.InterningProtocol;
 import shaded.parquet.org.apache.thrift.TBase;
 import shaded.parquet.org.apache.thrift.TConfiguration;
@@ -26,7 +28,8 @@ final class Structures {
             return into;
         } catch (TException | RuntimeException | StackOverflowError e) {
             // The library skips unknown fields recursively, and damaged bytes can look like deeply nested ones.
-            throw new IOException("damaged " + into.getClass().getSimpleName() + ": " + e.getMessage(), e);
+            String part = into instanceof FileMetaData ? "footer" : "metadata";
+            throw new IOException("damaged " + part + ": " + FailureText.of(e), e);
         }
     }
 }

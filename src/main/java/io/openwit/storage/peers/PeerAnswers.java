@@ -2,6 +2,7 @@ package io.openwit.storage.peers;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.storage.files.OneLine;
 import io.openwit.storage.files.ParquetFile;
@@ -115,7 +116,7 @@ final class PeerAnswers implements AutoCloseable {
         try {
             store.layout.disk().delete(file);
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "a file stays until the next start: {0}", e.toString());
+            LOG.log(Level.WARNING, "a file stays until the next start: {0}", FailureText.of(e));
         }
     }
 
@@ -143,7 +144,7 @@ final class PeerAnswers implements AutoCloseable {
                 store.telemetry.metrics().lake.peerCalls.labelValues(hasAnswered ? "answered" : "silent").inc();
                 ended.complete(hasAnswered);
             } catch (IOException e) {
-                LOG.log(Level.WARNING, "the rows of " + peer + " cannot be kept for a query: {0}", e.toString());
+                LOG.log(Level.WARNING, "the rows of " + peer + " cannot be kept for a query: {0}", FailureText.of(e));
                 ended.completeExceptionally(new QueryFailedException(Reason.FAILED, "the newest rows of storage node "
                         + peer.node() + " cannot be kept for the query; the log of this node says why", e));
             } catch (Throwable e) {

@@ -8,6 +8,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.netty.NettySslContextChannelCredentials;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.net.GrpcChannels;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.base.tls.TlsFailure;
@@ -107,7 +108,7 @@ final class PeerCall implements AutoCloseable {
         }
         Throwable cause = status.getCause();
         throw new SilentException(status.getCode() + " " + TlsFailure.words(cause)
-                .orElse(description + (cause == null ? "" : " (" + cause.getMessage() + ")")));
+                .orElse(description + (cause == null ? "" : " (" + FailureText.of(cause) + ")")));
     }
 
     @Override

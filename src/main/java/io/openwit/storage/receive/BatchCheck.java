@@ -2,6 +2,7 @@ package io.openwit.storage.receive;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.storage.parquet.ExpandedSize;
 import io.openwit.wire.columnar.read.BatchOpener;
@@ -89,7 +90,7 @@ public final class BatchCheck {
         } catch (IOException | RuntimeException | AssertionError e) {
             // Arrow throws many kinds of exceptions and errors on malformed input. All of them mean that the batch is
             // malformed.
-            throw new MalformedBatchException("it cannot be opened: " + e, e);
+            throw new MalformedBatchException("it cannot be opened: " + FailureText.of(e), e);
         } finally {
             open.release(places);
         }

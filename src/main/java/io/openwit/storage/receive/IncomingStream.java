@@ -6,6 +6,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.openwit.base.disk.IoWork;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Origin;
 import io.openwit.base.model.Signal;
@@ -143,7 +144,7 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
         } catch (MalformedBatchException e) {
             close(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
         } catch (IOException e) {
-            close(Status.INVALID_ARGUMENT.withDescription("the message cannot be read: " + e.getMessage()));
+            close(Status.INVALID_ARGUMENT.withDescription("the message cannot be read: " + FailureText.of(e)));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             close(Status.UNAVAILABLE.withDescription("storage is stopping"));
@@ -254,7 +255,7 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
             throw new MalformedBatchException("batch " + metadata.id() + ": " + e.getMessage(), e);
         } catch (IOException | InterruptedException | RuntimeException e) {
             lander.giveBack(sealedBytes);
-            timing.failed(e.toString()).close();
+            timing.failed(FailureText.of(e)).close();
             throw e;
         }
         synchronized (this) {
@@ -263,7 +264,8 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
         lander.offer(arrival, verdict -> {
             lander.giveBack(sealedBytes);
             if (!(verdict instanceof Lander.Stored)) {
-                timing.failed(verdict.getClass().getSimpleName());
+                timing.failed(verdict instanceof Lander.NotNow ? "unavailable"
+                        : verdict instanceof Lander.Dropped ? "past the retention" : "the sender was replaced");
             }
             timing.close();
             answer(metadata, verdict);

@@ -3,6 +3,7 @@ package io.openwit.storage.receive;
 import io.openwit.base.fairness.FairLine;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Erased;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Origin;
 import io.openwit.base.model.Stepper;
@@ -319,7 +320,7 @@ public final class Lander implements Stepper, AutoCloseable {
                 return new Stored(Copy.ERASED);
             }
         } catch (IOException e) {
-            return refuse("storage cannot check whether the batch was erased: " + e.getMessage());
+            return refuse("storage cannot check whether the batch was erased: " + FailureText.of(e));
         }
         if (!erased.mayLand(metadata.tenant(), metadata.id())) {
             return new NotNow("the earlier rows of " + metadata.tenant() + " are being erased");
@@ -334,7 +335,7 @@ public final class Lander implements Stepper, AutoCloseable {
         try {
             return new Stored(copyOf(arrival, inGroup));
         } catch (IOException e) {
-            return refuse("storage cannot check whether it already has the batch: " + e.getMessage());
+            return refuse("storage cannot check whether it already has the batch: " + FailureText.of(e));
         }
     }
 
@@ -428,7 +429,7 @@ public final class Lander implements Stepper, AutoCloseable {
     /// Used when the group must be sent again and a later group can still succeed.
     private NotNow cannotWrite(IOException e) {
         return refuse(
-                "storage cannot write " + directory + ": " + e.getClass().getSimpleName() + ": " + e.getMessage());
+                "storage cannot write " + directory + ": " + FailureText.of(e));
     }
 
     private NotNow refuse(String detail) {

@@ -1,5 +1,6 @@
 package io.openwit.storage.receive;
 
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.storage.parquet.RowTime;
@@ -28,7 +29,7 @@ final class NewestTime {
             }
             return nanos(rows, metadata.signal());
         } catch (RuntimeException e) {
-            throw new MalformedBatchException("the times of its rows cannot be read: " + e, e);
+            throw new MalformedBatchException("the times of its rows cannot be read: " + FailureText.of(e), e);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.openwit.storage.receive;
 
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.NodeId;
 import io.openwit.storage.files.StateFile;
 import io.openwit.storage.files.Store;
@@ -89,7 +90,8 @@ public final class SharedSenders {
         try {
             file.write(lines);
         } catch (IOException e) {
-            LOG.warning("the other endpoints of the senders cannot be recorded: file=" + file.path() + " reason=" + e);
+            LOG.warning("the other endpoints of the senders cannot be recorded: file=" + file.path() + " reason="
+                    + FailureText.of(e));
         }
     }
 

@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.toSet;
 
 import io.openwit.base.disk.DiskError;
 import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
@@ -162,7 +163,7 @@ public final class LandedCopies implements AutoCloseable {
             }
             return true;
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "a copy of landed rows is made again: {0}", e.toString());
+            LOG.log(Level.WARNING, "a copy of landed rows is made again: {0}", FailureText.of(e));
             return false;
         }
     }
@@ -300,7 +301,7 @@ public final class LandedCopies implements AutoCloseable {
         try {
             inMemory.delete(file);
         } catch (IOException e) {
-            LOG.log(Level.FINE, "{0} stays until the next start: {1}", new Object[] {file, e.getMessage()});
+            LOG.log(Level.FINE, "{0} stays until the next start: {1}", new Object[] {file, FailureText.of(e)});
         }
     }
 }

@@ -6,6 +6,7 @@ import static java.util.Comparator.comparingLong;
 import static java.util.stream.Collectors.toSet;
 
 import io.opentelemetry.sdk.metrics.View;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarm;
@@ -208,8 +209,8 @@ public final class Snapshot implements QuerySources {
     }
 
     private static QueryFailedException cannotRead(IOException e) {
-        LOG.log(Level.WARNING, "a query cannot read its files: {0}", e.toString());
-        String reason = e instanceof FileSystemException at ? at.getReason() : e.getMessage();
+        LOG.log(Level.WARNING, "a query cannot read its files: {0}", FailureText.of(e));
+        String reason = e instanceof FileSystemException at ? at.getReason() : FailureText.of(e);
         boolean hasPath = reason == null || reason.matches("(?s)(.*\\s)?/.*");
         return new QueryFailedException(
                 FAILED, "storage cannot read its files: " + (hasPath ? "see its log" : reason), e);

@@ -8,6 +8,7 @@ import static io.openwit.storage.sql.QueryFailedException.Reason.TOO_LARGE;
 import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.natives.LoadFailure;
 import io.openwit.base.postgres.Sql;
@@ -107,8 +108,8 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         } catch (SQLException | IOException | LinkageError e) {
             // After the first failure of a library, the JVM only says that its class could not be initialised.
             loadFailure = loadFailure.or(() -> LoadFailure.explain(e));
-            store.telemetry.alarms().raise(Alarm.STORAGE_SQL_FAILED, loadFailure.orElse(e.toString()));
-            throw new IOException("the SQL engine of storage failed: " + loadFailure.orElse(e.getMessage()), e);
+            store.telemetry.alarms().raise(Alarm.STORAGE_SQL_FAILED, loadFailure.orElse(FailureText.of(e)));
+            throw new IOException("the SQL engine of storage failed: " + loadFailure.orElse(FailureText.of(e)), e);
         }
     }
 
@@ -232,7 +233,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
             openEngine();
             return requireNonNull(engine);
         } catch (IOException e) {
-            LOG.log(Level.SEVERE, "SQL engine cannot be opened: {0}", e.getMessage());
+            LOG.log(Level.SEVERE, "SQL engine cannot be opened: {0}", FailureText.of(e));
             throw new QueryFailedException(FAILED, "the SQL engine cannot be opened; the log of the node says why", e);
         }
     }
@@ -301,7 +302,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
             engine = Engine.open(config, store.layout.parquet(), store.layout.temporary());
             lost.close();
         } catch (SQLException | IOException e) {
-            LOG.log(Level.SEVERE, "SQL engine cannot be opened: {0}", e.getMessage());
+            LOG.log(Level.SEVERE, "SQL engine cannot be opened: {0}", FailureText.of(e));
         }
     }
 

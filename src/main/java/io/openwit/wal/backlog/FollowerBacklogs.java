@@ -1,5 +1,6 @@
 package io.openwit.wal.backlog;
 
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.wal.Follower;
@@ -85,7 +86,7 @@ public final class FollowerBacklogs implements Stepper {
         } catch (IOException e) {
             // The followers read the same files, and raise the alarm.
             LOG.log(Level.WARNING, "rows missing from the metrics of the backlog: first={0} end={1} reason={2}",
-                    new Object[] {from, countedTo, e});
+                    new Object[] {from, countedTo, FailureText.of(e)});
         }
         return !hasCountedAll;
     }

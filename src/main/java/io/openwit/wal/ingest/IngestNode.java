@@ -201,7 +201,8 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
                 .with(SpanAttribute.TENANT, pending.tenant().value())
                 .with(SpanAttribute.ROWS, pending.batch().header().rows());
         if (!(outcome instanceof Outcome.Accepted)) {
-            timing.failed(outcome.getClass().getSimpleName());
+            timing.failed(outcome instanceof Outcome.Rejected ? "rejected"
+                    : outcome instanceof Outcome.Throttled ? "throttled" : "unavailable");
         } else if (wasQueued) {
             // The writer has recorded the time, for all batches of the group. Hundreds of threads that update the same
             // metric would slow each other down.

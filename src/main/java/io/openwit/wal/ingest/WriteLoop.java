@@ -3,6 +3,7 @@ package io.openwit.wal.ingest;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Invariant;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.RowMask;
@@ -292,8 +293,9 @@ final class WriteLoop implements Stepper {
     private void poison(Throwable cause) {
         poisoned = true;
         endQuestions();
-        LOG.log(Level.SEVERE, "the WAL writer failed, and the node has to stop", cause);
-        telemetry.alarms().raise(Alarm.WAL_POISONED, "the WAL could not be written: " + cause);
+        LOG.log(Level.SEVERE, "the WAL writer failed, and the node has to stop: " + FailureText.of(cause),
+                cause instanceof IOException ? null : cause);
+        telemetry.alarms().raise(Alarm.WAL_POISONED, "the WAL could not be written: " + FailureText.of(cause));
         failAll();
         if (cause instanceof Invariant.Broken mistake) {
             throw mistake; // ends the process too, but does not blame the disk

@@ -5,6 +5,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.openwit.base.fairness.FairLine;
 import io.openwit.base.model.Batch;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
@@ -74,8 +75,7 @@ final class ClientStream extends ClientCall.Listener<AppendResponse> {
             giveUp("no hello in " + timeout.toMillis() + " ms");
             throw new IOException("no hello in " + timeout.toMillis() + " ms");
         } catch (ExecutionException e) {
-            Throwable cause = e.getCause();
-            throw new IOException(cause == null ? e.toString() : String.valueOf(cause.getMessage()));
+            throw new IOException(FailureText.of(e));
         } catch (InterruptedException e) {
             giveUp("interrupted");
             throw e;
@@ -117,7 +117,7 @@ final class ClientStream extends ClientCall.Listener<AppendResponse> {
             return new Unavailable("interrupted before the batch was sent");
         } catch (RuntimeException e) {
             // It is unknown whether the batch was sent, so the next answer may be for this batch or for another.
-            giveUp("sending failed: " + e);
+            giveUp("sending failed: " + FailureText.of(e));
             return new Unavailable("sending to the ingest node failed");
         } finally {
             lock.unlock();
@@ -252,7 +252,7 @@ final class ClientStream extends ClientCall.Listener<AppendResponse> {
         }
         Throwable cause = status.getCause();
         if (cause != null && cause.getMessage() != null) {
-            text.append(" (").append(cause.getMessage()).append(')');
+            text.append(" (").append(FailureText.of(cause)).append(')');
         }
         return text.toString().replaceAll("\\p{Cntrl}+", " ");
     }

@@ -6,6 +6,7 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Recogniser;
 import io.openwit.base.model.RowMask;
@@ -80,7 +81,7 @@ final class QuestionStream extends ClientCall.Listener<AppendResponse> implement
             call.sendMessage(header);
         } catch (RuntimeException e) {
             // It is unknown whether the question was sent, so the next response may be for this one or for another.
-            fail("sending failed: " + e);
+            fail("sending failed: " + FailureText.of(e));
         }
         return question.answer();
     }

@@ -4,6 +4,7 @@ import com.fulcrumgenomics.jlibdeflate.DecompressionResult;
 import com.fulcrumgenomics.jlibdeflate.LibdeflateCompressor;
 import com.fulcrumgenomics.jlibdeflate.LibdeflateDecompressor;
 import com.fulcrumgenomics.jlibdeflate.LibdeflateException;
+import io.openwit.base.model.FailureText;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -90,7 +91,7 @@ public final class Libdeflate {
                 Files.deleteIfExists(Path.of(System.getProperty("java.io.tmpdir"), name.group()));
             }
         } catch (IOException e) {
-            LOG.warning("the unpacked libdeflate cannot be deleted: " + e);
+            LOG.warning("the unpacked libdeflate cannot be deleted: " + FailureText.of(e));
         }
     }
 }

@@ -28,6 +28,16 @@ class JsonLineTest {
     }
 
     @Test
+    void anOrdinaryFailureHasItsReasonAndNoStackTrace() throws IOException {
+        LogRecord record = new LogRecord(Level.WARNING, "not stopped cleanly");
+        record.setThrown(new IOException("disk"));
+
+        assertThat(fieldsOf(record))
+                .containsEntry("message", "not stopped cleanly: disk")
+                .doesNotContainKey("stack_trace");
+    }
+
+    @Test
     void theTextOfAClientStaysText() throws IOException {
         String text = "\"}\r\n{\"level\":\"ERROR\" {1} $1 \\ \u001b é \u2028 😀";
         LogRecord record = new LogRecord(Level.INFO, "key={0} rows={1}");

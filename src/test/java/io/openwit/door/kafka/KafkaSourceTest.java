@@ -1455,7 +1455,7 @@ abstract class KafkaSourceTest {
 
         await().atMost(LIMIT).until(() -> committed(0) == 2);
         assertThat(letters()).hasSize(1)
-                .allMatch(letter -> letter.reason().contains("IllegalStateException: a mistake of ours"));
+                .allMatch(letter -> letter.reason().contains("internal error in OpenWit: a mistake of ours"));
         assertThat(door.rows()).isEqualTo(1);
     }
 
@@ -1493,7 +1493,7 @@ abstract class KafkaSourceTest {
 
         await().atMost(LIMIT).until(() -> committed(0) == 21 && committed(1) == 20);
         assertThat(letters()).hasSize(1)
-                .allMatch(letter -> letter.reason().contains("IllegalStateException: a mistake of ours")
+                .allMatch(letter -> letter.reason().contains("internal error in OpenWit: a mistake of ours")
                         && letter.record().first() == 10);
         assertThat(door.rows()).isEqualTo(80);
     }

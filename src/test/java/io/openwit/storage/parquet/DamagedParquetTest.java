@@ -100,7 +100,7 @@ class DamagedParquetTest {
 
         assertThatThrownBy(() -> ParquetFooter.read(new FileDisk(), file))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("damaged FileMetaData");
+                .hasMessageContaining("damaged footer");
     }
 
     @Test

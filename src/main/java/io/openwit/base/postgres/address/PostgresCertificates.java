@@ -3,6 +3,7 @@ package io.openwit.base.postgres.address;
 import static io.openwit.base.postgres.address.AddressException.ofOption;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.openwit.base.model.FailureText;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.tls.TlsFiles;
@@ -169,7 +170,7 @@ final class PostgresCertificates {
                     lists.addAll(read("sslcrldir", each, "revocation list", CertificateFactory::generateCRLs));
                 }
             } catch (IOException e) {
-                throw ofOption("sslcrldir", "cannot be used: " + e);
+                throw ofOption("sslcrldir", "cannot be used: " + FailureText.of(e));
             }
             if (lists.size() == before) {
                 throw ofOption("sslcrldir", "names a directory without lists: run openssl rehash " + directory.get());

@@ -2,6 +2,7 @@ package io.openwit.base.postgres.address;
 
 import static io.openwit.base.postgres.address.AddressException.ofOption;
 
+import io.openwit.base.model.FailureText;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
@@ -37,7 +38,7 @@ public final class PostgresTls extends WrappedFactory {
             context.init(certificates.keys(), certificates.trust(), null);
             factory = context.getSocketFactory();
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("TLS cannot be used: " + e.getMessage(), e);
+            throw new IllegalStateException("TLS cannot be used: " + FailureText.of(e), e);
         }
     }
 

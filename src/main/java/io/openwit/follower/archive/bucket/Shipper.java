@@ -4,6 +4,7 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.job.Job;
 import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.model.Wakeup;
@@ -144,8 +145,8 @@ public final class Shipper implements Stepper {
         // A file can vanish by a merge or an erasure while its batches are read, so one failure is no alarm.
         shipping = Job.inRounds(ROUND, clocks, this::shipSome).retrying(new Backoff(SHORT_ROUND, ROUND)).alarm(
                 alarms, Alarm.ARCHIVE_BUCKET_FAILING, SHIPPING, 2, e -> failed > 1
-                        ? "batches wait on this disk: " + e.getMessage()
-                        : "the archive cannot be shipped, and the node tries again: " + e.getMessage());
+                        ? "batches wait on this disk: " + FailureText.of(e)
+                        : "the archive cannot be shipped, and the node tries again: " + FailureText.of(e));
     }
 
     /// Whether the bucket has all that the archive has forced. If not, the next round begins early. Thread-safe.
@@ -189,7 +190,7 @@ public final class Shipper implements Stepper {
         try {
             tail.refresh();
         } catch (IOException e) {
-            unshipped.add(day, deleted + config.folder() + " may lack rows of it: " + e.getMessage());
+            unshipped.add(day, deleted + config.folder() + " may lack rows of it: " + FailureText.of(e));
             return;
         }
         long now = wal.nowNanos().getAsLong();
@@ -301,7 +302,7 @@ public final class Shipper implements Stepper {
             marks.save();
         } catch (IOException e) {
             // The bucket matters most when the disk fails, so the round goes on. Its end reports the failure.
-            LOG.fine(() -> "the marks of the shipped batches cannot be saved: " + e);
+            LOG.fine(() -> "the marks of the shipped batches cannot be saved: " + FailureText.of(e));
         }
     }
 

@@ -3,6 +3,7 @@ package io.openwit.follower.archive.bucket;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.disk.Disk;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import java.io.IOException;
@@ -59,7 +60,8 @@ final class UnshippedRows {
                 unwritten.remove(file.getKey());
             }
         } catch (IOException e) {
-            LOG.warning("the rows that were never shipped cannot be recorded yet: dir=" + archive + " reason=" + e);
+            LOG.warning("the rows that were never shipped cannot be recorded yet: dir=" + archive + " reason="
+                    + FailureText.of(e));
         }
     }
 

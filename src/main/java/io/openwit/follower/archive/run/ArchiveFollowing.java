@@ -5,6 +5,7 @@ import io.openwit.base.disk.PacedScrub;
 import io.openwit.base.erase.Eraser;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.Errands;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.process.Loops;
 import io.openwit.base.process.StopWatch;
@@ -91,7 +92,8 @@ public final class ArchiveFollowing implements Following {
         try {
             Archive.leaveMissed(directory, wal.followers(), disk, wiring.clocks());
         } catch (IOException e) {
-            LOG.warning("the batches that the archive missed while it was off cannot be recorded as a gap: " + e);
+            LOG.warning("the batches that the archive missed while it was off cannot be recorded as a gap: "
+                    + FailureText.of(e));
         }
         follower = wal.follower(Archive.NAME, true);
         long volume = Files.getFileStore(wiring.directory().path()).getTotalSpace();

@@ -84,7 +84,7 @@ public final class EpochNotice implements Runnable {
                     ? OptionalLong.of(Long.parseLong(new String(answer.body(), US_ASCII)))
                     : OptionalLong.empty();
         } catch (NumberFormatException e) {
-            LOG.log(Level.FINE, "an endpoint answers an epoch that is no number", e);
+            LOG.fine("a Flight server answers with an epoch that is not a number: " + e.getMessage());
             return OptionalLong.of(0);
         }
     }
@@ -105,7 +105,7 @@ public final class EpochNotice implements Runnable {
     /// Whether another try may succeed. Any other failure comes from an endpoint that does not know the action.
     private static boolean isTransient(Status status) {
         if (!status.isOk()) {
-            LOG.log(Level.FINE, "an endpoint was not told the epoch: {0}", status);
+            LOG.log(Level.FINE, "an endpoint was not told the epoch: {0}", FlightConnection.words(status));
         }
         return switch (status.getCode()) {
             case UNAVAILABLE, DEADLINE_EXCEEDED, UNAUTHENTICATED, PERMISSION_DENIED -> true;

@@ -15,6 +15,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettySslContextChannelCredentials;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.net.GrpcChannels;
 import io.openwit.base.net.Proxies.Via;
 import io.openwit.base.tls.ClientTls;
@@ -176,7 +177,7 @@ final class FlightConnection implements AutoCloseable {
         if (certificate.isPresent()) {
             return shortened(status.getCode() + " " + certificate.get());
         }
-        return shortened(status.getCode() + description + (cause == null ? "" : " (" + cause.getMessage() + ")"));
+        return shortened(status.getCode() + description + (cause == null ? "" : " (" + FailureText.of(cause) + ")"));
     }
 
     /// A line of at most 300 characters.

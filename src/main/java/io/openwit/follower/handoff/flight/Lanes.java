@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.Alarm;
@@ -333,7 +334,7 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
             headers = connection.headers();
         } catch (IOException e) {
             failures.unreachable(lane, now, keys + ".token_file " + config.tokenFile().orElseThrow()
-                    + " cannot be read: " + e);
+                    + " cannot be read: " + FailureText.of(e));
             return;
         }
         if (lane.isFailing()) {

@@ -6,6 +6,7 @@ import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.FailureText;
 import io.openwit.follower.handoff.Delivery;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.wal.WalPosition;
@@ -89,7 +90,8 @@ public final class ProgressFile implements AutoCloseable {
             try {
                 new String(disk.readUpTo(path, MAX_BYTES), US_ASCII).lines().forEach(this::learn);
             } catch (IOException e) {
-                LOG.warning("rows that the backend has taken may be sent again: file=" + path + ": " + e);
+                LOG.warning(
+                        "rows that the backend has taken may be sent again: file=" + path + ": " + FailureText.of(e));
             }
         }
     }
@@ -233,7 +235,8 @@ public final class ProgressFile implements AutoCloseable {
         } catch (IOException e) {
             if (failedAtNanos.isEmpty()) {
                 LOG.warning(
-                        "after a crash, rows that the backend has taken may be sent again: file=" + path + ": " + e);
+                        "after a crash, rows that the backend has taken may be sent again: file=" + path + ": "
+                                + FailureText.of(e));
             }
             failedAtNanos = OptionalLong.of(now);
             close();
@@ -278,7 +281,7 @@ public final class ProgressFile implements AutoCloseable {
             try {
                 open.close();
             } catch (IOException e) {
-                LOG.warning("file cannot be closed: file=" + path + ": " + e);
+                LOG.warning("file cannot be closed: file=" + path + ": " + FailureText.of(e));
             }
         }
     }

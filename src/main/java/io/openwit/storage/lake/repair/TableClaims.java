@@ -1,6 +1,7 @@
 package io.openwit.storage.lake.repair;
 
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.lake.LakeTable;
@@ -101,7 +102,7 @@ final class TableClaims {
             throw new InterruptedIOException("interrupted while " + reading.url + " was read");
         } catch (ExecutionException e) {
             throw new IOException(
-                    "the table has the file " + reading.url + ", whose footer cannot be read: " + e.getCause(), e);
+                    "the table has the file " + reading.url + ", whose footer cannot be read: " + FailureText.of(e), e);
         }
     }
 

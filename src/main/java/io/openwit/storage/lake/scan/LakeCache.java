@@ -2,6 +2,7 @@ package io.openwit.storage.lake.scan;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.objects.ObjectStore;
@@ -292,7 +293,7 @@ public final class LakeCache implements Stepper {
             Download.verify(disk, entry.copy, checksWhole);
             return true;
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "a file of the lake is downloaded again: {0}", e.toString());
+            LOG.log(Level.WARNING, "a file of the lake is downloaded again: {0}", FailureText.of(e));
             return false;
         }
     }
@@ -338,7 +339,7 @@ public final class LakeCache implements Stepper {
                     all.remove();
                     count(-entry.file.bytes());
                 } catch (IOException e) {
-                    LOG.log(entry.isDoomed ? Level.FINE : Level.WARNING, "a cached file stays: {0}", e.toString());
+                    LOG.log(entry.isDoomed ? Level.FINE : Level.WARNING, "a cached file stays: {0}", FailureText.of(e));
                     entry.isDoomed = true;
                 }
             }

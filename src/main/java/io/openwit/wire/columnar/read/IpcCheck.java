@@ -1,5 +1,6 @@
 package io.openwit.wire.columnar.read;
 
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.MalformedBatchException;
 import java.nio.ByteBuffer;
 import org.apache.arrow.flatbuf.Buffer;
@@ -64,7 +65,7 @@ public final class IpcCheck {
             return message;
         } catch (RuntimeException | AssertionError e) {
             // Java has no flatbuffer verifier. A wrong offset can cause any runtime exception.
-            throw new MalformedBatchException("an IPC message is not a flatbuffer: " + e, e);
+            throw new MalformedBatchException("an IPC message is not a flatbuffer: " + FailureText.of(e), e);
         }
     }
 
@@ -96,7 +97,7 @@ public final class IpcCheck {
         } catch (RuntimeException | AssertionError e) {
             // Arrow throws many kinds of exceptions and errors on malformed input. All of them mean that the schema is
             // malformed.
-            throw new MalformedBatchException("the schema cannot be read: " + e, e);
+            throw new MalformedBatchException("the schema cannot be read: " + FailureText.of(e), e);
         }
     }
 
@@ -153,7 +154,7 @@ public final class IpcCheck {
             }
             return opened;
         } catch (RuntimeException | AssertionError e) {
-            throw new MalformedBatchException("an IPC message is not a flatbuffer: " + e, e);
+            throw new MalformedBatchException("an IPC message is not a flatbuffer: " + FailureText.of(e), e);
         }
     }
 

@@ -228,7 +228,7 @@ final class BackendConnections implements AutoCloseable {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable failure) {
-            LOG.fine(() -> "connection without a request has ended: " + failure.getClass().getName());
+            LOG.fine("a connection without a request has failed");
             context.close();
         }
     }

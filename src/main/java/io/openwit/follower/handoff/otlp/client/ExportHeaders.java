@@ -2,6 +2,7 @@ package io.openwit.follower.handoff.otlp.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.Release;
 import io.openwit.follower.handoff.otlp.HeaderForm;
@@ -96,7 +97,7 @@ final class ExportHeaders {
         try (InputStream in = Files.newInputStream(file)) {
             bytes = in.readNBytes(MAX_TOKEN_BYTES + 1);
         } catch (IOException e) {
-            throw unusable(file, "cannot be read (" + e + ")");
+            throw unusable(file, "cannot be read (" + FailureText.of(e) + ")");
         }
         if (bytes.length > MAX_TOKEN_BYTES) {
             throw unusable(file, "has more than " + MAX_TOKEN_BYTES + " bytes");

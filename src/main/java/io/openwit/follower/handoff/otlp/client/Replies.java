@@ -1,6 +1,7 @@
 package io.openwit.follower.handoff.otlp.client;
 
 import io.grpc.Status;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.tls.TlsFailure;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import io.openwit.follower.handoff.otlp.Reply;
@@ -132,10 +133,11 @@ final class Replies {
         }
         String detail = words;
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            detail = Objects.requireNonNullElse(cause.getMessage(), detail);
             if (cause instanceof UnknownHostException) {
-                return failed(said("unknown host", detail), "check endpoint and DNS", false);
+                return failed(said("unknown host", Objects.requireNonNullElse(cause.getMessage(), detail)),
+                        "check endpoint and DNS", false);
             }
+            detail = cause.getMessage() == null ? detail : FailureText.of(cause);
             if (cause instanceof ConnectException || cause instanceof NoRouteToHostException) {
                 return failed(said("cannot connect", detail), "check endpoint, and that the backend runs", false);
             }
