@@ -172,7 +172,7 @@ public final class ClusterRoutes implements Stepper {
         try {
             return Optional.of(HostPort.parse(door));
         } catch (IllegalArgumentException e) {
-            LOG.warning("a member is ignored, because its address is malformed: node=" + member.node() + " reason="
+            LOG.warning("a node is ignored, because its address is malformed: node=" + member.node() + " reason="
                     + e.getMessage());
             return Optional.empty();
         }

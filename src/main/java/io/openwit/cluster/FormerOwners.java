@@ -119,7 +119,7 @@ final class FormerOwners {
             Thread.currentThread().interrupt();
             return Optional.empty();
         } catch (ExecutionException e) {
-            throw new IllegalStateException("a question failed instead of ending without an answer", e);
+            throw new IllegalStateException("a duplicate check failed instead of ending without an answer", e);
         }
     }
 }

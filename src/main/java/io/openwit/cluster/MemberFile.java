@@ -51,7 +51,7 @@ public final class MemberFile {
             saved = Set.copyOf(addresses);
             return addresses;
         } catch (IOException e) {
-            LOG.warning("the list of known members is ignored, so only the seeds are asked: file=" + file + " reason="
+            LOG.warning("the list of known nodes is ignored, so only the seeds are asked: file=" + file + " reason="
                     + FailureText.of(e));
             return List.of();
         }
@@ -69,7 +69,7 @@ public final class MemberFile {
             hasFailed = false;
         } catch (IOException e) {
             LOG.log(hasFailed ? Level.FINE : Level.WARNING,
-                    "the list of known members cannot be written; the node tries again: file=" + file + " reason="
+                    "the list of known nodes cannot be written; the node tries again: file=" + file + " reason="
                             + FailureText.of(e));
             hasFailed = true;
         }

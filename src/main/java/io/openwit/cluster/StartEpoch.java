@@ -65,7 +65,7 @@ public final class StartEpoch {
             return new ArchiveReader(disk, archive).lastEpoch(config.get(NodeSettings.NODE_ID_KEY));
         } catch (IOException e) {
             long epoch = ofClock(clocks);
-            LOG.warning("the archive cannot be read, so the clock gives the epoch of new batches: dir=" + archive
+            LOG.warning("the archive cannot be read, so this start takes its number from the clock: dir=" + archive
                     + " epoch=" + epoch + " reason=" + FailureText.of(e));
             return epoch;
         }

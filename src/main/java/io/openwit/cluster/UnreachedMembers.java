@@ -75,7 +75,7 @@ final class UnreachedMembers {
                 .collect(Collectors.toSet());
         found.stream().filter(node -> !outdated.contains(node)).forEach(node -> LOG.warning(node
                 + " runs release 0.2.0 and keeps the rows that it receives, so a retry that reaches it and another"
-                + " member is stored twice: upgrade it"));
+                + " node is stored twice: upgrade it"));
         outdated = found;
     }
 }

@@ -97,7 +97,7 @@ public final class Followings {
         awaited.keySet().stream()
                 .filter(cursor -> cursor.lagBytes() > 0)
                 .forEach(cursor -> LOG.log(
-                        Level.INFO, "follower continues at the next start: follower={0} lag_bytes={1}",
+                        Level.INFO, "WAL reader continues at the next start: follower={0} lag_bytes={1}",
                         new Object[] {cursor.name(), cursor.lagBytes()}));
     }
 }

@@ -148,7 +148,7 @@ final class NodeDelivery {
     /// is refused because of another. The Kafka door keeps a single record as a dead letter at once.
     private static Outcome ofEach(List<Part> parts, Outcome ofBatch) {
         return ofBatch instanceof Rejected(_, String detail) && (parts.size() > 1 || !OpenBatch.haveRecords(parts))
-                ? new Unavailable(detail, new IllegalStateException("the ingest node refused a batch: " + detail))
+                ? new Unavailable(detail, new IllegalStateException("the ingest node rejected a batch: " + detail))
                 : ofBatch;
     }
 

@@ -230,11 +230,11 @@ final class OpenBatches {
             sealed = batch.columns().seal(sealer, batch.sources(origin));
         } catch (RuntimeException | Error e) {
             if (!isForContent(e) || !OpenBatch.haveRecords(batch.parts())) {
-                LOG.log(Level.SEVERE, "batch not sealed: key=" + batch.key() + " requests=" + batch.parts().size(), e);
+                LOG.log(Level.SEVERE, "batch not encoded: key=" + batch.key() + " requests=" + batch.parts().size(), e);
             }
             Throwable mistake = isForContent(e) ? e : null;
             delivery.settle(
-                    batch.key(), batch.parts(), new Unavailable("the gateway failed to seal the batch", mistake));
+                    batch.key(), batch.parts(), new Unavailable("the gateway failed to encode the batch", mistake));
             return;
         }
         pool.give(batch.columns());

@@ -60,7 +60,7 @@ final class IngestLinks implements ClusterRoutes.Connector {
         try {
             var _ = token();
         } catch (UncheckedIOException e) {
-            throw CommandException.usage(String.valueOf(e.getMessage()), e);
+            throw CommandException.usage(e.getMessage() + "; see docs/security.md#tokens", e);
         }
     }
 

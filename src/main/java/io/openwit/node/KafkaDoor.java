@@ -90,7 +90,7 @@ public final class KafkaDoor {
             thread.start(LOOP, source);
             return new Reader(source, thread);
         } catch (KafkaFailure e) {
-            throw CommandException.usage("ingestion.kafka: " + e.getMessage(), e);
+            throw CommandException.usage("ingestion.kafka: " + e.getMessage() + "; see docs/kafka.md", e);
         }
     }
 

@@ -44,9 +44,9 @@ final class LakeOpening {
             if (!e.mayBeOutage()) {
                 throw MetadataComponent.misconfigured(e);
             }
-            LOG.warning("the node starts although Postgres refuses the ledger of the lake: " + e.getMessage());
+            LOG.warning("the node starts although Postgres rejects the lake's tables: " + e.getMessage());
         } catch (IOException e) {
-            LOG.warning("the node starts although the ledger of the lake is out of reach: " + e.getMessage());
+            LOG.warning("the node starts although the lake's state in Postgres is out of reach: " + e.getMessage());
         }
     }
 
@@ -54,8 +54,8 @@ final class LakeOpening {
         try {
             Optional<String> refusal = tables.findRefusal();
             if (refusal.isPresent()) {
-                throw CommandException.usage("the catalog at " + address + " refuses this node: " + refusal.get()
-                        + "; correct lake.catalog.properties");
+                throw CommandException.usage("the catalog at " + address + " rejects this node: " + refusal.get()
+                        + "; correct lake.catalog.properties; see docs/lake.md");
             }
         } catch (IOException e) {
             LOG.warning("the node starts although the catalog at " + address + " is out of reach: " + e.getMessage());

@@ -60,7 +60,8 @@ public final class MetadataComponent {
     static CommandException misconfigured(MetastoreConfigException e) {
         String message = String.valueOf(e.getMessage());
         String key = PostgresSettings.POSTGRES.name();
-        return CommandException.usage(message.contains(key) ? message : key + ": " + message, e);
+        return CommandException.usage(
+                (message.contains(key) ? "" : key + ": ") + message + "; see docs/postgres.md", e);
     }
 
     /// The limit for the table of batches. The default is a twentieth of the node's volume, even if Postgres runs

@@ -2,6 +2,7 @@ package io.openwit.node;
 
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.postgres.EmbeddedPostgresServer;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.MetastoreConfigException;
@@ -72,10 +73,11 @@ final class MetadataStart {
                     new MetadataDatabase(started.connectionString(),
                             wiring.get(PostgresSettings.POSTGRES_CONNECTIONS)));
         } catch (IOException | MetastoreConfigException e) {
-            String why = "the embedded Postgres does not start: " + e.getMessage();
-            failure = CommandException.failed(why, e);
+            String why = "the embedded Postgres does not start: " + FailureText.of(e);
+            failure = CommandException.failed(why + "; see docs/postgres.md", e);
             wiring.telemetry().alarms().raise(Alarm.EMBEDDED_POSTGRES,
-                    why + "; batches are still accepted, and are added to Postgres after a start at which it runs");
+                    why + "; batches are still accepted, and are added to Postgres after a start at which it runs;"
+                            + " see docs/postgres.md");
             return MetadataDatabase.absent(why);
         }
     }

@@ -9,6 +9,7 @@ import io.openwit.base.objects.ObjectsRefusedException;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Wiring;
 import io.openwit.config.rules.LakeRules;
+import io.openwit.storage.config.LakeSettings;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.logging.Logger;
@@ -37,7 +38,8 @@ final class ObjectsComponent {
         try {
             store.probe(wiring.get(key).orElseThrow(), wiring.get(NodeSettings.NODE_ID_KEY).toString());
         } catch (ObjectsRefusedException e) {
-            throw CommandException.usage(key.name() + ": " + e.getMessage(), e);
+            String page = key.equals(LakeSettings.LAKE_WAREHOUSE) ? "docs/lake.md" : "docs/backup.md";
+            throw CommandException.usage(key.name() + ": " + e.getMessage() + "; see " + page, e);
         } catch (IOException e) {
             LOG.warning("the node starts although " + key.name() + " is out of reach: " + e.getMessage());
         }

@@ -42,7 +42,7 @@ public final class StorageErasure {
         if (landing.isPresent()) {
             // On a full disk the conversion needs the room that this makes.
             keeper.call(files::dropParquet);
-            return Optional.of("the landing files up to " + landing.get().getFileName() + " are being converted");
+            return Optional.of("the staging files up to " + landing.get().getFileName() + " are being converted");
         }
         if (!keeper.call(files::remove) || files.hasCopiesBefore(firstWithout)) {
             return Optional.of("its files are deleted as soon as no query reads them");

@@ -130,7 +130,7 @@ public final class StorageNode implements AutoCloseable {
                 copies.converted(converted);
                 lander.roomMade();
             });
-            landerErrands = new Errands("the lander of storage", lander);
+            landerErrands = new Errands("the writer of storage", lander);
             keeper = new Errands("the merge of Parquet files", inLake.isPresent() ? inLake.get().importer : keeping);
         } catch (IOException | RuntimeException e) {
             closeAll(e);

@@ -116,7 +116,7 @@ public final class Follower {
 
     /// Says that everything before `end` is handled. The next [#commit] makes this durable.
     public void advance(WalPosition end) {
-        Invariant.check(end.bytes() >= advanced, "a follower went back from %d to %d", advanced, end.bytes());
+        Invariant.check(end.bytes() >= advanced, "a WAL reader went back from %d to %d", advanced, end.bytes());
         checkWithinWal(end.bytes());
         advanced = end.bytes();
     }
@@ -137,7 +137,7 @@ public final class Follower {
     /// A position behind the end would pass over batches that have yet to be written.
     private void checkWithinWal(long position) {
         long end = segments.readableEnd();
-        Invariant.check(position <= end, "a follower went to %d, but the WAL ends at %d", position, end);
+        Invariant.check(position <= end, "a WAL reader went to %d, but the WAL ends at %d", position, end);
     }
 
     /// Everything before this position is durably handled, or holds no batch for this follower. Thread-safe.

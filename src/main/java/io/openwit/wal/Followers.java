@@ -58,11 +58,11 @@ public final class Followers implements Iterable<Follower> {
     /// As [Wal#follower].
     Follower open(String name, boolean needsRows) throws IOException {
         if (!name.matches("[A-Za-z0-9._:-]{1,100}")) {
-            throw new IllegalArgumentException("not a follower's name: " + name);
+            throw new IllegalArgumentException("not a WAL reader's name: " + name);
         }
         for (Follower other : open) {
             if (other.name().equals(name)) {
-                throw new IllegalStateException("follower is open already: " + name);
+                throw new IllegalStateException("WAL reader is open already: " + name);
             }
         }
         PositionFile file = PositionFile.open(disk, path(name));
@@ -72,9 +72,9 @@ public final class Followers implements Iterable<Follower> {
                     .alarms()
                     .raise(
                             Alarm.FOLLOWER_POSITION_DAMAGED,
-                            "the position of follower " + name
+                            "the position of WAL reader " + name
                                     + " cannot be read; it begins at the oldest segment again");
-            LOG.log(Level.WARNING, "follower position damaged: follower={0}", name);
+            LOG.log(Level.WARNING, "WAL reader position damaged: follower={0}", name);
         }
         long start = start(needsRows, known);
         if (known.isPresent()) {
@@ -161,8 +161,8 @@ public final class Followers implements Iterable<Follower> {
                     .alarms()
                     .raise(
                             Alarm.WAL_END_MISSING,
-                            directory + " ends at " + walEnd + ", but a follower has been at " + farthest
-                                    + ": the last segment is missing or was never forced");
+                            directory + " ends at " + walEnd + ", but a WAL reader has been at " + farthest
+                                    + ": the last segment is missing or was never synced");
         }
         return farthest;
     }

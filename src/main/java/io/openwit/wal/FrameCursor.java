@@ -164,7 +164,7 @@ final class FrameCursor implements Closeable {
             passGapBefore(candidate);
             if (withRows && !candidate.hasRows()) {
                 if (holdsMore(candidate)) {
-                    lost(candidate, "its rows are gone, and a follower still needs them");
+                    lost(candidate, "its rows are gone, and a WAL reader still needs them");
                 }
                 position = Math.max(position, candidate.end());
                 continue;
@@ -392,7 +392,7 @@ final class FrameCursor implements Closeable {
     /// after [#leaveRows].
     ByteBuffer rows(Segment of, FrameHead head) throws IOException {
         if (!withRows) {
-            throw new IllegalStateException("this follower was opened without rows");
+            throw new IllegalStateException("this WAL reader was opened without rows");
         }
         if (head.rowBytes() == 0) {
             return NO_ROWS;

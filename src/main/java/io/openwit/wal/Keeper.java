@@ -204,7 +204,7 @@ final class Keeper implements Stepper {
         }
         segments.dropHeadsTo(oldest.getLast().first());
         if (!isPassed) {
-            LOG.warning("heads file deleted before all followers have passed it: file=" + segment.headsPath()
+            LOG.warning("batch headers deleted before all WAL readers have passed them: file=" + segment.headsPath()
                     + " end=" + segment.end());
         }
         segments.remove(segment);

@@ -59,7 +59,8 @@ final class Quarantine {
         }
         ranges.merge(from, to, Math::max);
         telemetry.metrics().walCorruptGroups.inc();
-        LOG.log(Level.SEVERE, "WAL is damaged: from={0} to={1} {2}", new Object[] {from, to, where});
+        LOG.log(Level.SEVERE, "WAL is damaged: from={0} to={1} {2}; see docs/recovery.md",
+                new Object[] {from, to, where});
         telemetry.alarms().raise(Alarm.WAL_DAMAGED,
                 where + "; the rest is delivered, see damage-*.txt and `wal verify`");
         if (ranges.size() <= MAX_RECORDED) {

@@ -48,7 +48,7 @@ public final class Room {
             return "the volume of the WAL has " + usable + " bytes left, less than processing.wal.reserve_bytes";
         }
         if (GroupHeader.aligned(GroupHeader.BYTES + bytes) > openBytes && !canHaveSegment()) {
-            return "the WAL has reached processing.wal.max_bytes, and its followers still need all of it";
+            return "the WAL has reached processing.wal.max_bytes, and its readers still need all of it";
         }
         return null;
     }

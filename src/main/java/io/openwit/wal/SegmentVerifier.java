@@ -106,7 +106,7 @@ final class SegmentVerifier {
         if (limit > fileBytes) {
             damages.add(Damage.ofUnknownRows(
                     name, fileBytes, positionOf(fileBytes),
-                    "the file is cut: it has " + fileBytes + " bytes of " + limit));
+                    "the file is truncated: it has " + fileBytes + " bytes of " + limit));
         }
         while (at < readable && !visitor.enough()) {
             GroupHeader group = groupAt(at, limit);

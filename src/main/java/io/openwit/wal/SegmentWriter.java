@@ -272,7 +272,7 @@ final class SegmentWriter {
     private void writeGroup(GroupHeader.Kind kind) throws IOException {
         long bytes = GroupHeader.aligned(next.bytes());
         long free = room.inOpenSegment() + END_MARK_BYTES;
-        Invariant.check(nextFirst == forced, "a group begins at %d, but the WAL is forced to %d", nextFirst, forced);
+        Invariant.check(nextFirst == forced, "a group begins at %d, but the WAL is synced to %d", nextFirst, forced);
         Invariant.check(bytes <= free, "a group has %d bytes, but its segment has only %d left", bytes, free);
         previousCrc = next.write(Objects.requireNonNull(file), nextFirst - current().first(), kind, previousCrc);
         telemetry.metrics().walBytesWritten.inc(bytes);

@@ -110,7 +110,7 @@ final class Spares {
         long wanted = Math.max(bytes, config.segmentBytes());
         if (usedBytes.get() + wanted > config.maxBytes()) {
             throw new WalFullException("the WAL takes " + usedBytes.get() + " bytes of processing.wal.max_bytes "
-                    + config.maxBytes() + ", and its followers still need all of them");
+                    + config.maxBytes() + ", and its readers still need all of them");
         }
         long usable = disk.usableBytes(config.directory());
         if (usable - wanted < config.reserveBytes()) {

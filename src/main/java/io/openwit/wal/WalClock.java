@@ -72,7 +72,7 @@ public final class WalClock {
                     Alarm.CLOCK_SUSPECT,
                     "the clock is more than a day from the last arrival in the WAL (clock " + wall + " ns, arrival "
                             + last.arrivalNanos()
-                            + " ns); nothing is deleted or refused because of its age until it is trusted"
+                            + " ns); nothing is deleted or rejected because of its age until it is trusted"
                             + HOW_TO_CONFIRM);
         }
     }

@@ -263,7 +263,7 @@ public final class WalVerifier {
         if (farthest > aligned) {
             damages.accept(Damage.ofUnknownRows(
                     Segment.fileName(lastNumber + 1), 0, aligned,
-                    "the end of the WAL is missing: a follower has read up to position " + farthest));
+                    "the end of the WAL is missing: a WAL reader has read up to position " + farthest));
         }
     }
 

@@ -93,7 +93,7 @@ class VolumeTest {
 
             assertThatThrownBy(volume::force)
                     .isInstanceOf(IOException.class)
-                    .hasMessageContaining("the file system of " + mount.path() + " cannot be forced: ");
+                    .hasMessageContaining("the file system of " + mount.path() + " cannot be synced to disk: ");
         }
     }
 }

@@ -52,7 +52,8 @@ class DoorsTest {
             }))
                     .isInstanceOf(CommandException.class)
                     .hasMessage("ingestion.http.port: 127.0.0.1:" + port
-                            + " is in use by another process: stop it, or choose another port (0 picks a free one)");
+                            + " is in use by another process: stop it, or choose another port (0 picks a free one);"
+                            + " see docs/troubleshooting.md#the-node-does-not-start");
         }
     }
 
@@ -78,7 +79,8 @@ class DoorsTest {
         assertThatThrownBy(() -> doors.open("grpc", GrpcSettings.GRPC_PORT, "192.0.2.1", 4317, () -> {
             throw new IOException("cannot", new BindException("Cannot assign requested address"));
         }))
-                .hasMessage("ingestion.grpc.port: cannot listen on 192.0.2.1:4317: Cannot assign requested address");
+                .hasMessage("ingestion.grpc.port: cannot listen on 192.0.2.1:4317: Cannot assign requested address;"
+                        + " see docs/troubleshooting.md#the-node-does-not-start");
     }
 
     @ParameterizedTest

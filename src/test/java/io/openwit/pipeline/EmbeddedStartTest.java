@@ -47,7 +47,8 @@ class EmbeddedStartTest {
                 assertThat(status).isEqualTo(200);
                 node.awaitDone("metastore", LIMIT);
                 assertThat(node.admin("/api/batches")).contains("\"rows\"");
-                assertThat(node.errors()).doesNotContain("postgres-unreachable", "embedded-postgres", "refuses");
+                assertThat(node.errors()).doesNotContain("postgres-unreachable", "embedded-postgres", "refuses",
+                        "rejects");
                 return node.errors();
             }
         }

@@ -194,7 +194,7 @@ class EraseTest {
             RunningNode earlier = start("standalone", settings);
             send(earlier, "acme", MARKER, 2, 1);
             send(earlier, "other", "other", 3, 1);
-            await().atMost(LIMIT).until(() -> earlier.admin("/health/ready").contains("2 batches were refused"));
+            await().atMost(LIMIT).until(() -> earlier.admin("/health/ready").contains("2 batches were rejected"));
             earlier.close();
             backend.answerWith(_ -> Answer.unavailable());
             settings.put("archive.enabled", "false");

@@ -84,7 +84,7 @@ class OrchestratedNodeTest {
     }
 
     private static void awaitDoor(NodeProcess node, String name) {
-        Pattern line = Pattern.compile("door open: name=" + name + " address=([^\"]+)\"");
+        Pattern line = Pattern.compile("port open: name=" + name + " address=([^\"]+)\"");
         node.doors.put(name, await().atMost(LIMIT)
                 .until(() -> line.matcher(node.errors()).results().findFirst(), Optional::isPresent)
                 .orElseThrow()

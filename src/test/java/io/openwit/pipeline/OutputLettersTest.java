@@ -67,7 +67,7 @@ class OutputLettersTest {
         node = NodeInJvm.start(directory, "standalone", settings);
         Otlp.post(node, "logs", Otlp.logs("shop", 0, 5));
         await().atMost(LIMIT).until(() -> !storage.received().isEmpty() && !warehouse.received().isEmpty()
-                && node.admin("/health/ready").contains("output picky: 1 batch was refused"));
+                && node.admin("/health/ready").contains("output picky: 1 batch was rejected"));
         String id = FakeStorage.idOf(storage.received().getFirst().metadata());
 
         assertThat(run("deadletter", "set-aside", id, "--output", "picky").out()).startsWith(id + "@picky is a dead");
@@ -90,14 +90,14 @@ class OutputLettersTest {
         Ended some = run("deadletter", "redrive", id);
 
         assertThat(some.out()).contains("1 stored, 2 refused");
-        assertThat(some.errors()).contains("handoff.enabled is false", "output picky: ", "refuses 1 rows");
+        assertThat(some.errors()).contains("handoff.enabled is false", "output picky: ", "rejects 1 rows");
         assertThat(node.metric("openwit_output_rows_total{output=\"warehouse\",result=\"sent\",signal=\"logs\"}"))
                 .isEqualTo(5);
         bad.clear();
         assertThat(run("deadletter", "redrive", "--output", "picky").out()).contains("1 stored, 0 refused");
         assertThat(picky.takenBodies()).hasSize(5).doesNotHaveDuplicates();
         awaitBatch(id, "state FAILED", "outputs.picky.state STORED", "outputs.warehouse.state STORED");
-        assertThat(node.admin("/health/ready")).contains("1 batch was refused").doesNotContain("output picky");
+        assertThat(node.admin("/health/ready")).contains("1 batch was rejected").doesNotContain("output picky");
     }
 
     @Test

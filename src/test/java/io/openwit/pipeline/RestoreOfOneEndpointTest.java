@@ -59,8 +59,8 @@ class RestoreOfOneEndpointTest {
         assertThat(toB.batches).isEqualTo(ofB);
         assertThat(toB.ended.code()).isZero();
         assertThat(toB.ended.out()).contains(
-                "left out: " + (TENANTS - ofB.size()) + " batches that belong to the endpoint a=" + url(a),
-                "left out: " + TENANTS + " batches that belong to the endpoint handoff=" + url(a));
+                "left out: " + (TENANTS - ofB.size()) + " batches that belong to the Flight server a=" + url(a),
+                "left out: " + TENANTS + " batches that belong to the Flight server handoff=" + url(a));
         assertThat(restore(a, data, "--endpoint", url(a)).batches).isEqualTo(ofA);
     }
 
@@ -125,7 +125,7 @@ class RestoreOfOneEndpointTest {
         Restored restored = restore(b, old, "--endpoint", url(b));
 
         assertThat(restored.batches).hasSize(2 * TENANTS);
-        assertThat(restored.ended.errors()).contains("warning: the archive does not say which endpoint");
+        assertThat(restored.ended.errors()).contains("warning: the archive does not say which Flight server");
     }
 
     private static void run(String key, String endpoints, int round) throws Exception {

@@ -66,7 +66,7 @@ class SeveralEndpointsTest {
 
             settings.put("handoff.flight.endpoints", "[" + toA + ", c=grpc://127.0.0.1:" + c.port() + "]");
             try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
-                assertThat(node.errors()).contains("batches still go to an endpoint that is not configured",
+                assertThat(node.errors()).contains("batches still go to a Flight server that is not configured",
                         "b=grpc://127.0.0.1:" + portOfB);
                 post(node, SECOND);
                 await().atMost(Duration.ofSeconds(30))

@@ -44,7 +44,8 @@ class StartEpochTest {
                 post(node, "after");
                 await().atMost(LIMIT).until(() -> Account.count(storage, "logs") == 2 * ROWS);
                 node.awaitDone("metastore", LIMIT);
-                assertThat(node.admin("/health/ready")).doesNotContain("stale-sender", "replaced", "refuses");
+                assertThat(node.admin("/health/ready")).doesNotContain("stale-sender", "replaced", "refuses",
+                        "rejects");
             }
         }
     }

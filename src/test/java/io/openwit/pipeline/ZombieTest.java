@@ -107,7 +107,7 @@ class ZombieTest {
                     await().atMost(LIMIT).until(() -> first.admin("/health/ready").contains("\"stale-sender\""));
                     assertThat(count(storage)).isEqualTo(10);
                     assertThat(first.terminate()).isZero();
-                    assertThat(first.errors()).doesNotContain("follower continues at the next start");
+                    assertThat(first.errors()).doesNotContain("WAL reader continues at the next start");
 
                     replay(toStorage);
                     assertThat(count(storage)).isEqualTo(20);

@@ -46,7 +46,7 @@ class InvariantsTest {
     void noGroupFollowsOneThatIsNotForced() throws IOException {
         wal.append(wal.stamp(), List.of(ENTRY));
 
-        assertStopped("the WAL is forced to", () -> wal.append(wal.stamp(), List.of(ENTRY)));
+        assertStopped("the WAL is synced to", () -> wal.append(wal.stamp(), List.of(ENTRY)));
     }
 
     @Test

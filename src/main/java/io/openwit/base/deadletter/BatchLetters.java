@@ -201,13 +201,13 @@ public final class BatchLetters implements PacedScrub.Check {
         Alarms alarms = telemetry.alarms();
         alarms.set(Alarm.DEAD_LETTERS, subject, Optional.ofNullable(letters.lastEntry()).map(Map.Entry::getValue)
                 .map(last -> whose + letters.size() + (letters.size() == 1 ? " batch was" : " batches were")
-                        + " refused, the last " + last.batch() + " by " + last.endpoint() + ": " + last.reason()
+                        + " rejected, the last " + last.batch() + " by " + last.endpoint() + ": " + last.reason()
                         + "; see `openwit deadletter ls" + option + "`"));
         alarms.set(Alarm.DEAD_LETTERS_DAMAGED, directory.toString(), Optional.ofNullable(spoiled.firstEntry())
-                .map(first -> whose + "refused batches with a damaged file: " + spoiled.size()
+                .map(first -> whose + "rejected batches with a damaged file: " + spoiled.size()
                         + ", the first " + first.getKey() + ": " + first.getValue() + "; " + restore));
         alarms.set(Alarm.DEAD_LETTERS_DAMAGED, subject, Optional.ofNullable(damaged.firstEntry())
-                .map(first -> whose + "refused batches that cannot be sent again: " + damaged.size()
+                .map(first -> whose + "rejected batches that cannot be sent again: " + damaged.size()
                         + ", the first " + first.getKey() + ": " + first.getValue().what() + "; try to " + restore));
     }
 

@@ -134,7 +134,8 @@ public final class InputLetters implements PacedScrub.Check {
         } else if (kind == Kind.RECORDS) {
             telemetry
                     .alarms()
-                    .raise(Alarm.DEAD_RECORDS, "Kafka records, or rows in them, were refused; see `openwit deadletter ls`");
+                    .raise(Alarm.DEAD_RECORDS,
+                            "Kafka records, or rows in them, were rejected; see `openwit deadletter ls`");
         }
     }
 
@@ -143,8 +144,8 @@ public final class InputLetters implements PacedScrub.Check {
         telemetry.alarms().set(Alarm.DEAD_LETTERS_DAMAGED, toString(), damaged.values().stream().findFirst()
                 .map(first -> first
                         + (damaged.size() == 1 ? "" : ", and " + (damaged.size() - 1) + " more files are damaged")
-                        + "; the letter is not sent: replace the file by its copy from a backup, or " + remedy
-                        + ", redrive the other letters and move the file away"));
+                        + "; the dead letter is not sent: replace the file by its copy from a backup, or " + remedy
+                        + ", redrive the other dead letters and move the file away"));
     }
 
     private Path path(long number) {

@@ -81,7 +81,7 @@ final class LinuxVolume implements Volume {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment state = arena.allocate(CALL_STATE);
             if ((int) Libc.SYNCFS.call(state, file.number()) != 0) {
-                throw new IOException("the file system of " + directory + " cannot be forced: "
+                throw new IOException("the file system of " + directory + " cannot be synced to disk: "
                         + Libc.text((int) ERRNO.get(state, 0L)));
             }
         }

@@ -452,7 +452,7 @@ public final class Erasures implements Erased, Stepper {
                     .collect(Collectors.joining("; "));
             telemetry.alarms().raise(Alarm.ERASURE_UNFINISHED, tenant.value(), "an erasure is not finished (ordered "
                     + erasure.ordered() + Alarms.rowsByTenant("all of " + tenant) + ")"
-                    + (isPaused(tenant) ? ", and the tenant's new rows are refused; " : "; ") + waits);
+                    + (isPaused(tenant) ? ", and the tenant's new rows are throttled; " : "; ") + waits);
         }
     }
 }

@@ -28,8 +28,8 @@ public record Member(
 
     public Member {
         if (epoch < 0 || capacity < 0 || capacity > IDLE || waiting < 0 || protocol < 1) {
-            throw new IllegalArgumentException("not a member: node=" + node + " epoch=" + epoch + " capacity="
-                    + capacity + " waiting=" + waiting + " protocol=" + protocol);
+            throw new IllegalArgumentException("not a valid description of a node: node=" + node + " epoch=" + epoch
+                    + " capacity=" + capacity + " waiting=" + waiting + " protocol=" + protocol);
         }
         roles = Set.copyOf(roles);
         doors = Map.copyOf(doors);

@@ -203,7 +203,7 @@ public final class MetadataDatabase implements AutoCloseable {
             connection.commit();
         } catch (SQLException e) {
             if (Rights.INSUFFICIENT_PRIVILEGE.equals(e.getSQLState())) {
-                throw new MetastoreConfigException("Postgres at " + shown() + " refuses the tables: " + oneLine(e));
+                throw new MetastoreConfigException("Postgres at " + shown() + " rejects the tables: " + oneLine(e));
             }
             IOException failure = unreachable(e);
             lastFailure = failure;

@@ -39,9 +39,10 @@ public final class Doors {
         try {
             int taken = opening.open();
             open.put(name, new HostPort(host, taken).toString());
-            LOG.fine("door open: name=" + name + " address=" + new HostPort(host, taken));
+            LOG.fine("port open: name=" + name + " address=" + new HostPort(host, taken));
         } catch (IOException | RuntimeException e) {
-            throw CommandException.usage(portKey.name() + ": " + why(e, new HostPort(host, port)), e);
+            throw CommandException.usage(portKey.name() + ": " + why(e, new HostPort(host, port))
+                    + "; see docs/troubleshooting.md#the-node-does-not-start", e);
         }
     }
 

@@ -17,15 +17,15 @@ public final class LakeMetrics extends Metrics.Part {
             "openwit_object_written_bytes_total", "bytes", "Bytes of the objects that were put");
 
     public final Counter batches = all.counter(
-            "openwit_lake_batches_total", "batches", "Landed batches that have left this node for the lake",
+            "openwit_lake_batches_total", "batches", "Batches that have left this node for the lake",
             new Label("result", "`published`, or `claimed` if the lake had the batch already"));
     public final Counter filesPublished = all.counter(
-            "openwit_lake_published_files_total", "files", "Parquet files that this node has published");
+            "openwit_lake_published_files_total", "files", "Parquet files that this node has uploaded to the lake");
     public final Counter filesImported = all.counter(
             "openwit_lake_imported_files_total", "files", "Local Parquet files that `lake import` has moved");
     public final Counter conflicts = all.counter(
             "openwit_lake_conflicts_total", "attempts",
-            "Publishes that began again, because another node had claimed one of their batches");
+            "Uploads that began again, because another node had already uploaded one of their batches");
 
     public final Gauge cacheBytes = all.gauge(
             "openwit_lake_cache_bytes", "bytes",
@@ -35,10 +35,10 @@ public final class LakeMetrics extends Metrics.Part {
             new Label("result", "`cached` or `downloaded`"));
     public final Counter peerCalls = all.counter(
             "openwit_lake_peer_calls_total", "calls",
-            "Calls of queries for the landed rows of another storage node",
+            "Calls of queries for the staged rows of another storage node",
             new Label("result", "`answered`, or `silent` if the query went on without the node"));
     public final Counter peerBytes = all.counter(
-            "openwit_lake_peer_bytes_total", "bytes", "Landed rows that queries have got from other storage nodes");
+            "openwit_lake_peer_bytes_total", "bytes", "Staged rows that queries have got from other storage nodes");
     public final Counter filesSearched = all.counter(
             "openwit_lake_searched_files_total", "files",
             "Objects that this node has downloaded for an erasure, or for the retention of single tenants");
@@ -48,7 +48,7 @@ public final class LakeMetrics extends Metrics.Part {
     public final Gauge committer = all.gauge(
             "openwit_lake_committer", "0 or 1", "Whether this node holds the lease to commit to the tables");
     public final Counter commits = all.counter(
-            "openwit_lake_commits_total", "commits", "Appends of published files to a table", TABLE);
+            "openwit_lake_commits_total", "commits", "Appends of uploaded files to a table", TABLE);
     public final Gauge tableFiles = all.gauge(
             "openwit_lake_table_files", "files",
             "Data files of a table; only the node that commits reports it", TABLE);
@@ -90,10 +90,10 @@ public final class LakeMetrics extends Metrics.Part {
             "Files of dropped days that were removed from a table", TABLE);
     public final Counter droppedClaims = all.counter(
             "openwit_lake_dropped_claims_total", "pages",
-            "Pages of claims of dropped days that were deleted from the ledger");
+            "Pages of batch ids of dropped days that were deleted from Postgres");
     public final Gauge uncommittedFiles = all.gauge(
             "openwit_lake_uncommitted_files", "files",
-            "Published files that the committer has found and has not committed yet, up to the limit of a commit",
+            "Uploaded files that wait for their commit, up to the limit of a commit",
             TABLE);
 
     LakeMetrics(Metrics all) {

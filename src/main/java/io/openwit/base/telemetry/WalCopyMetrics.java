@@ -7,7 +7,7 @@ import io.prometheus.metrics.core.metrics.Gauge;
 public final class WalCopyMetrics extends Metrics.Part {
     public final Gauge waitingBatches = all.gauge(
             "openwit_wal_copy_waiting_batches", "batches",
-            "Forced batches whose answers wait for the copy of the WAL; new ones are throttled from 65,536 on");
+            "Synced batches whose answers wait for the copy of the WAL; new ones are throttled from 65,536 on");
     public final Gauge uploads = all.gauge(
             "openwit_wal_copy_uploads", "uploads",
             "Running uploads to the copy of the WAL: up to 8 objects, and up to 16 with second attempts");

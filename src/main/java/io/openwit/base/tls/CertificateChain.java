@@ -101,7 +101,7 @@ record CertificateChain(List<X509Certificate> certificates) {
         Instant end = end(certificate);
         String subject = certificate.getSubjectX500Principal().getName();
         if (isOwn(certificate)) {
-            return "the certificate " + (now.isBefore(end) ? "ends at " : "has ended, and clients refuse it: ") + end
+            return "the certificate " + (now.isBefore(end) ? "ends at " : "has ended, and clients reject it: ") + end
                     + (subject.isEmpty() ? "" : " (" + subject + ")") + "; put a new one into the file";
         }
         return "the CA certificate " + subject + " in its chain, signed by "
@@ -116,7 +116,7 @@ record CertificateChain(List<X509Certificate> certificates) {
     Optional<String> unfitForClients() {
         X509Certificate own = certificates.getFirst();
         String advice =
-                ", so a server that asks for a client certificate refuses it; put one for clients into the file";
+                ", so a server that asks for a client certificate rejects it; put one for clients into the file";
         boolean[] usage = own.getKeyUsage();
         if (usage != null && !usage[DIGITAL_SIGNATURE]) {
             return Optional.of("the certificate's key usage lacks digitalSignature" + advice);

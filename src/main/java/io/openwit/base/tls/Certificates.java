@@ -172,7 +172,7 @@ public final class Certificates implements Stepper {
         try {
             check.updateTrustCredentials(authorities.toArray(X509Certificate[]::new));
         } catch (IOException | GeneralSecurityException e) {
-            throw new IllegalStateException("the JDK refuses a CA that it has read: " + FailureText.of(e), e);
+            throw new IllegalStateException("the JDK rejects a CA that it has read: " + FailureText.of(e), e);
         }
     }
 

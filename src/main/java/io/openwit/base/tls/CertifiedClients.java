@@ -111,7 +111,7 @@ final class CertifiedClients {
             factory.init(new CertPathTrustManagerParameters(parameters));
             return (X509TrustManager) factory.getTrustManagers()[0];
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("the JDK refuses CAs that it has read: " + FailureText.of(e), e);
+            throw new IllegalStateException("the JDK rejects CAs that it has read: " + FailureText.of(e), e);
         }
     }
 }

@@ -46,7 +46,7 @@ public final class TlsFailure {
             }
             if (message.contains(ALERT + "certificate")
                     || message.contains(ALERT + "bad_certificate")) {
-                return Optional.of("the server refuses this client's certificate, or asks for one (" + message + ")");
+                return Optional.of("the server rejects this client's certificate, or asks for one (" + message + ")");
             }
             if (isPlainText(cause)) {
                 return Optional.of("the server does not use TLS");
@@ -74,7 +74,7 @@ public final class TlsFailure {
             }
             if (message.contains(ALERT) || message.contains(PLAIN_ALERT)) {
                 return Optional.of(
-                        "the client does not accept the certificate or the TLS of this door (" + message + ")");
+                        "the client does not accept the certificate or the TLS of this port (" + message + ")");
             }
             // The message of Netty has bytes that the client has sent.
             if (isPlainText(cause)) {

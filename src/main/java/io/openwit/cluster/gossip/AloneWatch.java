@@ -54,7 +54,7 @@ final class AloneWatch {
         } else if (!wasAlone) {
             aloneSinceNanos = now;
         } else if (now - aloneSinceNanos >= PATIENCE.toNanos()) {
-            alarms.raise(Alarm.NODE_ALONE, "this node finds no other member, and goes on asking: "
+            alarms.raise(Alarm.NODE_ALONE, "this node finds no other node, and goes on asking: "
                     + foreign.stream().map(this::describe).collect(Collectors.joining("; ")) + cause(foreign));
         }
         wasAlone = isAlone;
@@ -82,7 +82,8 @@ final class AloneWatch {
         return refusal.get()
                 .map(words -> "; " + words)
                 .orElse(isAnySilent
-                        ? "; a silent seed is down, has another secret, or UDP does not pass between it and " + address
+                        ? "; a seed that does not respond is down, has another secret,"
+                                + " or UDP does not pass between it and " + address
                         : "");
     }
 }

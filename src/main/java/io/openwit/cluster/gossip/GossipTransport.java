@@ -135,7 +135,7 @@ final class GossipTransport implements Transport, Stepper {
     public Mono<Void> send(String to, Message message) {
         return Mono.fromRunnable(() -> hosts.find(to).whenComplete((found, unknown) -> {
             if (unknown != null) {
-                LOG.log(Level.FINE, "a member''s host has no address: member={0} reason={1}",
+                LOG.log(Level.FINE, "the host of a node has no address: member={0} reason={1}",
                         new Object[] {to, unknown});
                 return;
             }
@@ -144,7 +144,7 @@ final class GossipTransport implements Transport, Stepper {
                         run, counter.getAndIncrement(), clocks.wallNanos(), to, MessageFormat.encode(message));
                 channel.send(ByteBuffer.wrap(packet.sign(secret.get(), clocks.monotonicNanos())), reachable(found));
             } catch (ProtocolException e) {
-                LOG.log(Level.WARNING, "a message to a member was not sent: member=" + to, e);
+                LOG.log(Level.WARNING, "a message to a node was not sent: member=" + to, e);
             } catch (IOException | UnsupportedAddressTypeException e) {
                 LOG.log(Level.FINE, "a packet was lost: member=" + to, e);
             }
@@ -210,7 +210,7 @@ final class GossipTransport implements Transport, Stepper {
             }
             return Optional.of(message);
         } catch (ProtocolException e) {
-            LOG.log(Level.FINE, "a member of another release has sent an unknown message", e);
+            LOG.log(Level.FINE, "a node of another release has sent an unknown message", e);
             check.refuse(Refusal.MALFORMED, from);
             return Optional.empty();
         }

@@ -57,7 +57,7 @@ final class KnownMembers {
             }
         }
         if (known == null || !known.alive() || !known.start().equals(start)) {
-            LOG.log(Level.INFO, "member joined: node={0} address={1} epoch={2} state={3}",
+            LOG.log(Level.INFO, "node joined: node={0} address={1} epoch={2} state={3}",
                     new Object[] {member.node(), address, member.epoch(), member.state().label()});
         }
         members.put(member.node(), new Known(member, start, address, true, clocks.wallNanos(), 0));
@@ -72,7 +72,7 @@ final class KnownMembers {
             if (!known.start().equals(start) || !known.alive()) {
                 return known;
             }
-            LOG.log(Level.INFO, "member lost: node={0} address={1} epoch={2} reason={3}",
+            LOG.log(Level.INFO, "node lost: node={0} address={1} epoch={2} reason={3}",
                     new Object[] {node, known.address(), known.member().epoch(), why});
             return new Known(
                     known.member(), start, known.address(), false, known.heardNanos(), clocks.monotonicNanos());

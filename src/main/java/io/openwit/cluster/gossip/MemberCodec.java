@@ -85,7 +85,8 @@ final class MemberCodec {
                 put(out, member.plan());
             }
         } catch (BufferOverflowException e) {
-            throw new IllegalArgumentException("a member has at most " + MAX_BYTES + " bytes: " + member, e);
+            throw new IllegalArgumentException(
+                    "a node's description has at most " + MAX_BYTES + " bytes: " + member, e);
         }
         return Arrays.copyOf(out.array(), out.position());
     }
@@ -111,12 +112,14 @@ final class MemberCodec {
     /// @throws ProtocolException the bytes are not a member
     static Member decode(ByteBuffer in) throws ProtocolException {
         if (in.remaining() > MAX_BYTES) {
-            throw new ProtocolException("a member has at most " + MAX_BYTES + " bytes, not " + in.remaining());
+            throw new ProtocolException(
+                    "a node's description has at most " + MAX_BYTES + " bytes, not " + in.remaining());
         }
         try {
             return new Fields().read(in);
         } catch (BufferUnderflowException | IllegalArgumentException e) {
-            ProtocolException malformed = new ProtocolException("not a member: " + FailureText.of(e));
+            ProtocolException malformed = new ProtocolException(
+                    "not a valid description of a node: " + FailureText.of(e));
             malformed.initCause(e);
             throw malformed;
         }

@@ -224,7 +224,7 @@ public final class Membership {
             try {
                 joined.onShutdown().block(limit);
             } catch (IllegalStateException e) {
-                LOG.warning("the other members may not know yet that this node has left: " + FailureText.of(e));
+                LOG.warning("the other nodes may not know yet that this node has left: " + FailureText.of(e));
             }
         }
         close();
@@ -287,7 +287,7 @@ public final class Membership {
                         hurry(); // the next round clears the alarm
                     }
                 } catch (ProtocolException e) {
-                    LOG.log(Level.WARNING, "a member is ignored, because it does not say what it is: address="
+                    LOG.log(Level.WARNING, "a node is ignored, because it does not say what it is: address="
                             + event.member().address(), e);
                 }
             }

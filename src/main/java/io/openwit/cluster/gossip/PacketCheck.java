@@ -50,7 +50,7 @@ final class PacketCheck {
         CLOCK("the clocks differ by more than " + MAX_CLOCK_DIFFERENCE.toMinutes() + " minutes"),
         REPEATED("it was received before"),
         /// Recorded on its way to another member.
-        MISDIRECTED("it was sent to another member");
+        MISDIRECTED("it was sent to another node");
 
         private final String words;
 

@@ -212,8 +212,8 @@ final class ExporterStream extends AnsweredStream<InputStream, byte[]> implement
 
     private Rejected mistake(ExporterRequest request, @Nullable Signal signal) {
         if (request.isSealed()) {
-            return refused(Refusal.MALFORMED, "sealed batches go to the port of an ingest node, 50051 by default; send"
-                    + " rows in the field arrow");
+            return refused(Refusal.MALFORMED, "a gateway's batches go to the port of an ingest node, 50051 by default;"
+                    + " send rows in the field arrow");
         }
         if (signal == null) {
             return refused(

@@ -70,7 +70,7 @@ final class OpenConnections {
         if (!isFull) {
             isFull = true;
             telemetry.alarms().raise(Alarm.GRPC_CONNECTIONS_FULL,
-                    "the OTLP/gRPC door has reached its limit of " + max + " connections: each new client evicts"
+                    "the OTLP/gRPC port has reached its limit of " + max + " connections: each new client evicts"
                             + " another one; raise ingestion.grpc.max_connections, or start another gateway");
         }
         Slot first = queue.removeFirst();

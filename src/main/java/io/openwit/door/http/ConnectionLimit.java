@@ -38,7 +38,7 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
             isReached = true;
             context.channel().config().setAutoRead(false);
             alarms.raise(Alarm.HTTP_CONNECTIONS_FULL,
-                    "the OTLP/HTTP door has reached its limit of " + max
+                    "the OTLP/HTTP port has reached its limit of " + max
                             + " connections: further clients wait without an answer; let a Collector gather what they"
                             + " send, or start another gateway");
         }

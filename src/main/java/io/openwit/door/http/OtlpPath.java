@@ -23,11 +23,11 @@ public enum OtlpPath {
                     + " `X-OpenWit-Dry-Run: true` stores nothing, and answers with what would be stored.";
 
     private static final String ANSWERS =
-            "200 when the rows are in the WAL; `partial_success` tells of rejected or cut rows. 400 for a malformed"
-                    + " request. 401 without a valid token. 403 for a signal, tenant or origin that is not allowed."
-                    + " 413 beyond `ingestion.http.max_payload_size_mb`. 415 for an unknown content type or encoding."
-                    + " 429 beyond a quota, and 503 if the node is full or unavailable: retry after `Retry-After`."
-                    + " The body of a refusal is a `google.rpc.Status`.";
+            "200 when the rows are in the WAL; `partial_success` tells of rejected or truncated rows. 400 for a"
+                    + " malformed request. 401 without a valid token. 403 for a signal, tenant or origin that is not"
+                    + " allowed. 413 beyond `ingestion.http.max_payload_size_mb`. 415 for an unknown content type or"
+                    + " encoding. 429 beyond a quota, and 503 if the node is full or unavailable: retry after"
+                    + " `Retry-After`. The body of an error is a `google.rpc.Status`.";
 
     private final String path;
     private final Signal signal;

@@ -133,7 +133,8 @@ final class Brokers {
         failure = e.getMessage();
         telemetry.alarms()
                 .raise(Alarm.KAFKA_UNREACHABLE,
-                        "Kafka cannot be read: " + e.getMessage() + "; the other doors stay open");
+                        "Kafka cannot be read: " + e.getMessage() + "; the other sources keep working;"
+                                + " see docs/kafka.md");
         if (now - nextSayNanos >= 0) {
             nextSayNanos = now + SAY_NANOS;
             LOG.log(Level.WARNING, "Kafka cannot be read: {0}", e.getMessage());

@@ -313,7 +313,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             case Rejected rejected -> {
                 // The bytes of the record are gone. It is read again to be kept as a dead letter.
                 work.refused(offset, rejected.detail());
-                partitions.pause(work, Duration.ZERO, "a refused record is read again");
+                partitions.pause(work, Duration.ZERO, "a rejected record is read again");
             }
             case Throttled throttled -> {
                 work.waits(offset);

@@ -191,7 +191,7 @@ final class PartitionWork {
     }
 
     String refusal(long offset) {
-        return refusals.getOrDefault(offset, "it was refused");
+        return refusals.getOrDefault(offset, "it was rejected");
     }
 
     /// Whether a record has to wait until an earlier one is settled.

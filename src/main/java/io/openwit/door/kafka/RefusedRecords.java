@@ -79,7 +79,7 @@ final class RefusedRecords {
                 partitions.stop(work, offset, reason);
             } else {
                 // The operator may move the group past this record, so all earlier records have to be settled first.
-                partitions.pause(work, WAIT_FOR_OTHERS, "records before a refused one are in flight");
+                partitions.pause(work, WAIT_FOR_OTHERS, "records before a rejected one are in flight");
             }
             return;
         }
@@ -153,7 +153,7 @@ final class RefusedRecords {
         String trouble = failed
                 ? "dead letters cannot be written, so partitions wait: " + FailureText.of(done.kept.exceptionNow())
                 : "there is no room for dead letters, so partitions wait: raise deadletter.max_bytes, or redrive some"
-                        + " letters";
+                        + " of them";
         for (int i = 0; i < done.records.size(); i++) {
             Waiting each = done.records.get(i);
             if (kept.get(i)) {

@@ -173,7 +173,7 @@ public final class Archive implements Stepper, AutoCloseable {
         if (missed.isPresent()) {
             ArchiveGap gap = ArchiveGap.leave(
                     disk, dir, missed.get().first().bytes(), missed.get().end().bytes(), clocks);
-            LOG.warning("archive gap: file=" + gap.file() + " bytes=" + gap.bytes()
+            LOG.warning("archive skipped rows: file=" + gap.file() + " bytes=" + gap.bytes()
                     + " reason=the archive was disabled");
         }
     }

@@ -121,7 +121,7 @@ final class ArchiveDay implements Closeable {
         if (!whole) {
             String what = sureBytes == ALL
                     ? " is damaged or missing"
-                    : " is damaged below its forced length of " + sureBytes + " bytes";
+                    : " is damaged below its synced length of " + sureBytes + " bytes";
             damage.accept(path + what + "; it is rebuilt from the files of the day");
             CatalogueRebuild.run(disk, dir, last, damage);
         }
@@ -263,7 +263,7 @@ final class ArchiveDay implements Closeable {
             try {
                 requireNonNull(stream.handle).force();
             } catch (IOException e) {
-                LOG.fine("archive file could not be forced either: file=" + stream.path + " reason=" + e.getMessage());
+                LOG.fine("archive file could not be synced either: file=" + stream.path + " reason=" + e.getMessage());
             }
         }
     }

@@ -42,7 +42,8 @@ final class ArchiveGaps {
         unlisted.clear();
         for (ArchiveGap gap : ArchiveGap.list(disk, dir)) {
             if (gap.first() >= noted && gap.first() >= readTo) {
-                LOG.info("archive gap removed: file=" + gap.file() + " reason=the WAL still has this part");
+                LOG.info("archive takes skipped rows after all: file=" + gap.file()
+                        + " reason=the WAL still has this part");
                 gap.remove(disk);
             } else if (gap.first() >= noted) {
                 unlisted.add(gap);
@@ -54,7 +55,7 @@ final class ArchiveGaps {
     /// Called when the archive's position has passed the gap, which makes it effective.
     void add(ArchiveGap gap) {
         unlisted.add(gap);
-        LOG.warning("archive gap: file=" + gap.file() + " bytes=" + gap.bytes()
+        LOG.warning("archive skipped rows: file=" + gap.file() + " bytes=" + gap.bytes()
                 + " reason=the archive cannot keep up with the WAL");
     }
 
@@ -85,6 +86,6 @@ final class ArchiveGaps {
         }
         alarms.raise(Alarm.ARCHIVE_GAP, "parts of the WAL missing from the archive: " + left.size() + " with "
                 + left.stream().mapToLong(ArchiveGap::bytes).sum() + " bytes, the last one " + left.getLast().file()
-                + "; delete these files to acknowledge the gaps");
+                + "; delete these files to accept the loss");
     }
 }

@@ -101,7 +101,7 @@ public final class ArchiveVerifier {
                         file.path(),
                         size,
                         rowsLeft,
-                        "the file ends here, but " + file.length() + " bytes were forced"));
+                        "the file ends here, but " + file.length() + " bytes were synced"));
                 return;
             }
             verify(file, stream, batch, at);

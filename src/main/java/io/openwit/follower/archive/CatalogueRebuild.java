@@ -43,7 +43,7 @@ final class CatalogueRebuild {
         }
         for (Map.Entry<Path, Long> cut : scan.cuts.entrySet()) {
             try (DiskFile stream = disk.open(cut.getKey())) {
-                LOG.info("archive file truncated to its forced length: file=" + cut.getKey() + " from="
+                LOG.info("archive file truncated to its synced length: file=" + cut.getKey() + " from="
                         + stream.size() + " to=" + cut.getValue());
                 stream.truncate(cut.getValue());
                 stream.force();

@@ -120,17 +120,17 @@ final class DayRecovery {
                 streams.remove(stream.key, stream);
             } else if (size < stream.length) {
                 damage.accept(stream.path + " has " + size + " bytes, but " + stream.length
-                        + " were forced; the file is left unchanged; " + ArchiveScrub.STREAM_REMEDY);
+                        + " were synced; the file is left unchanged; " + ArchiveScrub.STREAM_REMEDY);
                 streams.remove(stream.key, stream);
             } else if (size > stream.length) {
-                LOG.info("archive file truncated to its forced length: file=" + stream.path + " from=" + size + " to="
+                LOG.info("archive file truncated to its synced length: file=" + stream.path + " from=" + size + " to="
                         + stream.length);
                 file.truncate(stream.length);
                 file.force();
             }
         } catch (NoSuchFileException _) {
             damage.accept(stream.path + " is missing, but " + stream.length
-                    + " bytes of it were forced; " + ArchiveScrub.STREAM_REMEDY);
+                    + " bytes of it were synced; " + ArchiveScrub.STREAM_REMEDY);
             streams.remove(stream.key, stream);
         }
     }
@@ -140,7 +140,7 @@ final class DayRecovery {
         known.forEach(stream -> names.add(stream.path));
         for (Path path : DayFiles.streams(disk, dir)) {
             if (!names.contains(path) && !UnlistedBytes.isNoted(disk, path)) {
-                LOG.info("deleting unforced archive file, its batches are read from the WAL again: file=" + path);
+                LOG.info("deleting unsynced archive file, its batches are read from the WAL again: file=" + path);
                 disk.delete(path);
                 directoriesToSync.add(path.getParent());
             }

@@ -54,9 +54,9 @@ public final class RestoreShare implements ArchiveRestore.Scope {
         } else if (history.hadSeveral() && known.stream().noneMatch(endpoint -> endpoint.endpoint().isAt(address))) {
             known.stream().map(Destination::endpoint).filter(address::isAliasOf).forEach(own::add);
             if (own.size() == 1) {
-                warnings.accept(address + " gets all batches, because it is none of the node's endpoints: "
-                        + shown(known) + ". A storage node of their lake drops the repeats. If any other server takes"
-                        + " the place of one of them, that stores rows twice: interrupt this command, and write"
+                warnings.accept(address + " gets all batches, because it is none of the node's Flight servers: "
+                        + shown(known) + ". A storage node of their lake drops the duplicates. If any other server"
+                        + " takes the place of one of them, that stores rows twice: interrupt this command, and write"
                         + " --endpoint NAME=" + address);
                 return all();
             }
@@ -71,10 +71,10 @@ public final class RestoreShare implements ArchiveRestore.Scope {
 
     private static IllegalArgumentException notAmong(List<Destination> known, String endpoint) {
         if (known.isEmpty()) {
-            return new IllegalArgumentException("the archive does not say which endpoints its node had; give its"
+            return new IllegalArgumentException("the archive does not say which Flight servers its node had; give its"
                     + " handoff.flight.endpoints with --assume-endpoints");
         }
-        return new IllegalArgumentException(endpoint + " is none of the endpoints of this archive's node: "
+        return new IllegalArgumentException(endpoint + " is none of the Flight servers of this archive's node: "
                 + shown(known));
     }
 
@@ -119,12 +119,12 @@ public final class RestoreShare implements ArchiveRestore.Scope {
         }
         hasWarned = true;
         if (owner.isEmpty()) {
-            warnings.accept("the archive does not say which endpoint some batches belong to, and they are sent. If its"
-                    + " node had several endpoints without a common lake, that stores rows twice: interrupt this"
+            warnings.accept("the archive does not say which Flight server some batches belong to, and they are sent."
+                    + " If its node had several servers without a common lake, that stores rows twice: interrupt this"
                     + " command, and give the node's handoff.flight.endpoints with --assume-endpoints");
         } else {
             history.endpoints().stream().filter(this::isOwn).findFirst().ifPresent(target -> warnings.accept(
-                    "the batches of the node's other endpoint " + owner.get() + " are sent too, which does no harm"
+                    "the batches of the node's other Flight server " + owner.get() + " are sent too, which does no harm"
                             + " if both write to one lake; to leave them out, write --endpoint " + target));
         }
     }
@@ -137,12 +137,12 @@ public final class RestoreShare implements ArchiveRestore.Scope {
     /// One line for each reason why batches were left out, with their number.
     public List<String> leftOut() {
         List<String> lines = new ArrayList<>();
-        ofOthers.forEach((owner, batches) -> lines.add(batches + " batches that belong to the endpoint " + owner
+        ofOthers.forEach((owner, batches) -> lines.add(batches + " batches that belong to the Flight server " + owner
                 + (history.isInUse(owner.endpoint()) ? "" : ", which has left the node's list" + takeOver(owner))));
         if (unknown > 0) {
-            lines.add(unknown + " batches of which the archive does not say which endpoint they belong to; the last"
-                    + " arrived at " + Instant.ofEpochSecond(0, lastUnknownNanos) + ". Repeat the command with"
-                    + " --assume-endpoints and the endpoints that the node had at that time");
+            lines.add(unknown + " batches of which the archive does not say which Flight server they belong to; the"
+                    + " last arrived at " + Instant.ofEpochSecond(0, lastUnknownNanos) + ". Repeat the command with"
+                    + " --assume-endpoints and the Flight servers that the node had at that time");
         }
         return lines;
     }
@@ -154,7 +154,7 @@ public final class RestoreShare implements ArchiveRestore.Scope {
                 .map(Destination::name)
                 .filter(name -> addressOf(known, name).filter(removed.endpoint()::isAt).isPresent())
                 .findFirst()
-                .map(name -> "; if this endpoint takes its place, write --endpoint " + name + "=" + own.getFirst())
+                .map(name -> "; if this server takes its place, write --endpoint " + name + "=" + own.getFirst())
                 .orElse("; only --all sends them");
     }
 }

@@ -217,7 +217,7 @@ public final class CopyFollower implements Stepper {
             isFailing = true;
             readRetryNanos = now + COMMIT_NANOS;
             telemetry.alarms().raise(Alarm.WAL_COPY_FAILING, NAME,
-                    "the copy cannot read the WAL, or force its position: " + e.getMessage());
+                    "the copy cannot read the WAL, or sync its position: " + e.getMessage());
             return false;
         }
     }

@@ -76,7 +76,8 @@ public final class CopyFollowing implements Following {
         try {
             return ask.get(EPOCH_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException | TimeoutException _) {
-            LOG.info("processing.wal.copy.url has not told the last epoch of this node, so the clock stands in for it");
+            LOG.info("processing.wal.copy.url has not reported this node's last start,"
+                    + " so this start takes its number from the clock");
             return 0;
         }
     }

@@ -59,8 +59,9 @@ public final class BatchDestinations {
         destinations.change(now, wal.durable().bytes());
         destinations.forgetWhatIsDone(wal);
         if (destinations.endpoints().size() > MAX_ENDPOINTS) {
-            throw new IOException("there are more than " + MAX_ENDPOINTS + " endpoints, counting those that have left"
-                    + " handoff.flight.endpoints and are owed batches: " + destinations.endpoints());
+            throw new IOException("there are more than " + MAX_ENDPOINTS
+                    + " Flight servers, counting those that have left handoff.flight.endpoints and have undelivered"
+                    + " batches: " + destinations.endpoints());
         }
         String after = destinations.text();
         if (!after.equals(before)) {
@@ -97,12 +98,12 @@ public final class BatchDestinations {
             return parse(text);
         } catch (IllegalArgumentException e) {
             String damage = path + " is damaged (" + e.getMessage()
-                    + "): it says which endpoint each batch of the WAL goes to.";
+                    + "): it says which Flight server each batch of the WAL goes to.";
             Set<String> others = new HashSet<>(wal.followers().positions().keySet());
             others.removeIf(name -> !Destination.isFollower(name) || name.equals(now.getFirst().follower()));
             if (now.size() > 1 || !others.isEmpty()) {
                 throw new IOException(
-                        damage + " If you delete it, all batches that are left go to the configured endpoints, some of"
+                        damage + " If you delete it, all batches that are left go to the configured servers, some of"
                                 + " them perhaps a second time",
                         e);
             }
@@ -159,7 +160,8 @@ public final class BatchDestinations {
     private static Destination whereItIs(Destination endpoint, Map<String, Destination> present) {
         Destination now = present.getOrDefault(endpoint.name(), endpoint);
         if (!now.equals(endpoint)) {
-            LOG.info("endpoint has moved, unanswered batches go to the new address: from=" + endpoint + " to=" + now);
+            LOG.info("Flight server has moved, unanswered batches go to the new address: from=" + endpoint + " to="
+                    + now);
         }
         return now;
     }

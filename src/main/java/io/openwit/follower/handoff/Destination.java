@@ -17,7 +17,7 @@ public record Destination(String name, FlightEndpoint endpoint) {
     public Destination {
         if (!name.matches(NAME)) {
             throw new IllegalArgumentException(
-                    "an endpoint's name has 1 to 80 letters, digits, dots, dashes and underscores: " + name);
+                    "a Flight server's name has 1 to 80 letters, digits, dots, dashes and underscores: " + name);
         }
     }
 

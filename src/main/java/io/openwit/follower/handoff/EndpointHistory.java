@@ -119,7 +119,7 @@ public final class EndpointHistory {
     }
 
     private static String damage(Path path, IllegalArgumentException e) {
-        return path + " is damaged (" + e.getMessage() + "), so it does not say which endpoint a batch belongs to";
+        return path + " is damaged (" + e.getMessage() + "), so it does not say which Flight server a batch belongs to";
     }
 
     private EndpointHistory(List<Period> periods) {

@@ -152,8 +152,8 @@ public final class Handoff implements Stepper, AutoCloseable {
             }
         } catch (IOException e) {
             readRetryAtNanos = now + Backoff.USUAL.randomPauseNanos(readFailures++, backlog.random);
-            telemetry.alarms().raise(Alarm.HANDOFF_CANNOT_READ, backlog.recipient.subject(), "the handoff to "
-                    + backlog.recipient + " cannot read the WAL, or force its position: " + e.getMessage());
+            telemetry.alarms().raise(Alarm.HANDOFF_CANNOT_READ, backlog.recipient.subject(), "delivery to "
+                    + backlog.recipient + " cannot read the WAL, or sync its position: " + e.getMessage());
         }
         // A batch that was sent once counts as sent, even if it has to be sent again.
         sentBytes = Math.max(sentBytes, Math.min(reader.readTo().bytes(), wire.firstWaitingBytes()));

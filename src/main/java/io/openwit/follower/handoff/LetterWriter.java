@@ -57,7 +57,7 @@ public final class LetterWriter {
         ByteBuffer stream = LetterStream.of(letter.signal(), rows);
         writing++;
         executor.execute(() -> {
-            String whyNot = "as its letter could not be written";
+            String whyNot = "as its dead letter could not be written";
             try {
                 whyNot = keep(letter, stream);
             } finally {

@@ -41,8 +41,8 @@ public final class OwedBatches {
             stored = BatchDestinations.peek(new LostSectors(disk), wal.directory());
         } catch (IllegalArgumentException e) {
             if (endpoints.size() > 1) {
-                throw new IOException("the list of the node's endpoints in " + wal.directory() + " is damaged ("
-                        + e.getMessage() + "), so batches cannot be divided: name one endpoint for all of them", e);
+                throw new IOException("the list of the node's Flight servers in " + wal.directory() + " is damaged ("
+                        + e.getMessage() + "), so batches cannot be divided: name one server for all of them", e);
             }
         }
         WalPosition least = least(followers.values()).orElse(oldest);

@@ -81,7 +81,8 @@ public final class Skipping {
         } catch (IOException e) {
             retryAtNanos = now + PAUSE_NANOS;
             LOG.warning(
-                    backlog.recipient + " holds up the WAL, because its gap cannot be recorded: " + FailureText.of(e));
+                    backlog.recipient + " holds up the WAL, because the rows that it skips cannot be recorded: "
+                            + FailureText.of(e));
             return false;
         }
     }

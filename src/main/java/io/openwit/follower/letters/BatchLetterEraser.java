@@ -54,8 +54,8 @@ public record BatchLetterEraser(
                     .flatMap(letters -> letters.damaged().keySet().stream())
                     .filter(erasure::covers)
                     .findFirst()
-                    .map(batch -> "the letter " + batch + " may have rows of any tenant, because its note is damaged:"
-                            + " delete its files and restart the node");
+                    .map(batch -> "the dead letter " + batch + " may have rows of any tenant, because its note is"
+                            + " damaged: delete its files and restart the node");
         };
     }
 }

@@ -64,7 +64,7 @@ public final class LetterFollowing implements Following {
 
     /// Keeps the letters that storage has refused visible while the handoff is switched off.
     public void openWithoutStorage() throws IOException {
-        openForStorage(new LetterRoute.Closed("the batches that storage has refused are not sent, because"
+        openForStorage(new LetterRoute.Closed("the batches that storage has rejected are not sent, because"
                 + " handoff.enabled is false: enable it for the redrive, or stop the node and delete their files in "
                 + wiring.deadLetters()));
     }

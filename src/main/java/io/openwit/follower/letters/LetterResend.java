@@ -95,7 +95,7 @@ public final class LetterResend implements Resend.Listener {
             // The answer does not name the rejected rows, so a letter that stayed would repeat the others.
             case Answer.TakenInPart _ -> {
                 letters.remove(id);
-                undelivered("batch " + id + " was taken only in part, and its letter is removed");
+                undelivered("batch " + id + " was taken only in part, and its dead letter is removed");
             }
             case Answer.Refused refusal -> {
                 undelivered(refusal.why());
@@ -124,8 +124,8 @@ public final class LetterResend implements Resend.Listener {
             letters.shrink(
                     requireNonNull(sent.get(batch.id())), rest.rows(), LetterStream.of(rest.signal(), rest.sealed()));
         } catch (IOException e) {
-            throw new IOException("the letter of batch " + batch.id() + " may still hold " + taken.cardinality()
-                    + " rows that were taken, and another redrive would repeat them: " + e.getMessage(), e);
+            throw new IOException("the dead letter of batch " + batch.id() + " may still hold " + taken.cardinality()
+                    + " rows that were taken, and another redrive would duplicate them: " + e.getMessage(), e);
         }
     }
 }

@@ -47,7 +47,7 @@ final class EndpointProbe {
             isForeign = answer.isEmpty();
             return answer.map(Answer::start);
         } catch (IOException e) {
-            LOG.log(Level.FINE, "an endpoint does not name its start, and is asked again", e);
+            LOG.log(Level.FINE, "a Flight server does not name its start, and is asked again", e);
             return Optional.empty();
         }
     }

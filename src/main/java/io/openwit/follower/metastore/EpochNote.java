@@ -43,7 +43,7 @@ public final class EpochNote {
                     ? OptionalLong.of(Long.parseLong(epoch.strip()))
                     : OptionalLong.empty();
         } catch (IOException e) {
-            LOG.log(Level.FINE, "there is no note of the last epoch, so the start waits for Postgres", e);
+            LOG.log(Level.FINE, "there is no note of the last start, so the start waits for Postgres", e);
             return OptionalLong.empty();
         }
     }
@@ -56,7 +56,7 @@ public final class EpochNote {
             disk.createDirectories(directory);
             disk.replaceText(file, prefix + epoch + "\n");
         } catch (IOException e) {
-            LOG.warning("the epoch cannot be noted, so the next start waits for Postgres: " + FailureText.of(e));
+            LOG.warning("this start cannot be noted, so the next start waits for Postgres: " + FailureText.of(e));
             if (disk.exists(file)) {
                 disk.deleteDurably(file);
             }

@@ -67,7 +67,7 @@ public final class MetastoreFollowing implements Following {
         threads.start(NAME, metastore);
         // A predecessor that resumes asks Postgres, so Postgres must know this start before the node says `ready`.
         if (isExternal && !metastore.awaitFirstAttempt(TELL_POSTGRES)) {
-            LOG.warning("the node starts although Postgres has not confirmed its epoch yet");
+            LOG.warning("the node starts although Postgres has not confirmed the number of this start yet");
         }
     }
 

@@ -46,13 +46,13 @@ final class GapReview {
     /// Why a gap stays.
     enum Obstacle {
         NOT_SELECTED("the options leave out some of the batches; --gaps without them sends the rest"),
-        NOT_TAKEN("not all batches have arrived; --gaps sends the rest. If the backend refuses rows for good, delete"
+        NOT_TAKEN("not all batches have arrived; --gaps sends the rest. If the backend rejects rows for good, delete"
                 + " the gap's file"),
         OTHER_OUTPUT("the node's output of this name has another address or selects other rows; use the node's own"
                 + " entry, or delete the gap's file if this backend replaces that one"),
         NOT_ARCHIVED_YET("the archive has not reached the end yet; repeat the command when it has caught up"),
         DAMAGED("the archive is damaged, so batches may be missing"),
-        SKIPPED("the archive has a gap of its own there, so rows are missing for good"),
+        SKIPPED("the archive has skipped this part too, so rows are missing for good"),
         EXPIRED("the archive begins later, because it has deleted the day or was enabled later, so rows are missing"
                 + " for good"),
         NEVER_ARCHIVED("the archive ends earlier and does not follow that WAL any more, so rows may be missing for"

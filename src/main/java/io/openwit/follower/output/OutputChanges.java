@@ -85,7 +85,7 @@ public final class OutputChanges {
         for (String handoff : handoffs) {
             if (followers.isOwed(handoff, wal.durable())) {
                 throw CommandException.usage("handoff.enabled is false, but the WAL has batches that storage has not"
-                        + " answered: run the node with the handoff until `openwit drain` ends, or use another"
+                        + " answered: run the node with it enabled until `openwit drain` ends, or use another"
                         + " node.data_dir; to give these batches up, delete " + followers.path(handoff));
             }
         }

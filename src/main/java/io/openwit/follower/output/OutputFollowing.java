@@ -183,7 +183,7 @@ public final class OutputFollowing extends HandoffFollowing {
             Path file = OutputGap.leave(directory, node.wal().start(), ranges).file();
             long bytes = ranges.stream().mapToLong(WalRange::bytes).sum();
             wiring.telemetry().metrics().outputGapBytes.labelValues(config.name()).inc(bytes);
-            LOG.warning("output gap: file=" + file + " bytes=" + bytes);
+            LOG.warning("output skipped rows: file=" + file + " bytes=" + bytes);
         };
         handoff.keepDamageIn(gaps);
         if (config.onLag() == OnLag.GAP) {

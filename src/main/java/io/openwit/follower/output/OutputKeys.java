@@ -120,7 +120,7 @@ public final class OutputKeys {
     public static final ConfigKey<OnLag> ON_LAG = ENTRY.key(
             "on_lag", choice(OnLag.class), OnLag.BACKPRESSURE,
             "backpressure: the WAL keeps what the output has not sent, and requests are throttled when it is full; gap:"
-                    + " the output skips batches and records the gap");
+                    + " the output skips batches and records which");
     public static final ConfigKey<Optional<Long>> MAX_LAG = ENTRY.key(
             "max_lag_bytes", optional(size(MIB, 1024 * TIB)), Optional.empty(),
             "with on_lag: gap, bytes of the WAL that the output may lag behind; by default a quarter of"

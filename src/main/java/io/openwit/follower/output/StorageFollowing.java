@@ -47,7 +47,7 @@ public final class StorageFollowing extends HandoffFollowing {
     /// Limits how long an endpoint may take to tell an epoch. The clock gives one in its place.
     private static final Duration EPOCH_TIMEOUT = Duration.ofSeconds(2);
 
-    private static final String NOT_RECORDED = "the archive cannot record the endpoints before the next start: ";
+    private static final String NOT_RECORDED = "the archive cannot record the Flight servers before the next start: ";
 
     private final IngestNode node;
     private final Target target;
@@ -100,10 +100,10 @@ public final class StorageFollowing extends HandoffFollowing {
         for (Destination to : destinations.endpoints()) {
             if (!destinations.isPresent(to)) {
                 if (wiring.config().isIsolated()) {
-                    throw new IOException("--isolated cannot cut off " + to + ", an endpoint of an earlier"
-                            + " configuration that is still owed batches: add it to handoff.flight.endpoints");
+                    throw new IOException("--isolated cannot cut off " + to + ", a Flight server of an earlier"
+                            + " configuration that still has undelivered batches: add it to handoff.flight.endpoints");
                 }
-                LOG.warning("batches still go to an endpoint that is not configured: endpoint=" + to
+                LOG.warning("batches still go to a Flight server that is not configured: endpoint=" + to
                         + "; if it has gone for good, set another address for it: handoff.flight.endpoints: ["
                         + to.name() + "=grpc://host:port, …]");
             }
@@ -158,7 +158,7 @@ public final class StorageFollowing extends HandoffFollowing {
             try {
                 epochs.add(ask.get());
             } catch (ExecutionException e) {
-                throw new IllegalStateException("an endpoint cannot be asked for an epoch", e.getCause());
+                throw new IllegalStateException("a Flight server cannot be asked for the last start", e.getCause());
             }
         }
         return epochs;

@@ -58,7 +58,7 @@ public final class WalReplay implements BatchSource {
             }
             Optional<Destination> named = owner.among(endpoints.keySet(), owed::isOneOfSeveral);
             if (named.isEmpty() && unnamed.add(owner)) {
-                resend.undelivered("the batches of the node's endpoint " + owner + " are not sent: add --endpoint "
+                resend.undelivered("the batches of the node's Flight server " + owner + " are not sent: add --endpoint "
                         + owner.name() + "=grpc://HOST:PORT");
             }
             return named.map(endpoints::get).map(to -> new Way(to, batch.keep()));

@@ -139,7 +139,7 @@ public final class Catalogue {
     public synchronized void landed(long number, List<LandedBatch> batches) {
         LandedFile landing = pending.get(number);
         if (landing == null || landing.closed()) {
-            throw new IllegalStateException("batches landed in a closed file: " + number);
+            throw new IllegalStateException("batches were written to a closed file: " + number);
         }
         openBatches.addAll(batches);
         countPending(batches);

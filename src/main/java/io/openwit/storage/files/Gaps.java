@@ -165,7 +165,7 @@ public final class Gaps {
         // Counted first, so that a query that does not see the gap sees the count.
         closedCount.incrementAndGet();
         open.remove(name);
-        LOG.log(Level.INFO, "gap closed: note={0}", name);
+        LOG.log(Level.INFO, "missing rows are back: note={0}", name);
         publish();
     }
 

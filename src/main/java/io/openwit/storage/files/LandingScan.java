@@ -91,7 +91,7 @@ final class LandingScan {
             }
         }
         if (magic != FIRST_MAGIC && magic != LandingFile.MAGIC && ((magic ^ FIRST_MAGIC) & MAGIC_LETTERS) == 0) {
-            throw new IOException(path + " is not a landing file of this version");
+            throw new IOException(path + " is not a staging file of this version");
         }
         // A file of version 1 that ends in its header was being created when its process ended.
         boolean isFirstVersion = magic == FIRST_MAGIC || size <= FIRST_HEAD_BYTES;

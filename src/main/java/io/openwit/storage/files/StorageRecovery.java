@@ -130,7 +130,7 @@ final class StorageRecovery {
                             + layout.quarantine());
         }
         if (contents.tornBytes() > 0) {
-            LOG.log(Level.INFO, "landing file truncated: file={0} bytes={1} reason=torn", new Object[] {
+            LOG.log(Level.INFO, "staging file truncated: file={0} bytes={1} reason=torn", new Object[] {
                 file, Long.toString(contents.tornBytes())
             });
         }

@@ -131,7 +131,8 @@ public final class Committer implements Stepper {
         try {
             lake.ledger().noteSetBack(String.valueOf(finding.getMessage()));
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "the other nodes are told later that the lake is set back: {0}", e.getMessage());
+            LOG.log(Level.WARNING, "the other nodes are told later that the lake was restored from an older copy: {0}",
+                    e.getMessage());
         }
     }
 
@@ -184,7 +185,7 @@ public final class Committer implements Stepper {
                 lake.ledger().release(candidate);
             }
         } catch (IOException e) {
-            LOG.log(Level.INFO, "the lease of the committer ends by itself: {0}", e.getMessage());
+            LOG.log(Level.INFO, "the lease for commits ends by itself: {0}", e.getMessage());
         }
     }
 }

@@ -67,20 +67,20 @@ public record TableState(
                     + name + ", but the warehouse has " + hint.get().name());
         }
         if (table.mark() > listed.newest()) {
-            throw new LakeSetBackException("the table " + name + " has publish " + table.mark()
-                    + ", but the ledger ends at " + listed.newest());
+            throw new LakeSetBackException("the table " + name + " has upload " + table.mark()
+                    + ", but Postgres ends at " + listed.newest());
         }
         // A restored ledger gives its numbers a second time. The commits would skip those up to the mark.
         String last = table.iceberg().properties().get(LakeTable.MARK_FILE);
         if (last != null && listed.pruned() < table.mark()
                 && listed.entries().stream().noneMatch(entry -> entry.file().url().name().equals(last))) {
             throw new LakeSetBackException(
-                    "the table " + name + " has another publish " + table.mark() + " than the ledger");
+                    "the table " + name + " has another upload " + table.mark() + " than Postgres");
         }
         // Another committer may have committed and pruned since the table was loaded.
         if (listed.pruned() > table.mark() && listed.pruned() > lake.tables().load(table.signal()).mark()) {
-            throw new LakeSetBackException("the table " + name + " ends at publish " + table.mark()
-                    + ", but has had publish " + listed.pruned());
+            throw new LakeSetBackException("the table " + name + " ends at upload " + table.mark()
+                    + ", but has had upload " + listed.pruned());
         }
     }
 }

@@ -96,7 +96,7 @@ public final class Compaction {
                     disk, drafts.of(file), ParquetSchema.of(signal), sources, ParquetFile.metadata(signal, batches),
                     store::isStopping);
             if (!sources.stream().allMatch(disk::exists)) {
-                throw new IOException("a file has become a gap during the merge");
+                throw new IOException("a file was found damaged or missing during the merge");
             }
             drafts.publish();
             ParquetFile merged = ParquetFile.of(file, partition, footer, batches);

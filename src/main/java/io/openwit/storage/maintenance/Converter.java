@@ -133,7 +133,7 @@ public final class Converter implements Stepper {
         long bytes = files.stream().mapToLong(ParquetFile::bytes).sum();
         store.telemetry.metrics().storageBytesWritten.labelValues("parquet").inc(bytes);
         delete(landing);
-        LOG.log(Level.FINE, "landing file converted: file={0} rows={1} files={2} bytes={3}", new Object[] {
+        LOG.log(Level.FINE, "staging file converted: file={0} rows={1} files={2} bytes={3}", new Object[] {
             landing.file().getFileName(), landing.rows(), files.size(), bytes
         });
     }
@@ -144,7 +144,7 @@ public final class Converter implements Stepper {
         if (fresh.isEmpty()) {
             return landing;
         }
-        fresh.forEach(batch -> LOG.warning("landed batch is damaged: " + damaged.get(batch)));
+        fresh.forEach(batch -> LOG.warning("staged batch is damaged: " + damaged.get(batch)));
         store.known.removeLanded(landing.number(), fresh);
         String finding = damaged.values().iterator().next()
                 + (damaged.size() == 1 ? "" : ", and " + (damaged.size() - 1) + " more (see the log)");

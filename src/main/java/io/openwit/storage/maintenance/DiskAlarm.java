@@ -102,7 +102,7 @@ final class DiskAlarm {
         // With a lake, the disk has only landing files, and retention frees nothing on it.
         boolean hasParquet = reading.storedBytes() > reading.landingBytes;
         return "storage holds " + Amounts.size(reading.storedBytes()) + " "
-                + (hasParquet ? Amounts.largest(reading.parquetBytes) : "in landing files")
+                + (hasParquet ? Amounts.largest(reading.parquetBytes) : "in staging files")
                 + ", and its volume has room for " + Amounts.size(free) + " more"
                 + (Double.isFinite(hours) ? ", which lasts about " + time : "")
                 + "; enlarge the volume"

@@ -146,7 +146,7 @@ public final class LandedService implements ServerCallHandler<byte[], Piece> {
                 return TaskResult.await(task, QueryFailedException.class);
             } catch (IllegalArgumentException e) {
                 // Otherwise `serve` would blame the ticket, and this node would not log its own mistake.
-                throw new IllegalStateException("landed rows cannot be copied", e);
+                throw new IllegalStateException("staged rows cannot be copied", e);
             }
         }
 

@@ -159,7 +159,7 @@ final class PeerAnswers implements AutoCloseable {
                 }
                 return true;
             } catch (SilentException | IllegalArgumentException e) {
-                LOG.warning("a query goes on without the landed rows of " + peer + ": " + e.getMessage());
+                LOG.warning("a query goes on without the staged rows of " + peer + ": " + e.getMessage());
                 return false;
             }
         }
@@ -213,7 +213,7 @@ final class PeerAnswers implements AutoCloseable {
     private static void checkLimit(long amount, long limit, String unit) throws QueryFailedException {
         if (amount > limit) {
             throw new QueryFailedException(Reason.TOO_LARGE, "the other storage nodes have more than " + limit + unit
-                    + " that are not yet in the lake; try again when they have published them");
+                    + " that are not yet in the lake; try again when they have uploaded them");
         }
     }
 }

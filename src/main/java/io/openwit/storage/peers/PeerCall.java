@@ -94,7 +94,7 @@ final class PeerCall implements AutoCloseable {
             return Optional.of(piece);
         }
         if (!(event instanceof Status status)) {
-            throw new SilentException("it is silent for " + silence.toMillis() + " ms");
+            throw new SilentException("it has not responded for " + silence.toMillis() + " ms");
         }
         if (status.isOk()) {
             return Optional.empty();

@@ -78,7 +78,7 @@ public final class LakeConversion implements Conversion {
         this.random = random;
         this.uploaders = uploaders;
         lastPublish = fileOfLastPublish(store).read(lines -> Long.parseLong(lines.get(0)),
-                "this node cannot tell before its next publish whether Postgres was restored").orElse(0L);
+                "this node cannot tell before its next upload whether Postgres was restored").orElse(0L);
         metrics = store.telemetry.metrics().lake;
     }
 

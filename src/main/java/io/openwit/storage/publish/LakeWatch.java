@@ -63,8 +63,8 @@ public final class LakeWatch implements PublishedBatches {
     /// For a storage without a lake.
     public static void warnOfFormerLake(Store store) throws IOException {
         if (store.layout.disk().exists(LakeConversion.fileOfLastPublish(store).path())) {
-            LOG.warning(store.layout.root() + " has published rows in a lake, but lake.warehouse is not set: queries"
-                    + " lack those rows, new rows stay on this disk, and a repeat of a published batch is stored"
+            LOG.warning(store.layout.root() + " has stored rows in a lake, but lake.warehouse is not set: queries"
+                    + " lack those rows, new rows stay on this disk, and a retry of a batch in the lake is stored"
                     + " again");
         }
     }
@@ -101,7 +101,7 @@ public final class LakeWatch implements PublishedBatches {
             store.telemetry.alarms().raise(Alarm.LAKE_SET_BACK, SUBJECT, adviceFor(e));
         } catch (IOException e) {
             // The committer of each node raises the alarm of this outage.
-            LOG.log(Level.FINE, "this node reports to the ledger later: {0}", e.getMessage());
+            LOG.log(Level.FINE, "this node reports to Postgres later: {0}", e.getMessage());
         }
     }
 
@@ -146,7 +146,7 @@ public final class LakeWatch implements PublishedBatches {
         }
         missing.removeAll(claimed(missing));
         if (!missing.isEmpty() && elsewhere.isPresent() && doubtedFor(missing, now).compareTo(elsewhere.get()) <= 0) {
-            throw new IOException("another storage node may have batches that it has not published yet");
+            throw new IOException("another storage node may have batches that it has not uploaded yet");
         }
         return missing;
     }

@@ -433,7 +433,8 @@ public final class Lander implements Stepper, AutoCloseable {
     }
 
     private NotNow refuse(String detail) {
-        telemetry.alarms().raise(Alarm.STORAGE_WRITE_FAILED, detail + "; batches are refused until this succeeds");
+        telemetry.alarms().raise(Alarm.STORAGE_WRITE_FAILED,
+                detail + "; storage accepts no batches until this succeeds");
         return new NotNow(detail);
     }
 

@@ -150,7 +150,7 @@ final class Landings {
                 poisonOnFailure(file::forceHeader);
             }
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "{0} cannot be forced: {1}", new Object[] {file.path(), e.getMessage()});
+            LOG.log(Level.WARNING, "{0} cannot be synced to disk: {1}", new Object[] {file.path(), e.getMessage()});
         }
         return open == null;
     }
@@ -185,7 +185,7 @@ final class Landings {
         } finally {
             store.catalogue.close(number);
         }
-        LOG.log(Level.FINE, "landing file closed: file={0} bytes={1} rows={2} reason={3}", new Object[] {
+        LOG.log(Level.FINE, "staging file closed: file={0} bytes={1} rows={2} reason={3}", new Object[] {
             file.path().getFileName(), file.bytes(), rows, reason
         });
     }

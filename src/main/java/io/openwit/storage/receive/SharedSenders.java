@@ -45,7 +45,7 @@ public final class SharedSenders {
     public SharedSenders(Store store) throws IOException {
         clocks = store.clocks;
         file = new StateFile(store, "others", "others");
-        notices = file.read(SharedSenders::parse, "queries name other endpoints only after a sender has")
+        notices = file.read(SharedSenders::parse, "queries name other Flight servers only after a sender has")
                 .orElseGet(Map::of);
     }
 
@@ -90,7 +90,7 @@ public final class SharedSenders {
         try {
             file.write(lines);
         } catch (IOException e) {
-            LOG.warning("the other endpoints of the senders cannot be recorded: file=" + file.path() + " reason="
+            LOG.warning("the other Flight servers of the senders cannot be recorded: file=" + file.path() + " reason="
                     + FailureText.of(e));
         }
     }

@@ -163,7 +163,7 @@ public final class LandedCopies implements AutoCloseable {
             }
             return true;
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "a copy of landed rows is made again: {0}", FailureText.of(e));
+            LOG.log(Level.WARNING, "a copy of staged rows is made again: {0}", FailureText.of(e));
             return false;
         }
     }

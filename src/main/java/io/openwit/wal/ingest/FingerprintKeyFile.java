@@ -44,7 +44,7 @@ final class FingerprintKeyFile {
             disk.rename(path, directory.resolve(NAME + ".damaged"));
             alarms.raise(
                     Alarm.DEDUP_KEY_DAMAGED,
-                    path + " is damaged and has been replaced: repeats of rows from before this start are not"
+                    path + " is damaged and has been replaced: duplicates of rows from before this start are not"
                             + " recognised");
         }
         FingerprintKey key = new FingerprintKey(random.nextLong(), random.nextLong());

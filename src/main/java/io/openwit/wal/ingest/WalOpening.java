@@ -39,8 +39,8 @@ public final class WalOpening {
     public static IngestNode open(Wiring wiring, IngestConfig config, Disk disk, long epochFloor, Erased erased)
             throws IOException, CommandException, InterruptedException {
         String failed = "the WAL in " + config.walDirectory()
-                + " failed: data that was not forced was not acknowledged; repair the disk and start again";
-        Runnable onPoison = () -> wiring.fatal().accept(failed);
+                + " failed: data that was not synced was not acknowledged; repair the disk and start again";
+        Runnable onPoison = () -> wiring.fatal().accept(failed + "; see docs/recovery.md");
         try {
             Disk walDisk = new LostSectors(disk, config.walDirectory(), wiring.clocks());
             Wal wal = retry(wiring.clocks(), () -> Wal.open(
@@ -55,7 +55,7 @@ public final class WalOpening {
             }
         } catch (IOException e) {
             if (DiskError.isBroken(e)) {
-                throw CommandException.poisoned(failed + ": " + e.getMessage(), e);
+                throw CommandException.poisoned(failed + ": " + e.getMessage() + "; see docs/recovery.md", e);
             }
             throw e;
         }

@@ -227,7 +227,7 @@ final class WriteLoop implements Stepper {
     }
 
     private void refuse(WalFullException cause) {
-        LOG.log(Level.FINE, "group refused: batches={0} {1}", new Object[] {
+        LOG.log(Level.FINE, "batches throttled: batches={0} {1}", new Object[] {
             group.batches().size(), cause.getMessage()
         });
         throttles.noRoom("the WAL is full: " + cause.getMessage(), group.bytes());
@@ -243,7 +243,7 @@ final class WriteLoop implements Stepper {
 
     private void accept(long now) {
         long durable = wal.durable().bytes();
-        Invariant.check(writtenEnd <= durable, "an answer needs %d, but the WAL is forced to %d", writtenEnd, durable);
+        Invariant.check(writtenEnd <= durable, "an answer needs %d, but the WAL is synced to %d", writtenEnd, durable);
         countBatches();
         for (PendingBatch pending : group.batches()) {
             telemetry.metrics().walWriteMillis.observe((now - pending.offeredNanos()) / 1e6);

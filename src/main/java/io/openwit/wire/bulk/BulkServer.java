@@ -60,7 +60,8 @@ public final class BulkServer implements AutoCloseable {
     private static final Status STOPPING = Status.UNAVAILABLE.withDescription("the ingest node is stopping");
     private static final Status REVOKED =
             Status.UNAUTHENTICATED.withDescription("the token of this stream has expired or was removed");
-    private static final AppendResponse NO_ANSWER = new Answer(new Unavailable("the node does not answer questions"));
+    private static final AppendResponse NO_ANSWER =
+            new Answer(new Unavailable("the node does not answer duplicate checks"));
 
     private static final Duration MIN_KEEP_ALIVE = Duration.ofSeconds(5);
     private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
@@ -167,7 +168,7 @@ public final class BulkServer implements AutoCloseable {
             Thread.currentThread().interrupt();
             return NO_ANSWER;
         } catch (ExecutionException e) {
-            throw new IllegalStateException("a question failed instead of ending without an answer", e);
+            throw new IllegalStateException("a duplicate check failed instead of ending without an answer", e);
         }
     }
 

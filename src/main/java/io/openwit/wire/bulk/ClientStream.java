@@ -186,7 +186,7 @@ final class ClientStream extends ClientCall.Listener<AppendResponse> {
                 }
             }
             case Answer(Outcome outcome) -> answered(outcome);
-            case Recognised _ -> giveUp("protocol error: the answer to a question");
+            case Recognised _ -> giveUp("protocol error: the answer to a duplicate check");
         }
         call.request(1);
     }

@@ -150,7 +150,7 @@ final class QuestionStream extends ClientCall.Listener<AppendResponse> implement
     }
 
     private void fail(String why) {
-        LOG.log(Level.WARNING, "stream of questions ended: address={0} {1}", new Object[] {node, why});
+        LOG.log(Level.WARNING, "stream of duplicate checks ended: address={0} {1}", new Object[] {node, why});
         giveUp(why);
     }
 

@@ -55,7 +55,7 @@ public final class BatchLookup {
     public static List<Wanted> parseQuestion(byte[] text) {
         List<String> lines = new String(text, US_ASCII).lines().limit(MAX_BATCHES + 1).toList();
         if (lines.size() > MAX_BATCHES) {
-            throw new IllegalArgumentException("a question can have at most " + MAX_BATCHES + " batches");
+            throw new IllegalArgumentException("a lookup can have at most " + MAX_BATCHES + " batches");
         }
         return lines.stream().map(BatchLookup::parseWanted).toList();
     }

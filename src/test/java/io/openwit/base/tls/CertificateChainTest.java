@@ -84,7 +84,7 @@ class CertificateChainTest {
 
         assertThat(files(own, List.of(own, crossSigned)).ending(now).orElseThrow())
                 .contains("the CA certificate CN=root in its chain, signed by CN=former, has ended at " + yesterday)
-                .doesNotContain("clients refuse it");
+                .doesNotContain("clients reject it");
     }
 
     @Test

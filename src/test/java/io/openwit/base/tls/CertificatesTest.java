@@ -179,7 +179,7 @@ class CertificatesTest {
 
         assertThat(failure(elsewhere)).contains("the server's certificate is not signed by a trusted CA");
         assertThat(failure(trusting(authority))).hasValueSatisfying(
-                words -> assertThat(words).startsWith("the server refuses this client's certificate, or asks for one"));
+                words -> assertThat(words).startsWith("the server rejects this client's certificate, or asks for one"));
         door.close();
 
         open(certificates.server(

@@ -100,7 +100,7 @@ class RefusedHandshakesTest {
         assertThat(refusal(door, protocol, ended.trusting(authority)))
                 .startsWith("the client's certificate has ended (NotAfter: ");
         assertThat(refusal(door, protocol, stranger.trusting(unknown)))
-                .startsWith("the client does not accept the certificate or the TLS of this door (")
+                .startsWith("the client does not accept the certificate or the TLS of this port (")
                 .endsWith("certificate_unknown)");
     }
 

@@ -12,6 +12,6 @@ class TlsFailureTest {
                 new SSLProtocolException("Unexpected plaintext alert received: Level: fatal; Alert: unknown_ca");
 
         assertThat(TlsFailure.wordsOfDoor(failure).orElseThrow())
-                .startsWith("the client does not accept the certificate or the TLS of this door");
+                .startsWith("the client does not accept the certificate or the TLS of this port");
     }
 }

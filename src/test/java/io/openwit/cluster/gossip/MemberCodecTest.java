@@ -91,7 +91,7 @@ class MemberCodecTest {
             try {
                 MemberCodec.decode(ByteBuffer.wrap(damaged));
             } catch (ProtocolException e) {
-                assertThat(e).hasMessageStartingWith("not a member");
+                assertThat(e).hasMessageStartingWith("not a valid description of a node");
             }
         }
         assertThatThrownBy(() -> MemberCodec.decode(ByteBuffer.allocate(MemberCodec.MAX_BYTES + 1)))

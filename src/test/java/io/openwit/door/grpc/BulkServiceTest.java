@@ -124,7 +124,7 @@ class BulkServiceTest {
         assertThat(exporter.answer().text()).isEqualTo("the token is not allowed to send traces");
         assertThat(exporter.answer().text()).startsWith("the field signal must be SIGNAL_LOGS, ");
         assertThat(exporter.answer().text()).startsWith("the request cannot be read: ");
-        assertThat(exporter.answer().text()).startsWith("sealed batches go to the port of an ingest node");
+        assertThat(exporter.answer().text()).startsWith("a gateway's batches go to the port of an ingest node");
         assertThat(exporter.answer().kind()).isEqualTo(ACCEPTED);
         assertThat(behind.refused("bulk", "forbidden")).isEqualTo(1);
         assertThat(behind.telemetry.audit().take()).anyMatch(line -> line.contains("not allowed to send traces"));

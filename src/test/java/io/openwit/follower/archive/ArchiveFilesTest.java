@@ -375,7 +375,7 @@ class ArchiveFilesTest {
             storage.react((id, answers) -> hold.await());
             assertThatThrownBy(() -> restore(storage, ArchiveSelection.ALL, PER_BATCH))
                     .isInstanceOf(IOException.class)
-                    .hasMessageContaining("has been silent for")
+                    .hasMessageContaining("has not responded for")
                     .hasMessageContaining("1 batches unanswered");
             hold.countDown();
         }

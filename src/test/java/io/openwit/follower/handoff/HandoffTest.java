@@ -340,7 +340,7 @@ class HandoffTest {
 
         await().atMost(60, SECONDS).untilAsserted(() -> assertThat(
                 telemetry.alarms().standing().getOrDefault("storage-unreachable", ""))
-                .contains("silent for 300 ms")
+                .contains("not responded for 300 ms")
                 .contains("grpc://127.0.0.1:" + storage.port()));
         storage.react((id, answers) -> answers.answer(id));
         awaitStored();

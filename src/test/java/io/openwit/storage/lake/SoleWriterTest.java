@@ -107,7 +107,7 @@ class SoleWriterTest {
 
         assertThat(moved.above(Signal.LOGS, 0, 1).entries()).isEmpty();
         assertThatThrownBy(new PostgresLedger(first.database, "elsewhere")::prepare)
-                .hasMessageContaining("has the ledger of");
+                .hasMessageContaining("has the state of");
     }
 
     private void run(TestLake installation) {

@@ -92,7 +92,7 @@ public final class ArchiveFollowing implements Following {
         try {
             Archive.leaveMissed(directory, wal.followers(), disk, wiring.clocks());
         } catch (IOException e) {
-            LOG.warning("the batches that the archive missed while it was off cannot be recorded as a gap: "
+            LOG.warning("the batches that the archive missed while it was off cannot be recorded as skipped: "
                     + FailureText.of(e));
         }
         follower = wal.follower(Archive.NAME, true);

@@ -105,7 +105,7 @@ public final class EpochNotice implements Runnable {
     /// Whether another try may succeed. Any other failure comes from an endpoint that does not know the action.
     private static boolean isTransient(Status status) {
         if (!status.isOk()) {
-            LOG.log(Level.FINE, "an endpoint was not told the epoch: {0}", FlightConnection.words(status));
+            LOG.log(Level.FINE, "a Flight server was not told of this start: {0}", FlightConnection.words(status));
         }
         return switch (status.getCode()) {
             case UNAVAILABLE, DEADLINE_EXCEEDED, UNAUTHENTICATED, PERMISSION_DENIED -> true;

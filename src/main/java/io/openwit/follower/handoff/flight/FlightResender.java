@@ -149,7 +149,7 @@ public final class FlightResender implements Resender {
             long quietSince = since - heardAtNanos > 0 ? since : heardAtNanos;
             long silent = clocks.monotonicNanos() - (inFlightBytes == 0 ? quietSince : heardAtNanos);
             if (silent > config.answerTimeout().toNanos() && !isCommitting()) {
-                throw new IOException(endpoint + " has been silent for " + silent / 1_000_000 + " ms, with "
+                throw new IOException(endpoint + " has not responded for " + silent / 1_000_000 + " ms, with "
                         + inFlight() + " batches unanswered");
             }
             wakeup.await(LOOK_NANOS);
@@ -189,7 +189,7 @@ public final class FlightResender implements Resender {
         } catch (IOException e) {
             throw new IOException(
                     endpoint + ": " + e.getMessage()
-                            + "; for endpoints without answers say --acknowledge per_stream",
+                            + "; for servers without answers say --acknowledge per_stream",
                     e);
         }
     }
@@ -204,12 +204,12 @@ public final class FlightResender implements Resender {
                     + " batches unanswered: " + FlightConnection.words(status));
         }
         if (unanswered.isEmpty()) {
-            throw new IOException(endpoint + " refuses the stream: " + FlightConnection.words(status));
+            throw new IOException(endpoint + " rejects the stream: " + FlightConnection.words(status));
         }
         unanswered.forEach(batch -> inFlightBytes -= batch.bytes);
         if (unanswered.size() == 1) {
             KeptBatch kept = unanswered.getFirst().kept;
-            String why = endpoint + " refuses batch " + kept.id() + ": " + FlightConnection.words(status);
+            String why = endpoint + " rejects batch " + kept.id() + ": " + FlightConnection.words(status);
             refusedRows += kept.rows();
             unanswered.getFirst().listener.answered(
                     new Answer.Refused(kept, endpoint, why, false, new BitSet(), kept.allRows()));

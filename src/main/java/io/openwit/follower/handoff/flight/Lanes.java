@@ -240,7 +240,7 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
                 telemetry.alarms().raise(Alarm.STORAGE_SLOW, endpoint, endpoint + " has not ended a stream for "
                         + silent / 1_000_000_000 + " s, though its connection is alive. " + stream.inFlight().size()
                         + " batches wait for that, the first " + stream.inFlight().getFirst().id
-                        + "; if the endpoint hangs, restart it");
+                        + "; if the server hangs, restart it");
             }
             return isSlow;
         }
@@ -252,7 +252,7 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
                 stream.cancel("the stream was ended and its end was not answered");
                 stream.lane.closed(stream);
             } else {
-                breakOff(stream, now, "it has been silent for " + limit.toMillis() + " ms"
+                breakOff(stream, now, "it has not responded for " + limit.toMillis() + " ms"
                         + (stream.sent() > 0 ? noAnswers() : ""));
             }
         }
@@ -260,7 +260,7 @@ final class Lanes implements Iterable<Lane>, AutoCloseable {
     }
 
     private String noAnswers() {
-        return "; for endpoints without answers set " + keys + ".acknowledge: per_stream";
+        return "; for servers without answers set " + keys + ".acknowledge: per_stream";
     }
 
     private void breakOff(BatchStream stream, long now, String why) {

@@ -216,7 +216,7 @@ final class Refusals {
         delivery.history.finalRefusal = null;
         lane.awaitUntil(delivery, now + pause);
         stuck.add(delivery.id);
-        raise(recipient + " refuses batch " + delivery.id + ": " + why + "; it stays in the WAL and is sent again, "
+        raise(recipient + " rejects batch " + delivery.id + ": " + why + "; it stays in the WAL and is sent again, "
                 + whyNot);
     }
 
@@ -235,7 +235,7 @@ final class Refusals {
         String others = blocker.isEmpty()
                 ? "Others are delivered until the WAL is full, or " + maxBatches + " batches wait behind the oldest"
                 : "Delivery has stopped: " + maxBatches + " batches wait behind " + blocker
-                        + ". Repair the endpoint, or make room for dead letters (`openwit deadletter redrive`,"
+                        + ". Repair the server, or make room for dead letters (`openwit deadletter redrive`,"
                         + " deadletter.max_bytes) and run `openwit deadletter set-aside " + blocker + "`";
         String count = ". Batches that wait like this: " + stuck.size() + ". ";
         backlog.telemetry.alarms().raise(Alarm.BATCH_REFUSED, recipient.subject(), what + count + others);

@@ -71,7 +71,7 @@ final class StreamFailures {
                     delivery.history.finalRefusal = why;
                     lane.await(delivery);
                 } else {
-                    refusals.postpone(lane, delivery, why, "until the endpoint has refused it "
+                    refusals.postpone(lane, delivery, why, "until the server has rejected it "
                             + Refusals.MAX_REFUSALS + " times and has taken another batch", now);
                 }
             }

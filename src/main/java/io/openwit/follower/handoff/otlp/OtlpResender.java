@@ -293,7 +293,7 @@ public final class OtlpResender implements Resender {
             refusedRows += refused;
             if (refused > 0) {
                 isRejection = false;
-                refusal = endpoint + " refuses " + refused + " rows of batch " + id + ": " + why;
+                refusal = endpoint + " rejects " + refused + " rows of batch " + id + ": " + why;
             }
             finished.add(this);
         }

@@ -213,7 +213,7 @@ public final class OtlpWire implements HandoffWire {
         postponed.add(delivery);
         refusedBatches += delivery.isRefused ? 0 : 1;
         delivery.isRefused = true;
-        telemetry.alarms().raise(Alarm.BATCH_REFUSED, recipient.subject(), recipient + " refuses rows of batch "
+        telemetry.alarms().raise(Alarm.BATCH_REFUSED, recipient.subject(), recipient + " rejects rows of batch "
                 + delivery.id + ": " + refusal.why + "; they stay in the WAL and are sent again, " + whyNot
                 + ". Batches that wait like this: " + refusedBatches);
     }

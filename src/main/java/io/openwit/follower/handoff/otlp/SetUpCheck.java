@@ -39,7 +39,7 @@ final class SetUpCheck {
     Reply judge(Reply.Invalid refusal, Reply toEmptyRequest, long now) {
         if (toEmptyRequest instanceof Reply.Invalid other && isSame(refusal, other)) {
             failures = 0;
-            return new Reply.Failed(refusal.why() + "; a request without rows is refused too, so check endpoint,"
+            return new Reply.Failed(refusal.why() + "; a request without rows is rejected too, so check endpoint,"
                     + " headers and the backend's settings", Optional.empty(), false);
         }
         failures = toEmptyRequest instanceof Reply.Failed ? Math.min(failures + 1, MAX_FAILURES) : 0;

@@ -70,7 +70,7 @@ public final class PostgresLedger implements Ledger {
             return Sql.of(connection, "select name from openwit_lake").value(String.class).orElse("no lake");
         });
         if (!found.equals(name)) {
-            throw new MetastoreConfigException("Postgres at " + database.shown() + " has the ledger of " + found
+            throw new MetastoreConfigException("Postgres at " + database.shown() + " has the state of " + found
                     + ", not of " + name + ": correct lake.warehouse and lake.namespace, or use another database");
         }
         isPrepared = true;
@@ -124,7 +124,7 @@ public final class PostgresLedger implements Ledger {
                 update openwit_lake set set_back = ?
                 where set_back is null
                   and ? > greatest(repaired, (select number from openwit_lake_publishers where node = ?))""",
-                "the ledger lacks publish " + previous + " of " + node, previous, node.toString()).update();
+                "Postgres lacks upload " + previous + " of " + node, previous, node.toString()).update();
         return setBack(connection);
     }
 

@@ -133,7 +133,7 @@ public final class LakeRepair {
                 return repair(finding, registered);
             }
             long files = new TableClaims(lake.objects(), repair, column, threads).rebuild(table.fence(repair.number()));
-            LOG.info("claims rebuilt: table=" + signal.label() + " files=" + files);
+            LOG.info("list of batches rebuilt: table=" + signal.label() + " files=" + files);
             tableFiles += files;
         }
         long keptFiles = decideFiles(repair);
@@ -166,7 +166,7 @@ public final class LakeRepair {
                         .ifPresent(batches -> batches.names().ids().forEach(names::add));
             }
         } catch (DamagedFileException e) {
-            LOG.log(Level.WARNING, "a published file is left out: {0}", e.getMessage());
+            LOG.log(Level.WARNING, "an uploaded file is left out: {0}", e.getMessage());
         }
         return names;
     }

@@ -120,7 +120,7 @@ final class LostPublishes {
                 count(batches.get().oldestRow().filter(object.modified()::isAfter).orElse(object.modified()));
             }
         } catch (DamagedFileException e) {
-            LOG.log(Level.WARNING, "a damaged file counts as a lost publish: {0}", e.getMessage());
+            LOG.log(Level.WARNING, "a damaged file counts as a lost upload: {0}", e.getMessage());
             count(object.modified());
         } catch (NoSuchFileException _) {
             LOG.log(Level.FINE, "an orphan was deleted meanwhile: {0}", object.url());

@@ -109,7 +109,7 @@ public final class LakeScan {
                 }
             }
         }
-        throw new LakeSetBackException("a table lacks files that the ledger does not list any more; see alarm "
+        throw new LakeSetBackException("a table lacks files that Postgres does not list any more; see alarm "
                 + Alarm.LAKE_SET_BACK);
     }
 

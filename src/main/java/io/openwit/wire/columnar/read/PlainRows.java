@@ -21,7 +21,7 @@ public final class PlainRows {
         try {
             SealedMessages.of(rows).forEach(this::copy);
         } catch (ArithmeticException | IllegalArgumentException | IndexOutOfBoundsException e) {
-            throw new MalformedBatchException("sealed rows cannot be decompressed: " + e.getMessage(), e);
+            throw new MalformedBatchException("encoded rows cannot be decompressed: " + e.getMessage(), e);
         }
         return out.finish(0);
     }

@@ -27,7 +27,7 @@ public final class RowFilter {
             throw new IllegalArgumentException("there are no rows to keep");
         }
         if (rowsToKeep.length() > opened.rows()) {
-            throw new MalformedBatchException("sealed rows have " + opened.rows()
+            throw new MalformedBatchException("encoded rows have " + opened.rows()
                     + " rows, but the header refers to row " + (rowsToKeep.length() - 1));
         }
         sealer.begin();

@@ -118,12 +118,12 @@ public final class SealedMessages implements Iterable<SealedMessages.Message> {
                 throw new MalformedBatchException(in.remaining() + " bytes follow the record batch");
             }
             if (messages.size() > MAX_DICTIONARIES) {
-                throw new MalformedBatchException("sealed rows have more than " + MAX_DICTIONARIES + " dictionaries");
+                throw new MalformedBatchException("encoded rows have more than " + MAX_DICTIONARIES + " dictionaries");
             }
             messages.add(read(in));
         }
         if (messages.isEmpty() || messages.getLast().kind() != Kind.RECORD) {
-            throw new MalformedBatchException("sealed rows of " + in.limit() + " bytes end without a record batch");
+            throw new MalformedBatchException("encoded rows of " + in.limit() + " bytes end without a record batch");
         }
         return new SealedMessages(List.copyOf(messages));
     }
@@ -159,7 +159,8 @@ public final class SealedMessages implements Iterable<SealedMessages.Message> {
             throws MalformedBatchException {
         RecordBatch batch = IpcCheck.recordBatch(message);
         if (batch == null) {
-            throw new MalformedBatchException("sealed rows have a message of the unknown kind " + message.headerType());
+            throw new MalformedBatchException(
+                    "encoded rows have a message of the unknown kind " + message.headerType());
         }
         Kind kind = message.headerType() == MessageHeader.RecordBatch ? Kind.RECORD : Kind.DICTIONARY;
         long id = -1;
@@ -167,7 +168,7 @@ public final class SealedMessages implements Iterable<SealedMessages.Message> {
             id = dictionary.id();
             if (dictionary.isDelta()) {
                 throw new MalformedBatchException(
-                        "a message has a part of dictionary " + id + ": sealed rows must have it as a whole");
+                        "a message has a part of dictionary " + id + ": encoded rows must have it as a whole");
             }
         }
         int codec = batch.compression() instanceof BodyCompression compression ? compression.codec() : NO_CODEC;

@@ -61,7 +61,7 @@ public final class OtlpWriter {
     public int write(BitSet wanted, int maxBytes, ByteSink target) throws MalformedBatchException {
         if (wanted.length() > rowCount) {
             throw new MalformedBatchException(
-                    "sealed rows have " + rowCount + " rows, but the header refers to row " + (wanted.length() - 1));
+                    "encoded rows have " + rowCount + " rows, but the header refers to row " + (wanted.length() - 1));
         }
         return write(wanted::nextSetBit, maxBytes, target);
     }

@@ -183,7 +183,7 @@ class RequestWriterTest {
 
         assertThatThrownBy(() -> writer.append(rows, wanted, NO_LIMIT))
                 .isInstanceOf(MalformedBatchException.class)
-                .hasMessage("sealed rows have 1 rows, but the header refers to row 1");
+                .hasMessage("encoded rows have 1 rows, but the header refers to row 1");
     }
 
     @ParameterizedTest

@@ -83,7 +83,7 @@ class RepairTest {
 
         restore(backup);
 
-        assertThat(alarmsAfterRound(first).get("lake-set-back")).contains("lacks publish 4 of s1");
+        assertThat(alarmsAfterRound(first).get("lake-set-back")).contains("lacks upload 4 of s1");
         assertThat(alarmsAfterRound(second)).containsKey("lake-set-back");
         LakeRepair.Result result = repair(lake.lake);
         assertThat(result.changes().orElseThrow().registered()).containsExactly(Signal.LOGS);
@@ -185,7 +185,7 @@ class RepairTest {
         publish(second, 2);
 
         assertThatThrownBy(lake::commit).isInstanceOf(LakeSetBackException.class)
-                .hasMessageContaining("another publish");
+                .hasMessageContaining("another upload");
         assertThat(repair(lake.lake).restoreFrom()).isEmpty();
         assertThat(rows()).isEqualTo(4 * ROWS);
     }

@@ -60,7 +60,7 @@ record AnswerBody(String type, ByteString bytes) {
         }) {
             return new AnswerBody(type, ByteString.copyFrom(in.readNBytes(MAX_BYTES)));
         } catch (IOException e) {
-            String why = Objects.requireNonNullElse(e.getMessage(), "it is cut");
+            String why = Objects.requireNonNullElse(e.getMessage(), "it is truncated");
             return new AnswerBody("", ByteString.copyFromUtf8("a body in " + encoding + " cannot be unpacked: " + why));
         }
     }

@@ -140,7 +140,7 @@ final class HttpCall extends SimpleChannelInboundHandler<HttpObject> {
         }
         Reply refusal = replyTo(answer);
         if (refusal instanceof Reply.Invalid) {
-            refusal = replies.ofBareStatus(answer.status().code(), "the answer is cut", retryAfter);
+            refusal = replies.ofBareStatus(answer.status().code(), "the answer is truncated", retryAfter);
         }
         end(refusal, false);
     }

@@ -132,7 +132,7 @@ class HttpTransportTest {
         assertThat(replyTo("br", new byte[0])).isEqualTo(TAKEN);
         assertThat(failed(replyTo("gzip", gzip("<html><title>Login".getBytes(UTF_8)))).why()).contains("page: Login");
         assertThat(failed(replyTo("br", partial)).why()).contains("a body in br cannot be unpacked");
-        assertThat(failed(replyTo("gzip", Arrays.copyOf(packed, packed.length - 3))).why()).contains("it is cut");
+        assertThat(failed(replyTo("gzip", Arrays.copyOf(packed, packed.length - 3))).why()).contains("it is truncated");
         assertThat(failed(replyTo("zstd", Arrays.copyOf(Zstd.compress(partial), 12))).why()).contains("unpacked");
         assertThat(failed(replyTo("gzip", gzip(" ".repeat(2 * AnswerBody.MAX_BYTES).getBytes(UTF_8)))).why())
                 .contains("without an OTLP answer");
