@@ -1,4 +1,4 @@
-# One node, and an OpenTelemetry Collector that sends to it. See docs/start.md#docker-compose.
+# One node, and an OpenTelemetry Collector that sends to it. See docs/install.md#docker-compose.
 name: openwit
 
 services:

@@ -1,5 +1,5 @@
 # The configuration in the image. Mount your own file in its place, or set keys by variables such as
-# OPENWIT_SECURITY__AUTHENTICATION__ENABLED. Other machines can reach these doors, so the node starts only with
+# OPENWIT_SECURITY__AUTHENTICATION__ENABLED. Other machines can reach these ports, so the node starts only with
 # security.authentication or with security.allow_unauthenticated.
 node:
   data_dir: /var/lib/openwit/data

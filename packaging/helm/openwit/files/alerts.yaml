@@ -3,7 +3,7 @@
 # Replace the base of the links by the address at which you serve the manual:
 #   sed 's|https://docs.openwit.example|https://git.example.com/openwit/blob/main/docs|' alerts.yaml
 #
-# critical: rows are lost or refused, or soon will be. warning: the cause can wait for working hours.
+# critical: rows are lost or throttled, or soon will be. warning: the cause can wait for working hours.
 # `for` hides short events, and `keep_firing_for` keeps a value near its threshold from flapping.
 groups:
   - name: openwit
@@ -28,7 +28,7 @@ groups:
             or openwit_alarm{alarm=~"kafka-dead-letters-full|kafka-partition-stopped|kafka-partition-unreadable"}
             or openwit_alarm{alarm=~"kafka-records-lost|kafka-unreachable|lake-file-damaged"}
             or openwit_alarm{alarm=~"lake-set-back|no-free-ingest-node|node-replaced"}
-            or openwit_alarm{alarm=~"output-rows-lost|postgres-refuses-node|stale-sender"}
+            or openwit_alarm{alarm=~"output-rows-lost|postgres-throttles-node|stale-sender"}
             or openwit_alarm{alarm=~"storage-batch-damaged|storage-batch-quarantined|storage-disk-failed"}
             or openwit_alarm{alarm=~"storage-landing-damaged|storage-parquet-damaged|storage-rows-lost"}
             or openwit_alarm{alarm=~"storage-set-back|wal-copy-damaged|wal-copy-failing"}
@@ -45,7 +45,7 @@ groups:
           runbook_url: https://docs.openwit.example/monitoring.md#openwitdataatrisk
 
       - alert: OpenWitWalFilling
-        # If several tenants send, the largest is refused when the WAL is about half full.
+        # If several tenants send, the largest is throttled when the WAL is about half full.
         expr: openwit_wal_bytes{state="used"} / ignoring (state) openwit_wal_bytes{state="limit"} > 0.4
         for: 5m
         keep_firing_for: 10m
@@ -55,7 +55,7 @@ groups:
           runbook_url: https://docs.openwit.example/monitoring.md#openwitwalfilling
 
       - alert: OpenWitClientsRefused
-        # The WAL refuses rows, and the gateway refuses requests before it knows their rows.
+        # The WAL throttles rows, and the gateway throttles requests before it knows their rows.
         expr: |
           sum by (job, instance) (rate(openwit_rows_refused_total[5m]))
             / sum by (job, instance) (rate(openwit_rows_received_total[5m])) > 0.05

@@ -28,7 +28,7 @@
 
 {{- $hasHandoff := or (.Values.config).handoff (.Values.roles.ingest.config).handoff }}
 {{- if and $isCluster .Values.roles.ingest.replicas (not .Values.roles.storage.replicas) (not $hasHandoff) }}
-{{- $missing = append $missing "roles.ingest.config.handoff: without a storage pod, the rows need another endpoint" }}
+{{- $missing = append $missing "roles.ingest.config.handoff: without a storage pod, the rows need another Flight server" }}
 {{- end }}
 
 {{- if and $isCluster (gt (int .Values.roles.storage.replicas) 1) (not (.Values.lake).warehouse) }}

@@ -26,7 +26,7 @@ export function openBacklog(root, _parameters, visit) {
   const {has, viewer, wal} = visit.flow;
   show(
     root,
-    heading('Backlog and cluster', 'What each follower has still to do, and which nodes take rows.'),
+    heading('Backlog and cluster', 'What each WAL reader still has to do, and which nodes take rows.'),
     own,
     wal && panel('Rows that wait', plot),
     others,
@@ -114,7 +114,7 @@ function ruler({node, wal, followers, as_of: asOf}) {
     asOf && h('p.muted', `As Postgres knew it at ${format.time(asOf)}.`),
     table(
       [
-        ['Follower', each => [followerTitle(each), each.target && h('small', each.target)]],
+        ['WAL reader', each => [followerTitle(each), each.target && h('small', each.target)]],
         ['State', outlook],
         [h('span.ends', h('span', 'oldest row'), h('span', 'newest')), progress, 'ruler'],
         ['Rows', each => format.count(each.lag_rows), 'number'],
@@ -157,7 +157,7 @@ function cluster({members, leader}, order) {
     );
   };
   return panel(
-    'Members',
+    'Nodes',
     table(
       [
         ['Node', each => [each.node, ' ', each.node === leader && badge('leader')]],

@@ -6,13 +6,13 @@ import {bar} from './parts.js';
 import {link} from './route.js';
 
 const DOORS = {grpc: 'OTLP/gRPC', http: 'OTLP/HTTP', bulk: 'Arrow', kafka: 'Kafka'};
-const FOLLOWERS = {copy: 'Copy of the WAL', handoff: 'Handoff', archive: 'Archive', metastore: 'Metastore'};
+const FOLLOWERS = {copy: 'Copy of the WAL', handoff: 'Delivery', archive: 'Archive', metastore: 'Postgres'};
 
 /** A follower with a younger backlog only waits for its next round. */
 export const BEHIND_SECONDS = 2;
 
 export const followerTitle = ({name}) =>
-  FOLLOWERS[name] ?? name.replace(/^output:/, 'Output ').replace(/^handoff\./, 'Handoff ');
+  FOLLOWERS[name] ?? name.replace(/^output:/, 'Output ').replace(/^handoff\./, 'Delivery to ');
 
 export class Diagram {
   #curves = svg('svg.curves', {'aria-hidden': 'true'});
@@ -91,7 +91,7 @@ function followerStage(follower) {
 function columnsOf({doors, rates, gateway, wal, followers, storage}) {
   return [
     [
-      'Doors',
+      'Sources',
       doors.map(door => ({
         id: `door:${door.name}`,
         title: DOORS[door.name] ?? door.name,
@@ -132,7 +132,7 @@ function columnsOf({doors, rates, gateway, wal, followers, storage}) {
           ]
         : [],
     ],
-    ['Follow', followers.filter(follower => !isCopy(follower)).map(followerStage)],
+    ['WAL readers', followers.filter(follower => !isCopy(follower)).map(followerStage)],
     [
       'Store',
       storage

@@ -30,7 +30,7 @@ const STATES = {
   HANDED_OFF: ['sent', 'warn'],
   STORED: ['stored', 'ok'],
   FAILED: ['dead letter', 'bad'],
-  SKIPPED: ['in a gap', 'bad'],
+  SKIPPED: ['skipped', 'bad'],
 };
 
 const stateBadge = state => badge(...(STATES[state] ?? [state.toLowerCase().replaceAll('_', ' ')]));
@@ -128,10 +128,10 @@ function steps({times, state, archived_at: archived}) {
     h(`li.${isDone ? 'done' : ''}`, h('b', title), h('small', at ? format.time(at) : isDone ? 'yes' : 'not yet'));
   return h(
     'ol.steps',
-    step('Arrived and forced', times.WAL_WRITTEN, true),
+    step('Arrived and synced', times.WAL_WRITTEN, true),
     step('Sent', times.HANDED_OFF, state !== 'WAL_WRITTEN'),
     state === 'FAILED'
-      ? h('li.failed', h('b', 'Refused'), h('small', format.time(times.FAILED)))
+      ? h('li.failed', h('b', 'Rejected'), h('small', format.time(times.FAILED)))
       : step('Stored', times.STORED, state === 'STORED'),
     step('Archived', archived),
   );

@@ -11,12 +11,14 @@ import {link} from './route.js';
 const HISTORY_MILLIS = 5000;
 
 const TERMS = [
-  {key: 'accepted', color: 'accepted', meaning: 'forced to the WAL', href: link('tail')},
+  {key: 'accepted', color: 'accepted', meaning: 'synced to the WAL', href: link('tail')},
   {key: 'duplicate', color: 'duplicate', meaning: 'already in the WAL', href: link('tenants', {by: 'duplicate'})},
   {key: 'rejected', color: 'rejected', meaning: 'for their content', href: link('rejects')},
   {key: 'refused', color: 'refused', meaning: 'the client may retry', href: link('tenants', {by: 'refused'})},
   {key: 'in_flight', color: 'in-flight', meaning: 'not answered yet', href: link('backlog')},
 ];
+
+const wordFor = key => (key === 'refused' ? 'throttled' : key.replace('_', ' '));
 
 export function openFlow(root, _parameters, visit) {
   const [top, balance, plot, note] = [h('.stack'), h(''), h('.chart'), h('')];
@@ -41,7 +43,7 @@ export function openFlow(root, _parameters, visit) {
     chart.draw(
       history.time,
       TERMS.filter(({key}) => key === 'accepted' || history[key]?.some(rate => rate > 0)).map(({key, color}) => ({
-        label: key,
+        label: wordFor(key),
         color,
         values: history[key],
       })),
@@ -102,7 +104,7 @@ function equation(balance) {
       {href, 'data-term': key},
       h('span.sign', sign),
       h(`i.dot.${color}`),
-      h('span', key.replace('_', ' ')),
+      h('span', wordFor(key)),
       h('small', meaning),
       h('b', format.count(balance[key])),
     );

@@ -12,7 +12,7 @@ export function openRejects(root, {letter}, visit) {
   const [list, outcome, trial] = [h('', h('p.muted', 'Looking …')), h('', {role: 'status'}), h('.stack')];
   show(
     root,
-    heading('Rejects', 'Rows that were refused for their content are kept, and can be sent again.'),
+    heading('Rejects', 'Rows that were rejected for their content are kept, and can be sent again.'),
     outcome,
     list,
     trial,
@@ -30,12 +30,12 @@ export function openRejects(root, {letter}, visit) {
         : panel(
             null,
             groupTable(groups, visit.flow.viewer.operator && redrive),
-            !complete && h('p.muted', 'The node has more letters than these groups show.'),
+            !complete && h('p.muted', 'The node has more dead letters than these groups show.'),
           ),
     );
   };
   const redrive = group => {
-    const letters = `${format.plural(group.ids.length, 'letter')} of tenant ${group.tenant ?? 'unknown'}`;
+    const letters = `${format.plural(group.ids.length, 'dead letter')} of tenant ${group.tenant ?? 'unknown'}`;
     if (confirm(`Send ${letters} again, with the rules that the node has now?\n\n${group.reason}`)) {
       patch(outcome, h('p.note', 'Sending …'));
       visit.attempt(
@@ -69,7 +69,7 @@ function groupTable(groups, redrive) {
       ['Tenant', group => tenantLink(group.tenant)],
       ['From', group => [group.source, group.signal].filter(Boolean).join(', ')],
       ['Newest', group => format.time(group.newest)],
-      ['Letters', group => format.count(group.letters), 'number'],
+      ['Dead letters', group => format.count(group.letters), 'number'],
       ['Rows', group => format.count(group.rows), 'number'],
       ['Actions', actions, 'number'],
     ],
@@ -81,7 +81,7 @@ function groupTable(groups, redrive) {
 function redriven({stored, refused, reasons}) {
   return h(
     `.note.${refused ? 'warn' : 'ok'}`,
-    `${format.plural(stored, 'letter')} accepted, ${format.count(refused)} refused again.`,
+    `${format.plural(stored, 'dead letter')} accepted, ${format.count(refused)} failed again.`,
     [...new Set(reasons)].slice(0, 3).map(reason => h('p', reason)),
   );
 }
@@ -90,7 +90,7 @@ async function openTrial(root, letter, visit) {
   const example = await api.get('deadletters/example', {letter}, visit.signal);
   const mayTry = example.can_try && visit.flow.viewer.operator;
   const sent = panel(
-    ['Letter ', h('span.id', letter)],
+    ['Dead letter ', h('span.id', letter)],
     h('p.note.bad', example.reason),
     example.rows.map((row, index) => rowLine(row, {isOpen: index === 0})),
     example.text && h('pre', {tabindex: 0}, example.text),

@@ -104,7 +104,7 @@ function senders(tenants, order, chosen) {
         ],
         [sorting('Rejected', 'rejected'), each => [format.count(each.rejected), reasons(each.rejected_rows)], 'number'],
         [
-          sorting('Refused', 'refused'),
+          sorting('Throttled', 'refused'),
           each => [
             format.count(each.refused),
             Object.entries(each.refused_requests).map(([why, requests]) =>

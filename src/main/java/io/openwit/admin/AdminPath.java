@@ -45,16 +45,16 @@ public enum AdminPath {
             "The body is the statement. `format`: `json` (the default, an array of objects), `csv`, `spreadsheet`"
                     + " or `table`.",
             "200 with the rows; the header `X-OpenWit-Warning` has a warning about them, if there is one. 400 for"
-                    + " invalid SQL. 403 for a statement that is not allowed. 404 on a node without storage. 413 if"
-                    + " the statement or the answer is too large, or takes too long. 500 if storage fails or lacks"
-                    + " rows. 503 if too many queries run. If a query fails after its answer has begun, the"
-                    + " connection is cut."),
+                    + " invalid SQL. 403 for a statement that is not allowed. 404 on a node without storage. 413 if the"
+                    + " statement or the answer is too large, or takes too long. 500 if storage fails or lacks rows."
+                    + " 503 if too many queries run. If a query fails after its answer has begun, the connection is"
+                    + " closed."),
     FLOW(
             "GET", "/api/flow",
-            "The stages of this node with their rates, the balance of rows, the bottleneck and the alarms.",
+            "The stages of this node with their rates, the row counts, the bottleneck and the alarms.",
             Access.OWNER,
             "",
-            "200 with the figures. A tenant gets only its own balance and rates."),
+            "200 with the figures. A tenant gets only its own row counts and rates."),
     FLOW_HISTORY(
             "GET", "/api/flow/history",
             "The rates and the backlog of the last hour.",
@@ -79,8 +79,8 @@ public enum AdminPath {
             Access.OWNER,
             "All optional: `after`, the `cursor` of the previous answer; `tenant`; `signal`; `service`, in which `*`"
                     + " stands for any text; `grep`, plain text in any case; `limit`: 100 by default, at most 1,000."
-                    + " With `every=true`, rows beyond the limit wait for the next call instead of being skipped."
-                    + " With `whole=true`, a row's texts are cut at 1 MiB instead of 8 KiB.",
+                    + " With `every=true`, rows beyond the limit wait for the next call instead of being skipped. With"
+                    + " `whole=true`, a row's texts are truncated at 1 MiB instead of 8 KiB.",
             "200 with `cursor`, `rows`, `more` if rows wait, `skipped_rows`, and `skipped_uncounted` if that count may"
                     + " be too low. 400 for a malformed parameter or another's tenant. 404 on a node without a WAL."
                     + " 503 if too many viewers wait."),
@@ -104,7 +104,8 @@ public enum AdminPath {
             "GET", "/api/deadletters",
             "The newest dead letters of this node.",
             Access.OWNER,
-            "`limit`: letters of each kind, 1 to 1,000; 100 by default. `output`: only the letters of this output.",
+            "`limit`: dead letters of each kind, 1 to 1,000; 100 by default. `output`: only the dead letters of this"
+                    + " output.",
             "200 with `dead_letters`; those of an output have the id `BATCH@NAME` and the field `output`. 400 for"
                     + " another limit. 404 for an unknown output, and on a node without dead letters. 503 if they"
                     + " cannot be read."),
@@ -112,8 +113,8 @@ public enum AdminPath {
             "GET", "/api/deadletters/ID",
             "One dead letter with its content.",
             Access.OWNER,
-            "The id of a batch stands for all its letters. `output`: only the letter of this output.",
-            "200 with lines of JSON. 404 if the letter does not exist or is another tenant's. 503 if it cannot be"
+            "The id of a batch selects all its dead letters. `output`: only the dead letter of this output.",
+            "200 with lines of JSON. 404 if the dead letter does not exist or is another tenant's. 503 if it cannot be"
                     + " read."),
     LETTER_GROUPS(
             "GET", "/api/deadletters/groups",
@@ -126,7 +127,7 @@ public enum AdminPath {
             "The first rows of one dead letter.",
             Access.OWNER,
             "`letter`: its id.",
-            "200 with `reason`, `can_try`, `rows` and `text`. 404 if the letter does not exist or is another"
+            "200 with `reason`, `can_try`, `rows` and `text`. 404 if the dead letter does not exist or is another"
                     + " tenant's."),
     RULES(
             "GET", "/api/rules",
@@ -140,15 +141,15 @@ public enum AdminPath {
             Access.OPERATOR,
             "`letter`: its id. The body is the draft.",
             "200 with `accepted`, `rejected`, `notes` and `rows`. 400 for a mistake in the draft. 403 for a tenant's"
-                    + " token. 404 for an unknown letter."),
+                    + " token. 404 for an unknown dead letter."),
     REDRIVE(
             "POST", "/api/deadletters/redrive",
             "Sends dead letters again, and removes those that are accepted.",
             Access.OWNER_WITHOUT_BROWSER,
-            "The body has ids, separated by white space. An empty body means all letters, and the id of a batch all of"
-                    + " its letters. `output`: only the letters of this output.",
-            "200 with the counts `stored` and `refused`, and `reasons`. 404 if an id is unknown; nothing is sent"
-                    + " then. 413 for too many ids. 503 if the letters cannot be read."),
+            "The body has ids, separated by white space. An empty body means all dead letters, and the id of a batch"
+                    + " all of its dead letters. `output`: only the dead letters of this output.",
+            "200 with the counts `stored` and `refused`, and `reasons`. 404 if an id is unknown; nothing is sent then."
+                    + " 413 for too many ids. 503 if the dead letters cannot be read."),
     SET_ASIDE(
             "POST", "/api/deadletters/set-aside",
             "Moves a batch that waits for storage or for outputs to the dead letters.",
@@ -180,10 +181,10 @@ public enum AdminPath {
                     + " runs."),
     CLUSTER(
             "GET", "/api/cluster",
-            "The members of the cluster, with their state, load and share of the rows.",
+            "The nodes of the cluster, with their state, load and share of the rows.",
             Access.TENANT,
             "",
-            "200 with the members. A node that belongs to no cluster lists itself."),
+            "200 with the nodes. A node that belongs to no cluster lists itself."),
     ARCHIVE(
             "GET", "/api/cluster/archive",
             "The size of a node's archive, which stays on the node after a drain.",
@@ -197,8 +198,8 @@ public enum AdminPath {
             "Stops giving a node new work. Does not wait until the node is empty.",
             Access.OPERATOR,
             "The body is the name of the node. An empty body means the node that is asked.",
-            "200 with the members. 400 if the node is unknown, or cannot be drained from here. 403 for a tenant's"
-                    + " token. 503 if Postgres or the disk fails; nothing has changed then."),
+            "200 with the nodes. 400 if the node is unknown, or cannot be drained from here. 403 for a tenant's token."
+                    + " 503 if Postgres or the disk fails; nothing has changed then."),
     UNDRAIN(
             "POST", "/api/cluster/undrain",
             "Lets a drained node take work again.",
@@ -233,14 +234,13 @@ public enum AdminPath {
             Access.OPERATOR,
             "`tenant`. `order`: an id of up to 64 letters, digits and hyphens, the same for all nodes. `hold`: `true`"
                     + " as for `/api/erase/hold`. The body has a line for each ingest node that gets the order: its"
-                    + " name, and its `cut` if it has answered already. A single node needs no id and no body."
-                    + " `watch`: as the plan gave it before the first cut; storage then refuses the order with 503 if"
-                    + " it has a later row.",
+                    + " name, and its `cut` if it has answered already. A single node needs no id and no body. `watch`:"
+                    + " as the plan gave it before the first `cut`; storage then answers 503 if it has a later row.",
             "200 as for `/api/erase/state`. 400 for a malformed tenant, id or line. 403 for a tenant's token."
                     + " 413 for too many lines. 503 if the order cannot be recorded; nothing has changed then."),
     ERASE_HOLD(
             "POST", "/api/erase/hold",
-            "Keeps refusing the new rows of an erased tenant, while other nodes erase it.",
+            "Keeps throttling the new rows of an erased tenant, while other nodes erase it.",
             Access.OPERATOR,
             "`tenant`. `hold`: `true` for the next 30 seconds; any other value ends the hold.",
             "As for `/api/erase/state`."),
@@ -309,7 +309,7 @@ public enum AdminPath {
     String whyTooLarge() {
         return switch (this) {
             case QUERY -> "a query can have at most " + AdminHandler.MAX_BODY_BYTES + " bytes";
-            case REDRIVE -> "too many ids: send fewer, or none for all letters";
+            case REDRIVE -> "too many ids: send fewer, or none for all dead letters";
             case ERASE, ERASE_PLAN, ERASE_HOLD, ERASE_STATE -> "the body names too many nodes";
             default -> "the body is too large";
         };

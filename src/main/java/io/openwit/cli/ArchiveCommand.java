@@ -32,7 +32,7 @@ import picocli.CommandLine.Mixin;
 /// `archive ls`, `archive verify` and `archive restore`.
 @Command(
         name = "archive",
-        description = "Reads the long-term WAL. The node may be running.",
+        description = "Reads the archive. The node may be running.",
         subcommands = {ArchiveCommand.List.class, ArchiveCommand.Verify.class, ArchiveRestoreCommand.class})
 final class ArchiveCommand extends CommandGroup {
 

@@ -49,8 +49,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "restore",
         description = {
-            "Sends batches to a Flight endpoint again, each with its own id, or to an output of the node.",
-            "Storage drops the batches that it already has. If the node had several endpoints, each gets only its"
+            "Sends batches to a Flight server again, each with its own id, or to an output of the node.",
+            "Storage drops the batches that it already has. If the node had several storage nodes, each gets only its"
                     + " own batches. A restore that was interrupted continues if it is called again with the same"
                     + " options. An OTLP backend stores again what it already has."
         })
@@ -62,17 +62,17 @@ final class ArchiveRestoreCommand extends Subcommand {
             names = "--endpoint",
             defaultValue = "grpc://127.0.0.1:9401",
             paramLabel = "[NAME=]grpc://HOST:PORT",
-            description = "An Arrow Flight server, such as a storage node; grpc+tls://HOST:PORT uses TLS. With"
-                    + " NAME, it gets the batches of the node's endpoint of that name. Default: ${DEFAULT-VALUE}")
+            description = "An Arrow Flight server, such as a storage node; grpc+tls://HOST:PORT uses TLS. With NAME, it"
+                    + " gets the batches of the storage node of that name. Default: ${DEFAULT-VALUE}")
     private String endpoint;
 
-    @Option(names = "--all", description = "Also sends the batches that belong to other endpoints of the node.")
+    @Option(names = "--all", description = "Also sends the batches that belong to other storage nodes.")
     private boolean all;
 
     @Option(
             names = "--assume-endpoints",
             paramLabel = "LIST",
-            description = "The node's handoff.flight.endpoints, separated by commas, for the batches whose endpoint"
+            description = "The node's handoff.flight.endpoints, separated by commas, for the batches whose storage node"
                     + " the archive does not know.")
     private @Nullable String assumed;
 
@@ -87,8 +87,8 @@ final class ArchiveRestoreCommand extends Subcommand {
 
     @Option(
             names = "--all-rows",
-            description = "With --output: ignores its select. A Flight endpoint drops a batch whose id it knows, even"
-                    + " if it has only some of the rows.")
+            description = "With --output: ignores its select. A Flight server drops a batch whose id it knows, even if"
+                    + " it has only some of the rows.")
     private boolean allRows;
 
     @Option(
@@ -151,8 +151,8 @@ final class ArchiveRestoreCommand extends Subcommand {
     private boolean fromBucket(Optional<Request> request, ArchiveSelection selection, ResendReport report)
             throws CommandException, ConfigException, IOException, InterruptedException {
         if (gaps) {
-            throw CommandException.usage("--gaps needs the data directory of the node, because only that has the gaps"
-                    + " of its outputs; select their time with --from and --to");
+            throw CommandException.usage("--gaps needs the data directory of the node, because only that records the"
+                    + " rows that its outputs have skipped; select their time with --from and --to");
         }
         try (ObjectStore store = outputOptions.configuration.objects()) {
             BucketReader reader = archiveOptions.open(store);
@@ -208,8 +208,8 @@ final class ArchiveRestoreCommand extends Subcommand {
             throws CommandException, IOException, InterruptedException {
         OutputRestore restore = new OutputRestore(disk, reader, request);
         if (gaps && !disk.exists(restore.directory())) {
-            throw CommandException.usage(restore.directory() + " does not exist, so no gaps are known: give the data"
-                    + " directory of a node that has had this output");
+            throw CommandException.usage(restore.directory() + " does not exist, so no skipped rows are known: give the"
+                    + " data directory of a node that has had this output");
         }
         say(plan(request, restore.gaps()));
         Target target = OutputOptions.target(request.output(), request.selection());

@@ -148,7 +148,7 @@ final class BenchCommand extends Subcommand {
     }
 
     /// `bench decode`.
-    @Command(name = "decode", description = "Measures one thread that turns OTLP into sealed batches.")
+    @Command(name = "decode", description = "Measures one thread that turns OTLP into batches.")
     static final class Decode extends Bench {
         Decode() {
             super(2);
@@ -165,7 +165,7 @@ final class BenchCommand extends Subcommand {
     @Command(
             name = "pipeline",
             description = {
-                "Runs a whole node with storage and Postgres, and sends load through its gRPC and HTTP doors.",
+                "Runs a whole node with storage and Postgres, and sends load through its gRPC and HTTP ports.",
                 "The first table has the rates at which the node acknowledges rows for a few seconds. The second one has"
                         + " what it sustains: the rows that reach Parquet files, the backlog, and the CPU time and disk"
                         + " writes for a row.",

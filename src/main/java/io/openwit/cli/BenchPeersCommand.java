@@ -61,7 +61,7 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
     private List<LoadShape> shapes = List.of(LoadShape.values());
 
     @Option(names = "--protocol", paramLabel = "http|grpc", defaultValue = "http",
-            description = "The door that gets the load. Default: ${DEFAULT-VALUE}")
+            description = "The port that gets the load. Default: ${DEFAULT-VALUE}")
     private String protocol;
 
     @Option(names = "--signal", paramLabel = "logs|traces|metrics", defaultValue = "logs",

@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 /// `cluster`.
 @Command(
         name = "cluster",
-        description = "Lists the members of the cluster as a node sees them: roles, state, load, share of the rows.")
+        description = "Lists the nodes of the cluster as one node sees them: roles, state, load, share of the rows.")
 final class ClusterCommand extends AdminCommand {
     static final String PATH = "/api/cluster";
 

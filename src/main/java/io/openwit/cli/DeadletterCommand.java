@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
 /// `deadletter ls`, `deadletter show`, `deadletter redrive` and `deadletter set-aside`.
 @Command(
         name = "deadletter",
-        description = "Lists and shows batches, Kafka records and rows that were refused for their content, and sends"
+        description = "Lists and shows batches, Kafka records and rows that were rejected for their content, and sends"
                 + " them again.",
         subcommands = {
             DeadletterCommand.Ls.class,
@@ -48,7 +48,7 @@ final class DeadletterCommand extends CommandGroup {
     /// `deadletter ls`.
     @Command(
             name = "ls",
-            description = "Lists batches, Kafka records and rows, and why each was refused. The newest of each kind"
+            description = "Lists batches, Kafka records and rows, and why each was rejected. The newest of each kind"
                     + " come first.")
     static final class Ls extends LetterCommand {
         private static final String FORM = "%-28s %-16s %-8s %8s  %-30s %s%n";
@@ -97,7 +97,7 @@ final class DeadletterCommand extends CommandGroup {
             description = "Prints one dead letter as lines of JSON: the rows of a batch or request as OTLP, or a record"
                     + " with key, headers and value.")
     static final class Show extends LetterCommand {
-        @Parameters(paramLabel = "ID", description = "An id from `deadletter ls`, or a batch for all its letters.")
+        @Parameters(paramLabel = "ID", description = "An id from `deadletter ls`, or a batch for all its dead letters.")
         private String id;
 
         @Override
@@ -114,7 +114,7 @@ final class DeadletterCommand extends CommandGroup {
                     + " waits for the answers. Rows that were accepted before are not stored twice.")
     static final class Redrive extends LetterCommand {
         @Parameters(paramLabel = "ID", arity = "0..*",
-                description = "Ids from `deadletter ls`, or batches for all their letters. Default: all.")
+                description = "Ids from `deadletter ls`, or batches for all their dead letters. Default: all.")
         private @Nullable List<String> ids;
 
         @Override

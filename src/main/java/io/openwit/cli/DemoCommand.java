@@ -34,7 +34,7 @@ import picocli.CommandLine.ParameterException;
         name = "demo",
         description = {
             "Runs a whole node on loopback, in a temporary directory, and sends logs, traces and metrics through its"
-                    + " gRPC and HTTP doors, some of them twice.",
+                    + " gRPC and HTTP ports, some of them twice.",
             "Prints a report and three queries. Exit code 0 only if nothing is lost and nothing is stored twice."
         })
 final class DemoCommand extends Subcommand {
@@ -62,7 +62,7 @@ final class DemoCommand extends Subcommand {
 
     @Option(names = "--serve",
             description = "After the report, keep the node running with light traffic until Ctrl-C, and print the link"
-                    + " to its console. Three tenants send the logs, traces and metrics of a shop, with a few repeated"
+                    + " to its console. Three tenants send the logs, traces and metrics of a shop, with a few retried"
                     + " requests, type conflicts and rejected rows.")
     private boolean serve;
 

@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "drain",
         description = {
-            "Empties a node: it takes no new work, and hands off what it has, also to its outputs.",
+            "Empties a node: it takes no new work, and delivers its backlog to storage and its outputs.",
             "Returns when the node may be stopped.",
             "The node goes on draining if this command is interrupted, and also after a restart, until `undrain`.",
             "The archive and the dead letters stay on the node's volume.",
@@ -147,7 +147,7 @@ class DrainCommand extends AdminCommand {
     /// Only the node itself knows the gaps of its outputs.
     private static String gapAdvice(Optional<List<String>> outputsWithGaps) {
         if (outputsWithGaps.isEmpty()) {
-            return "\nIf it has the alarm output-gap, fill the gaps before you delete the volume.";
+            return "\nIf it has the alarm output-gap, send the skipped rows before you delete the volume.";
         }
         return outputsWithGaps.get().stream()
                 .map(name -> "\nOutput " + name + " still lacks rows that this archive has: run `openwit archive"

@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
         name = "erase",
         description = {
             "Erases a tenant for good: from storage, the archive, the dead letters, the WAL and Postgres.",
-            "Shows what would go and asks first. Reaches all members of the cluster.",
+            "Shows what would go and asks first. Reaches all nodes of the cluster.",
             "The tenant's clients are told to retry meanwhile, and the rows that they send afterwards are kept.",
             "A node that has the order finishes it by itself, also after a crash.",
             "Exits with 0 only if all nodes have finished."
@@ -48,12 +48,12 @@ final class EraseCommand extends AdminCommand {
     private boolean isLooking;
 
     @Option(names = "--also", paramLabel = "ADMIN_URL",
-            description = "A further node: one outside the cluster, or at another address than it announces. May be"
-                    + " repeated.")
+            description = "A further node: one outside the cluster, or at an address other than the one it announces."
+                    + " May be repeated.")
     private List<String> furtherUrls = List.of();
 
     @Option(names = "--without", paramLabel = "NAME",
-            description = "A node or endpoint that the command names as not erased, and that is gone or erased in"
+            description = "A node or Flight server that the command names as not erased, and that is gone or erased in"
                     + " another way. May be repeated.")
     private List<String> without = List.of();
 

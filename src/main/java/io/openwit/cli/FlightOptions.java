@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 
 /// The options of a command that sends batches to Flight endpoints.
 final class FlightOptions {
-    @Option(names = "--token-file", paramLabel = "FILE", description = "A file with the token for the endpoint.")
+    @Option(names = "--token-file", paramLabel = "FILE", description = "A file with the token for the Flight server.")
     private @Nullable Path tokenFile;
 
     @Mixin
@@ -30,14 +30,14 @@ final class FlightOptions {
             names = "--acknowledge",
             paramLabel = "per_batch|per_stream",
             defaultValue = "per_batch",
-            description = "per_stream for endpoints that send no PutResult. Default: ${DEFAULT-VALUE}")
+            description = "per_stream for servers that send no PutResult. Default: ${DEFAULT-VALUE}")
     private Acknowledge acknowledge;
 
     @Option(
             names = "--compression",
             paramLabel = "lz4|none",
             defaultValue = "lz4",
-            description = "none for endpoints without Arrow's codecs. Default: ${DEFAULT-VALUE}")
+            description = "none for servers without Arrow's codecs. Default: ${DEFAULT-VALUE}")
     private Compression compression;
 
     /// @param endpoints that the command sends to at the same time; they share the memory for batches in flight

@@ -45,8 +45,8 @@ import picocli.CommandLine.Option;
         name = "normalize",
         description = {
             "Shows what the gateway would store of a request. Nothing is written.",
-            "Reads OTLP in JSON, or log lines, from standard input. Prints the rows that would be stored as OTLP JSON, and"
-                    + " on standard error what was mended or rejected, and which outputs the rows would reach."
+            "Reads OTLP in JSON, or log lines, from standard input. Prints the rows that would be stored as OTLP JSON,"
+                    + " and on standard error what was corrected or rejected, and which outputs the rows would reach."
         })
 final class NormalizeCommand extends Subcommand {
     /// The member with which an OTLP request begins.
@@ -93,7 +93,7 @@ final class NormalizeCommand extends Subcommand {
                 explain(result, accepted, reached, err());
                 yield ExitCode.DONE;
             }
-            case Rejected rejected -> throw CommandException.failed("the request is refused: " + rejected.detail());
+            case Rejected rejected -> throw CommandException.failed("the request is rejected: " + rejected.detail());
             case Outcome.Throttled throttled -> throw CommandException.failed(throttled.detail());
             case Outcome.Unavailable unavailable -> throw CommandException.failed(unavailable.detail());
         };
@@ -114,7 +114,7 @@ final class NormalizeCommand extends Subcommand {
         try (InputStream content = compression.decompress(request, request.length)) {
             return read(content, maxBytes, layers + 1);
         } catch (CorruptBodyException e) {
-            throw CommandException.failed("the request is refused: " + e.reason());
+            throw CommandException.failed("the request is rejected: " + e.reason());
         }
     }
 
@@ -147,7 +147,7 @@ final class NormalizeCommand extends Subcommand {
         if (accepted.rejected() > 0) {
             err.println("rejected: " + rows(accepted.rejected()) + ": " + String.join("; ", result.reasons()));
         }
-        result.mended().forEach((reason, rows) -> err.println("mended: " + rows(rows) + ": " + reason.text()));
+        result.mended().forEach((reason, rows) -> err.println("corrected: " + rows(rows) + ": " + reason.text()));
         if (accepted.rejected() == 0 && !accepted.notice().isEmpty()) {
             err.println(accepted.notice());
         }

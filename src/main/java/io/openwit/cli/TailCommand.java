@@ -37,7 +37,7 @@ final class TailCommand extends AdminCommand {
     @Option(names = "--signal", paramLabel = "logs|traces|metrics", description = "Only rows of this signal.")
     private @Nullable Signal signal;
 
-    @Option(names = "--service", paramLabel = "NAME", description = "Only rows of this service; * stands for any text.")
+    @Option(names = "--service", paramLabel = "NAME", description = "Only rows of this service; * matches any text.")
     private @Nullable String service;
 
     @Option(names = "--grep", paramLabel = "TEXT",
@@ -45,7 +45,7 @@ final class TailCommand extends AdminCommand {
     private @Nullable String grep;
 
     @Option(names = "--format", paramLabel = "text|json", defaultValue = "text",
-            description = "text cuts long values. json is one object a line, with up to 1 MiB of a row's texts."
+            description = "text truncates long values. json is one object a line, with up to 1 MiB of a row's texts."
                     + " Default: ${DEFAULT-VALUE}")
     private TailFormat format;
 

@@ -35,7 +35,7 @@ import picocli.CommandLine.Parameters;
 /// `wal ls`, `wal verify`, `wal dump` and `wal replay`.
 @Command(
         name = "wal",
-        description = "Reads a short-term WAL without opening it. Except for replay, the node may be running.",
+        description = "Reads a WAL without opening it. Except for replay, the node may be running.",
         subcommands = {
             WalCommand.List.class,
             WalCommand.Verify.class,
@@ -93,7 +93,8 @@ final class WalCommand extends CommandGroup {
 
     /// `wal ls DIR`.
     @Command(name = "ls",
-            description = "Lists segments with their positions and batches, and how far each follower has come.")
+            description = "Lists segments with their positions and batches, and how far each WAL reader (`follower`)"
+                    + " has come.")
     static final class List extends Reading {
         @Override
         int read(WalVerifier wal) throws CommandException, IOException {
@@ -160,8 +161,8 @@ final class WalCommand extends CommandGroup {
         private long limit = Long.MAX_VALUE;
 
         @Option(names = "--duplicates",
-                description = "Also rows that repeat earlier ones, and are therefore not delivered. If a batch has only"
-                        + " such rows, the WAL does not keep them, and otlp is null.")
+                description = "Also duplicate rows, which are not delivered. If a batch has only such rows, the WAL"
+                        + " does not keep them, and otlp is null.")
         private boolean duplicates;
 
         @Override

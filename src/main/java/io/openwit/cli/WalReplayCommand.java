@@ -42,7 +42,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "replay",
         description = {
-            "Sends the batches that a lost node still owes to storage, each with its own id, or to one output.",
+            "Sends the batches that a lost node has not yet delivered to storage, each with its own id, or to one"
+                    + " output.",
             "DIR may be a copy that lacks files, and is never changed. Storage drops the batches that it already has, so"
                     + " the command may be interrupted and repeated. An OTLP backend stores them again, unless --state"
                     + " is given. Exit code 1 if anything could not be delivered.",
@@ -54,15 +55,15 @@ final class WalReplayCommand extends WalCommand.Reading {
     private static final String STORAGE = "";
 
     private static final String NO_HANDOFF =
-            "nothing is sent: the node ran with handoff.enabled: false, and owes storage nothing";
+            "nothing is sent: the node ran with handoff.enabled: false, and has nothing to deliver to storage";
 
     @Option(
             names = "--endpoint",
             defaultValue = "grpc://127.0.0.1:9401",
             paramLabel = "[NAME=]grpc://HOST:PORT",
-            description = "An Arrow Flight server, such as a storage node; grpc+tls://HOST:PORT uses TLS. If the node had"
-                    + " several endpoints, repeat the option with the values of handoff.flight.endpoints. A single"
-                    + " endpoint that is none of them gets all batches. Default: ${DEFAULT-VALUE}")
+            description = "An Arrow Flight server, such as a storage node; grpc+tls://HOST:PORT uses TLS. If the node"
+                    + " had several storage nodes, repeat the option with the values of handoff.flight.endpoints. A"
+                    + " single server that is none of them gets all batches. Default: ${DEFAULT-VALUE}")
     private List<String> endpoints;
 
     @Mixin
@@ -244,7 +245,7 @@ final class WalReplayCommand extends WalCommand.Reading {
                 ? disk.list(letters).stream().filter(name -> name.endsWith(".arrows")).count()
                 : 0;
         if (count > 0) {
-            tell("not delivered: " + count + " batches that " + recipient + " has refused are in " + letters
+            tell("not delivered: " + count + " batches that " + recipient + " has rejected are in " + letters
                     + ": copy their files to " + place + " of another node while it is stopped");
         }
         return count > 0;
@@ -283,11 +284,12 @@ final class WalReplayCommand extends WalCommand.Reading {
     private void nameOthers(Optional<OutputConfig> served, boolean isStorageOwed, List<String> owedOutputs) {
         String remedy = "; send its batches with `openwit wal replay " + place();
         if (isStorageOwed) {
-            tell("also owed: storage" + remedy + " --endpoint …`");
+            tell("also not yet delivered: storage" + remedy + " --endpoint …`");
         }
         owedOutputs.stream()
                 .filter(name -> !served.map(OutputConfig::name).equals(Optional.of(name)))
-                .forEach(name -> tell("also owed: output " + name + remedy + " --output " + name + " --config FILE`"));
+                .forEach(name -> tell("also not yet delivered:"
+                        + " output " + name + remedy + " --output " + name + " --config FILE`"));
     }
 
     private Map<Destination, Target> storage() throws CommandException {
@@ -296,7 +298,7 @@ final class WalReplayCommand extends WalCommand.Reading {
         for (String text : endpoints) {
             Destination to = checked("--endpoint: ", () -> Destination.parse(text));
             if (!names.add(to.name())) {
-                throw CommandException.usage("--endpoint: two endpoints have the name " + to.name());
+                throw CommandException.usage("--endpoint: two servers have the name " + to.name());
             }
             targets.put(to, Target.storage(flight.to(to.endpoint(), endpoints.size()), clocks));
         }

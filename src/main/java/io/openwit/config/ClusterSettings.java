@@ -42,15 +42,15 @@ public final class ClusterSettings {
                     + " seeds the node belongs to no cluster by default");
     public static final ConfigKey<List<HostPort>> GOSSIP_SEEDS = SECTION.key(
             "networking.gossip.seeds", list(HOST_PORT), List.of(),
-            "members that a new node asks for all others, such as [n1.example:7946, n2.example:7946]; all addresses"
-                    + " of a name are asked");
+            "nodes that a new node asks for all others, such as [n1.example:7946, n2.example:7946]; all addresses of a"
+                    + " name are asked");
     public static final ConfigKey<Optional<Path>> GOSSIP_SECRET = SECTION.key(
             "networking.gossip.secret_file", optional(PATH), Optional.empty(),
-            "file with the secret that all members share; read again when it changes; required unless"
+            "file with the secret that all nodes share; read again when it changes; required unless"
                     + " networking.gossip.listen_addr is on loopback or security.allow_unauthenticated is true");
     public static final ConfigKey<Optional<String>> ADVERTISE = SECTION.key(
             "networking.advertise_address", optional(TEXT), Optional.empty(),
-            "HOST or HOST:PORT at which the other members reach this one; required if networking.gossip.listen_addr is"
+            "HOST or HOST:PORT at which the other nodes reach this one; required if networking.gossip.listen_addr is"
                     + " 0.0.0.0");
 
     private ClusterSettings() {}

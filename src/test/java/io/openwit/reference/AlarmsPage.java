@@ -25,9 +25,9 @@ final class AlarmsPage implements Page {
     public String text() {
         return new PageText("Alarms", "Alarm.java")
                 .paragraph("""
-                        `GET :9600/health/ready` lists the alarms that stand, each with what is wrong, where, and why.
+                        `GET :9600/health/ready` lists the active alarms, each with what is wrong, where, and why.
                         The log has one line when an alarm is raised, and one when it is cleared.
-                        The metric `openwit_alarm{alarm="…"}` is 1 while an alarm stands.
+                        The metric `openwit_alarm{alarm="…"}` is 1 while an alarm is active.
                         The severity decides which [alert](../monitoring.md#alerts) reports it; none reports `info`.
                         `DATA_DIR` is the value of `node.data_dir`.
                         """)

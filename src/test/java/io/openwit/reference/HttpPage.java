@@ -66,7 +66,7 @@ final class HttpPage implements Page {
                                         method.callers(), method.purpose())))
                 .paragraph(
                         """
-                                An export is refused with `INVALID_ARGUMENT`, `UNAUTHENTICATED` or `PERMISSION_DENIED`, or with `RESOURCE_EXHAUSTED` if it is too large.
+                                An export is rejected with `INVALID_ARGUMENT`, `UNAUTHENTICATED` or `PERMISSION_DENIED`, or with `RESOURCE_EXHAUSTED` if it is too large.
                                 A client should retry after `UNAVAILABLE`, and after `RESOURCE_EXHAUSTED` with a `RetryInfo`, which a quota causes.
                                 """)
                 .toString();

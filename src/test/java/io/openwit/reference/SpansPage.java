@@ -15,8 +15,7 @@ final class SpansPage implements Page {
     private static final List<String> REQUEST = List.of(
             code(RequestTrace.SPAN),
             "gateway",
-            "From the arrival of a request or a Kafka record at its door until its answer. Fails unless it is"
-                    + " accepted.",
+            "From the arrival of a request or a Kafka record until its answer. Fails unless it is accepted.",
             "`source`, `tenant`, `signal`, `bytes`");
 
     @Override
@@ -34,7 +33,7 @@ final class SpansPage implements Page {
         return new PageText("Spans", "Stage.java and SpanAttribute.java")
                 .paragraph("""
                         A node sends spans about its own work to `observability.tracing.endpoint`, if that is set.
-                        [operation.md](../operation.md#tracing) says which requests and batches are traced.
+                        [monitoring.md](../monitoring.md#tracing) says which requests and batches are traced.
                         Their resource has `service.name` `openwit`, and the node's id as `service.instance.id`.
 
                         | trace | root | children of the root |

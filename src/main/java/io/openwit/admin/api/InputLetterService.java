@@ -239,7 +239,7 @@ final class InputLetterService implements KeptLetters {
                     taken.add(some.get(i));
                     if (accepted.rejected() > 0) {
                         refused.add(id + ": " + accepted.rejected()
-                                + " rows were rejected again and are in a new letter: "
+                                + " rows were rejected again and are in a new dead letter: "
                                 + accepted.notice());
                     }
                 }

@@ -105,7 +105,7 @@ final class InputRedrive {
         TenantId tenant = letter.tenant();
         Signal signal = letter.signal();
         if (encoding == null || tenant == null || signal == null) {
-            throw new IllegalArgumentException("the letter has no tenant, signal or encoding");
+            throw new IllegalArgumentException("the dead letter has no tenant, signal or encoding");
         }
         return body -> new ExportRequest(
                 new Caller(tenant, letter.source(), Set.of(signal)),

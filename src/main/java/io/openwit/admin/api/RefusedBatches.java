@@ -188,7 +188,8 @@ public final class RefusedBatches implements KeptLetters {
             try {
                 result = handoff.setAside(batch.get(), viewer::maySee).get(SET_ASIDE_SECONDS, TimeUnit.SECONDS);
             } catch (ExecutionException | TimeoutException e) {
-                throw new IOException(whose + "the handoff does not answer: see its alarms", e);
+                throw new IOException(whose + "the thread that delivers batches is not responding: see the node's"
+                        + " alarms", e);
             }
             if (result instanceof SetAside.Refused(String why)) {
                 throw new IOException(whose + "batch " + batch.get() + " stays in the WAL, " + why);

@@ -219,8 +219,8 @@ final class BackupDirectory {
                 if (!present.files().containsKey(found) && !present.directories().containsKey(found)
                         && !name.equals(LOST_AND_FOUND)) {
                     throw new BackupRefusedException(root.resolve(found) + " does not belong to the backup in " + root
-                            + ": if the backup is mixed with the files of a node, use an empty directory;"
-                            + " otherwise move the file away");
+                            + ": if the backup is mixed with the files of a node, use an empty directory; otherwise"
+                            + " move the file elsewhere");
                 }
             }
         }

@@ -76,7 +76,7 @@ final class WalCopy {
                 // A damaged last group looks unfinished, but no follower reads an unfinished group.
                 if (WalCut.isBehind(read, end.getAsLong())) {
                     copier.damaged(wal.segment(numbers.last()) + " is damaged: its groups end at position "
-                            + end.getAsLong() + ", but a follower has read up to " + read);
+                            + end.getAsLong() + ", but a WAL reader has reached " + read);
                 }
                 takeOlder(numbers.last(), numbers.first());
                 return end.getAsLong();

@@ -35,7 +35,7 @@ public record InputLetterEraser(List<LetterQueue> queues) implements Eraser {
         List<BooleanSupplier> flushes = queues.stream().map(LetterQueue::flush).toList();
         return () -> {
             if (!flushes.stream().allMatch(BooleanSupplier::getAsBoolean)) {
-                return Optional.of("earlier letters are being written");
+                return Optional.of("earlier dead letters are being written");
             }
             for (LetterQueue queue : queues) {
                 for (long file : queue.letters().files()) {

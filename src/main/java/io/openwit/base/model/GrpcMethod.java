@@ -22,8 +22,8 @@ public enum GrpcMethod {
             "openwit.bulk.v1.Bulk", "Append",
             "ingestion.grpc.port",
             Callers.CLIENT,
-            "A stream of rows in Arrow from custom exporters. Each request gets one response: `accepted`, `throttled`"
-                    + " or `rejected`."),
+            "A stream of rows in Arrow from Arrow clients. Each request gets one response: `accepted`, `throttled` or"
+                    + " `rejected`."),
     HEALTH_CHECK(
             "grpc.health.v1.Health", "Check",
             "ingestion.grpc.port",
@@ -38,11 +38,11 @@ public enum GrpcMethod {
             "openwit.bulk.v1.Bulk", "Append",
             "ingest_node.port",
             "Gateways, with a token of `ingest_node.tokens_file` or a certificate if the node asks for one.",
-            "A stream of sealed batches. Each is answered when it is in the WAL, or refused."),
+            "A stream of batches from a gateway. Each is answered when it is in the WAL, throttled or rejected."),
     RECOGNISE_ROWS(
             "openwit.bulk.v1.Bulk", "Recognise",
             "ingest_node.port",
-            "As for the stream of sealed batches.",
+            "As for the stream of batches.",
             "A stream of headers of batches. Each is answered with the rows that the node has already."),
     FLIGHT_PUT(
             "arrow.flight.protocol.FlightService", "DoPut",
@@ -53,13 +53,13 @@ public enum GrpcMethod {
             "arrow.flight.protocol.FlightService", "DoAction",
             "storage_node.flight.bind_addr",
             "As for `DoPut`.",
-            "The action `openwit.sender-epoch` announces the start of an ingest node. Storage then refuses batches of"
+            "The action `openwit.sender-epoch` announces the start of an ingest node. Storage then rejects batches of"
                     + " its earlier starts."),
     FLIGHT_GET(
             "arrow.flight.protocol.FlightService", "DoGet",
             "storage_node.flight.bind_addr",
             "The other storage nodes of a lake, with the secret that this node has announced in Postgres.",
-            "The landed batches that a query on another node needs. Only a node with a lake serves it."),
+            "The batches that are not yet in Parquet, for a query on another node. Only a node with a lake serves it."),
     FIND_MISSING(
             "openwit.storage.v1.Batches", "FindMissing",
             "storage_node.flight.bind_addr",

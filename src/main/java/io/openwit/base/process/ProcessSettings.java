@@ -58,8 +58,8 @@ public final class ProcessSettings {
                     + " balancers can remove it first");
     public static final ConfigKey<Integer> SHUTDOWN_MS = OPERATION.key(
             "shutdown.timeout_ms", integer(0, 3_600_000), 20_000,
-            "milliseconds after shutdown.delay_ms in which a stop answers the requests in flight and lets the followers"
-                    + " of the WAL catch up; closing the files may take 5 s more");
+            "milliseconds after shutdown.delay_ms in which a stop answers the requests in flight and delivers the"
+                    + " backlog of the WAL; closing the files may take 5 s more");
     public static final ConfigKey<Integer> SHUTDOWN_STALL_MS = OPERATION.key(
             "shutdown.stall_ms", integer(0, 3_600_000), 3_000,
             "a stop gives up on storage, an output, Postgres or an ingest node that makes no progress for this many"

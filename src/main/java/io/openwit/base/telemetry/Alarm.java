@@ -25,7 +25,7 @@ public enum Alarm {
     ARCHIVE_COMPACTION_FAILING(
             "archive-compaction-failing", WARNING,
             "The small archive files of past days cannot be merged. They are kept, and the node tries again.",
-            "Free room, or restore the damaged file that the alarm names."),
+            "Free space, or restore the damaged file that the alarm names."),
     ARCHIVE_DAMAGED(
             "archive-damaged", WARNING,
             "A stream or a catalogue of the archive is damaged or missing. Storage has its own copy of the rows.",
@@ -35,7 +35,7 @@ public enum Alarm {
             "archive-failing", WARNING,
             "The archive cannot write. Batches wait in the WAL, and `archive.on_lag` applies beyond"
                     + " `archive.max_lag_bytes`.",
-            "Free room in `DATA_DIR/archive`, or correct its permissions."),
+            "Free space in `DATA_DIR/archive`, or correct its permissions."),
     ARCHIVE_FULL(
             "archive-full", WARNING,
             "The current day alone has reached `archive.retention.max_bytes`. The archive takes no more batches until"
@@ -45,8 +45,8 @@ public enum Alarm {
             "archive-gap", WARNING,
             "The archive has skipped a part of the WAL. Storage still gets these rows, but `archive restore` cannot"
                     + " send them.",
-            "Find out why the archive fell behind. Then delete the files that describe the gaps; the alarm names the"
-                    + " last one, and ends within ten minutes."),
+            "Find out why the archive fell behind. Then delete the files that record the skipped rows; the alarm names"
+                    + " the last one, and ends within ten minutes."),
     ARCHIVE_INDEX_BEHIND(
             "archive-index-behind", WARNING,
             "The list of archive files in Postgres is not up to date. The archive itself is complete.",
@@ -64,11 +64,11 @@ public enum Alarm {
     AUDIT_FILE(
             "audit-file", WARNING,
             "`DATA_DIR/audit.jsonl` cannot be written. Events wait, and those beyond 4,096 are dropped and counted.",
-            "Free room, or correct the permissions of the file."),
+            "Free space, or correct the permissions of the file."),
     BATCH_REFUSED(
             "batch-refused", WARNING,
-            "Storage or an output refuses the batch that the alarm names, so the batch stays in the WAL. Other batches are"
-                    + " delivered until the WAL is full.",
+            "Storage or an output rejects the batch that the alarm names, so the batch stays in the WAL. Other batches"
+                    + " are delivered until the WAL is full.",
             "Repair storage, make room for dead letters, or run `./openwit deadletter set-aside ID`."),
     CERTIFICATE_ENDING(
             "certificate-ending", WARNING,
@@ -77,17 +77,17 @@ public enum Alarm {
                     + " file without a restart."),
     CERTIFICATE_FILE(
             "certificate-file", WARNING,
-            "A changed file with a certificate, a key or CAs has a mistake. The previous content stays in force.",
+            "A changed file with a certificate, a key or CAs has a mistake. The previous content stays in use.",
             "Correct the file that the alarm names."),
     CERTIFICATE_USAGE(
             "certificate-usage", WARNING,
             "This node shows a certificate as a client, but the certificate is not meant for clients. Nodes that ask"
-                    + " for a certificate refuse it.",
+                    + " for a certificate reject it.",
             "Put a certificate with the usage `clientAuth` into the file that the alarm names."),
     CLIENTS_THROTTLED(
             "clients-throttled", WARNING,
-            "For 10 seconds or more, clients have been told to retry because the gateway's buffer is full or the disk"
-                    + " of the WAL is too slow. Nothing is lost while they retry.",
+            "For 10 seconds or more, clients have been throttled because the gateway's buffer is full or the disk of"
+                    + " the WAL is too slow. Nothing is lost while they retry.",
             "`./openwit top` names the stage and the tenant that floods it. Give that tenant a quota, check the disk,"
                     + " or add a node."),
     CLOCK_JUMPED(
@@ -101,12 +101,12 @@ public enum Alarm {
     CLOCK_SUSPECT(
             "clock-suspect", WARNING,
             "At the start, the clock was more than a day from the last arrival in the WAL. Nothing is deleted or"
-                    + " refused for its age while the alarm stands.",
+                    + " rejected for its age while the alarm is active.",
             "Nothing if the node was merely stopped: the alarm ends after ten minutes with a steady clock, and"
                     + " without batches that seem more than a day old. Otherwise act as for `clock-jumped`."),
     CONFIG_FILE(
             "config-file", WARNING,
-            "The configuration file has changed and has a mistake. The previous rules for rows stay in force.",
+            "The configuration file has changed and has a mistake. The previous rules for rows stay in use.",
             "Correct the line that the alarm names, or restore the file if it is empty, cut off or missing."),
     CONTROL_WITHOUT_POSTGRES(
             "control-without-postgres", WARNING,
@@ -115,31 +115,31 @@ public enum Alarm {
             "Start Postgres. Until then, drain each node at its own admin address."),
     DEAD_LETTERS(
             "dead-letters", WARNING,
-            "Storage or the output that the alarm names has refused batches, or an operator has set them aside. They"
+            "Storage or the output that the alarm names has rejected batches, or an operator has set them aside. They"
                     + " are kept as dead letters, and queries do not see their rows.",
             "Repair the cause that `./openwit deadletter ls` shows, then run `./openwit deadletter redrive`."),
     DEAD_LETTERS_DAMAGED(
             "dead-letters-damaged", WARNING,
-            "The file of a dead letter is damaged, so the letter cannot be sent again.",
-            "Send a batch again with `./openwit archive restore`, once for each endpoint. Replace any other file by its"
-                    + " copy from a backup."),
+            "The file of a dead letter is damaged, so its rows cannot be sent again.",
+            "Send a batch again with `./openwit archive restore`, once for each storage node. Replace any other file by"
+                    + " its copy from a backup."),
     DEAD_LETTERS_FULL(
             "dead-letters-full", WARNING,
             "The dead letters for rejected rows have reached their share of `deadletter.max_bytes`, or cannot be"
                     + " written. Further rejected rows are counted but not kept.",
-            "Run `./openwit deadletter redrive`, move the files away, or raise the key."),
+            "Run `./openwit deadletter redrive`, move the files elsewhere, or raise the key."),
     DEAD_RECORDS(
             "dead-records", WARNING,
-            "Kafka records, or rows in them, were refused and are kept as dead letters.",
+            "Kafka records, or rows in them, were rejected and are kept as dead letters.",
             "Repair the cause that `./openwit deadletter ls` shows, then run `./openwit deadletter redrive`."),
     DEDUP_KEY_DAMAGED(
             "dedup-key-damaged", WARNING,
-            "The file with the key of the fingerprints was damaged and has been replaced. Repeats of rows from before"
-                    + " this start are stored again.",
+            "The file with the key of the fingerprints was damaged and has been replaced. Duplicates of rows from"
+                    + " before this start are stored again.",
             "Restart the gateways, and check the disk."),
     DEDUP_WINDOW_FULL(
             "dedup-window-full", WARNING,
-            "A dedup window evicts fingerprints before their time, so a late repeat may be stored again.",
+            "A dedup window evicts fingerprints before their time, so a late duplicate may be stored again.",
             "Raise `processing.dedup.max_entries` or `processing.dedup.max_requests`."
                     + " `openwit_dedup_evicted_early_total` shows which window is full. Through a gateway or in a"
                     + " cluster, a request takes up to one fingerprint for each resource."),
@@ -149,22 +149,22 @@ public enum Alarm {
             "Read `DATA_DIR/postgres/server.log`, repair the cause, and restart the node."),
     ERASURE_UNFINISHED(
             "erasure-unfinished", WARNING,
-            "The erasure of a tenant has run for more than a minute, is owed to a bucket that is turned off, or has a"
-                    + " damaged file.",
-            "Remove what the detail says that it waits for. The node then finishes the erasure by itself."),
+            "The erasure of a tenant has run for more than a minute, still has to reach a bucket that is turned off, or"
+                    + " has a damaged file.",
+            "The alarm says what the erasure waits for: repair that. The node then finishes the erasure by itself."),
     FINGERPRINT_KEY_CHANGED(
             "fingerprint-key-changed", WARNING,
-            "An ingest node has another key for fingerprints than before, so it does not recognise the repeats that"
-                    + " this gateway sends.",
+            "An ingest node has a new key for fingerprints, so it does not recognise the duplicates that this gateway"
+                    + " sends.",
             "Restart this gateway."),
     FOLLOWER_POSITION_DAMAGED(
             "follower-position-damaged", WARNING,
-            "The position file of a follower of the WAL cannot be read. The follower starts again at the oldest"
-                    + " segment.",
-            "Check the disk. The rows need nothing: their batches are sent again with the same ids."),
+            "The position file of a WAL reader (storage, an output, the archive or Postgres) cannot be read. That"
+                    + " reader starts again at the oldest segment.",
+            "Check the disk. No row is lost: their batches are sent again with the same ids."),
     GATEWAY_OF_ANOTHER_RELEASE(
             "gateway-of-another-release", CRITICAL,
-            "A gateway sends batches in a version that this ingest node does not know. The batches are refused.",
+            "A gateway sends batches in a version that this ingest node does not know. The node does not accept them.",
             "Upgrade the older of the two nodes."),
     GOSSIP_CLOSED(
             "gossip-closed", WARNING,
@@ -173,7 +173,7 @@ public enum Alarm {
     GOSSIP_SECRET_FILE(
             "gossip-secret-file", WARNING,
             "The file of `networking.gossip.secret_file` has changed and holds no valid secret. The previous secret"
-                    + " stays in force.",
+                    + " stays in use.",
             "Put a secret into the file."),
     GRPC_CONNECTIONS_FULL(
             "grpc-connections-full", WARNING,
@@ -183,7 +183,8 @@ public enum Alarm {
                     + " gateway."),
     HANDOFF_CANNOT_READ(
             "handoff-cannot-read", CRITICAL,
-            "The handoff cannot read the WAL or save its position, so batches do not reach storage or an output.",
+            "The node cannot read the WAL or save how far it has delivered, so batches do not reach storage or an"
+                    + " output.",
             "Repair the disk of the WAL before the WAL is full."),
     HTTP_CONNECTIONS_FULL(
             "http-connections-full", CRITICAL,
@@ -193,7 +194,7 @@ public enum Alarm {
             "ingest-node-unreachable:", "HOST:PORT", WARNING,
             "This gateway cannot reach the ingest node in the name, or gets no answer from it. In a cluster, other"
                     + " nodes take its share, and an orderly stop raises no alarm. With `gateway.ingest_nodes`, its"
-                    + " share of the requests is refused.",
+                    + " share of the requests is throttled.",
             "Start that node, or find out why it does not answer."),
     KAFKA_COMMITS_FAIL(
             "kafka-commits-fail", WARNING,
@@ -201,8 +202,8 @@ public enum Alarm {
             "Repair the cause that the alarm names."),
     KAFKA_DEAD_LETTERS_FULL(
             "kafka-dead-letters-full", CRITICAL,
-            "A refused Kafka record cannot be kept as a dead letter, so its partition waits.",
-            "Run `./openwit deadletter redrive`, move the files away, or raise `deadletter.max_bytes`."),
+            "A rejected Kafka record cannot be kept as a dead letter, so its partition waits.",
+            "Run `./openwit deadletter redrive`, move the files elsewhere, or raise `deadletter.max_bytes`."),
     KAFKA_PARTITION_STOPPED(
             "kafka-partition-stopped", CRITICAL,
             "A record cannot be read, and `on_error` of its topic is `stop`.",
@@ -219,8 +220,8 @@ public enum Alarm {
                     + " decompressed."),
     KAFKA_RECORDS_LOST(
             "kafka-records-lost", CRITICAL,
-            "Kafka has deleted or damaged records before this node read them. The alarm names their offsets, and"
-                    + " stands until the node restarts.",
+            "Kafka has deleted or damaged records before this node read them. The alarm names their offsets, and is"
+                    + " active until the node restarts.",
             "Have the producers send the records again. Raise the retention of the topic if"
                     + " `openwit_kafka_lag_records` was high."),
     KAFKA_TOPIC_MISSING(
@@ -229,12 +230,12 @@ public enum Alarm {
             "Create the topic, grant access to it, or correct `ingestion.kafka.topics`."),
     KAFKA_UNREACHABLE(
             "kafka-unreachable", CRITICAL,
-            "The brokers cannot be reached, refuse the node, or have no topic that matches. The OTLP ports stay open.",
+            "The brokers cannot be reached, reject the node, or have no topic that matches. The OTLP ports stay open.",
             "Repair the cause that the alarm names. If another node has the same `group.instance.id`, give each its"
                     + " own and restart this node."),
     LAKE_COMMIT_FAILED(
             "lake-commit-failed", WARNING,
-            "Published files cannot be committed to a table of the lake, and the node tries again. No row is lost, but"
+            "Uploaded files cannot be committed to a table of the lake, and the node tries again. No row is lost, but"
                     + " other engines do not see the newest ones.",
             "Bring back Postgres, the bucket or the catalog, as the alarm says. If it names a damaged or missing"
                     + " object, put that back from a version or a copy of the bucket."),
@@ -248,9 +249,8 @@ public enum Alarm {
             "lake-maintenance-failed", WARNING,
             "A task that merges or deletes files of the lake has failed twice, and the node tries again. No row is"
                     + " lost, but queries get slower and the bucket grows.",
-            "Bring back Postgres, the bucket or the catalog, or free room in `DATA_DIR/storage`, as the alarm says."
-                    + " If it names a damaged or missing object, put that back from a version or a copy of the"
-                    + " bucket."),
+            "Bring back Postgres, the bucket or the catalog, or free space in `DATA_DIR/storage`, as the alarm says. If"
+                    + " it names a damaged or missing object, put that back from a version or a copy of the bucket."),
     LAKE_IMPORT_NEEDED(
             "lake-import-needed", WARNING,
             "This node stores new rows in the lake, but its disk still has Parquet files. Queries do not see their"
@@ -258,13 +258,13 @@ public enum Alarm {
             "Run `./openwit lake import` against this node."),
     LAKE_PUBLISH_FAILED(
             "lake-publish-failed", WARNING,
-            "Storage cannot move landed rows to the lake, and tries again. It accepts nothing more once a million rows"
-                    + " wait, and the WAL keeps the rest.",
-            "Bring back Postgres, the bucket or the catalog, or free room in `DATA_DIR/storage`, as the alarm says."),
+            "Storage cannot move rows from its staging files to the lake, and tries again. It accepts nothing more once"
+                    + " a million rows wait, and the WAL keeps the rest.",
+            "Bring back Postgres, the bucket or the catalog, or free space in `DATA_DIR/storage`, as the alarm says."),
     LAKE_SET_BACK(
             "lake-set-back", CRITICAL,
             "Postgres or the catalog is older than the lake, because it was restored or because another installation"
-                    + " writes to the same tables. No node publishes, commits or deletes, and rows wait in the WAL.",
+                    + " writes to the same tables. No node changes the lake, and rows wait in the WAL.",
             "Run `./openwit lake repair`. If the alarm names another installation, stop one of the two, and give it"
                     + " another `lake.warehouse` or `lake.namespace`."),
     LAKE_TENANT_DAYS_FAILED(
@@ -290,17 +290,17 @@ public enum Alarm {
             "Put a token into the file."),
     NO_FREE_INGEST_NODE(
             "no-free-ingest-node", CRITICAL,
-            "Every ingest node is full, draining, failing or lost, as the alarm says. Clients may be told to retry.",
+            "Every ingest node is full, draining, failing or lost, as the alarm says. Clients may be throttled.",
             "Repair an ingest node, or start another."),
     NO_ROUTE_TO_MEMBER(
             "no-route-to-member:", "NODE", WARNING,
-            "This standalone member sends no rows to the ingest node in the name: its port is out of reach or refuses"
-                    + " this member, or it has another fingerprint key. No row is lost, but a retry that reaches both"
-                    + " is stored twice.",
+            "This standalone node sends no rows to the ingest node in the name: its port is out of reach or rejects"
+                    + " this node, or it has another fingerprint key. No row is lost, but a retry that reaches both is"
+                    + " stored twice.",
             "Set the keys that the alarm names, and restart the node whose configuration has changed."),
     NODE_ALONE(
             "node-alone", WARNING,
-            "The node has had no other member for 10 seconds, although `networking.gossip.seeds` names other nodes. It"
+            "The node has seen no other node for 10 seconds, although `networking.gossip.seeds` names other nodes. It"
                     + " works as a cluster of one, and goes on asking.",
             "Check what the alarm says about each seed: its name, that it runs, the secret, and UDP in both"
                     + " directions."),
@@ -329,11 +329,11 @@ public enum Alarm {
             "output-gap", WARNING,
             "An output has skipped batches, found them damaged in the WAL, or was removed before it had sent them. The"
                     + " archive has them until their day expires.",
-            "Send them with the `./openwit archive restore` that the alarm shows, or delete the files of the gaps. The"
-                    + " node fills damaged batches from a copy of the WAL by itself."),
+            "Send them with the `./openwit archive restore` that the alarm shows, or delete the files that record them."
+                    + " The node fills damaged batches from a copy of the WAL by itself."),
     OUTPUT_HEADERS_FILE(
             "output-headers-file", WARNING,
-            "The `otlp.headers_file` of an output has changed and has a mistake. The previous headers stay in force.",
+            "The `otlp.headers_file` of an output has changed and has a mistake. The previous headers stay in use.",
             "Correct what the alarm names. To add or remove `{tenant}`, restart the node."),
     OUTPUT_PARTIAL_SUCCESS(
             "output-partial-success", WARNING,
@@ -357,38 +357,38 @@ public enum Alarm {
             "postgres-incomplete", WARNING,
             "Postgres lacks batches that the WAL has already dropped, usually because Postgres was restored from an"
                     + " old copy. These batches cannot be looked up.",
-            "The rows need nothing: storage and the archive do not depend on Postgres."),
+            "No row is lost: storage and the archive do not depend on Postgres."),
     POSTGRES_REFUSES_NODE(
             "postgres-refuses-node", CRITICAL,
-            "Postgres knows a later start of this node, and refuses the writes of this process.",
+            "Postgres knows a later start of this node, and rejects the writes of this process.",
             "Act as for `node-replaced`."),
     POSTGRES_UNREACHABLE(
             "postgres-unreachable", WARNING,
-            "Postgres cannot be reached, or refuses this node. Rows are still accepted, and their batches are added to"
+            "Postgres cannot be reached, or rejects this node. Rows are still accepted, and their batches are added to"
                     + " Postgres later.",
             "Start Postgres, repair the network, or run the statements that the alarm names."),
     STALE_SENDER(
             "stale-sender", CRITICAL,
-            "Storage refuses this node's batches, because it knows a later start under the same `node.id`.",
+            "Storage rejects this node's batches, because it knows a later start under the same `node.id`.",
             "Two processes run as the same node. Stop one of them. If this one also has `node-replaced`, act as that"
                     + " alarm says."),
     STORAGE_BATCH_DAMAGED(
             "storage-batch-damaged", CRITICAL,
-            "A batch in a landing file of storage is damaged. Queries that need its rows fail.",
+            "A batch in a staging file of storage is damaged. Queries that need its rows fail.",
             "Run the `archive restore` command that the alarm names, and check the disk."),
     STORAGE_BATCH_QUARANTINED(
             "storage-batch-quarantined", CRITICAL,
             "A batch cannot be converted to Parquet, and is kept in `DATA_DIR/storage/quarantine`. Queries answer"
                     + " without its rows, with a warning.",
-            "To try again, move the files that the alarm names away, and send the rows with `./openwit archive"
+            "To try again, move the files that the alarm names elsewhere, and send the rows with `./openwit archive"
                     + " restore`."),
     STORAGE_COMPACTION_FAILED(
             "storage-compaction-failed", WARNING,
             "Parquet files cannot be merged, listed or deleted. Small files stay, and queries get slower.",
-            "Free room, or restore the damaged file that the alarm names."),
+            "Free space, or restore the damaged file that the alarm names."),
     STORAGE_DISK_FAILED(
             "storage-disk-failed", CRITICAL,
-            "Storage could not force a landing file to the disk. The process ends with exit code 3.",
+            "Storage could not sync a staging file to disk. The process ends with exit code 3.",
             "Repair the disk, and start the node again."),
     STORAGE_DISK_FILLING(
             "storage-disk-filling", WARNING,
@@ -404,10 +404,10 @@ public enum Alarm {
     STORAGE_INDEX_DAMAGED(
             "storage-index-damaged", WARNING,
             "The index of known batches in `DATA_DIR/storage/known` is damaged. Storage rebuilds it by itself.",
-            "Check the disk. The rows need nothing."),
+            "Check the disk. No row is lost."),
     STORAGE_LANDING_DAMAGED(
             "storage-landing-damaged", CRITICAL,
-            "A landing file of storage was found damaged at the start. If rows are missing, queries that need them"
+            "A staging file of storage was found damaged at the start. If rows are missing, queries that need them"
                     + " fail.",
             "If the alarm names an `archive restore` command, run it. Check the disk."),
     STORAGE_OVER_LIMIT(
@@ -423,16 +423,16 @@ public enum Alarm {
     STORAGE_PARQUET_FAILED(
             "storage-parquet-failed", WARNING,
             "Storage cannot write Parquet files, and tries again. It accepts nothing more once a million rows wait.",
-            "Free room in `DATA_DIR/storage`."),
+            "Free space in `DATA_DIR/storage`."),
     STORAGE_RETENTION_FAILED(
             "storage-retention-failed", WARNING,
             "Storage drops no old days, because it cannot list them or save the first day to keep.",
             "Correct the permissions of `DATA_DIR/storage`, or repair its disk."),
     STORAGE_ROWS_LOST(
             "storage-rows-lost", CRITICAL,
-            "An endpoint lacks rows that it had acknowledged to this ingest node, usually because its storage started"
-                    + " with an empty or older disk, or without its `lake.warehouse`. The alarm gives their number,"
-                    + " tenants and times of arrival, and survives restarts.",
+            "A storage node lacks rows that it had acknowledged to this ingest node, usually because it started with an"
+                    + " empty or older disk, or without its `lake.warehouse`. The alarm gives their number, tenants and"
+                    + " times of arrival, and survives restarts.",
             "Run the `archive restore` command that the alarm names. The alarm ends when the rows are back. To accept"
                     + " the loss, delete the file in `DATA_DIR/losses` that it names."),
     STORAGE_SET_BACK(
@@ -455,8 +455,8 @@ public enum Alarm {
             "If the alarm names an `archive restore` command, run it. Check the disk."),
     STORAGE_UNREACHABLE(
             "storage-unreachable", WARNING,
-            "The handoff cannot deliver batches to storage. The WAL keeps them up to `processing.wal.max_bytes`. If"
-                    + " several tenants send, the largest is refused when the WAL is about half full.",
+            "The node cannot deliver batches to storage. The WAL keeps them up to `processing.wal.max_bytes`. If"
+                    + " several tenants send, the largest is throttled when the WAL is about half full.",
             "Start storage, or repair the network."),
     STORAGE_WORK_SET_ASIDE(
             "storage-work-set-aside", WARNING,
@@ -465,8 +465,8 @@ public enum Alarm {
             "Give the node more memory, delete the file that the alarm names, and restart the node."),
     STORAGE_WRITE_FAILED(
             "storage-write-failed", WARNING,
-            "Storage cannot write, and refuses batches until it can. They wait in the WAL.",
-            "Free room in `DATA_DIR/storage`, or correct its permissions."),
+            "Storage cannot write, and accepts no batches until it can. They wait in the WAL.",
+            "Free space in `DATA_DIR/storage`, or correct its permissions."),
     TOKENS_FILE(
             "tokens-file", WARNING,
             "A tokens file has changed and has a mistake. The previous tokens and quotas stay valid.",
@@ -484,7 +484,7 @@ public enum Alarm {
     WAL_COPY_FAILING(
             "wal-copy-failing", CRITICAL,
             "The store at `processing.wal.copy.url` has not taken an object for 2 seconds. The node acknowledges"
-                    + " nothing, and clients are told to retry.",
+                    + " nothing, and clients are throttled.",
             "Bring back the bucket, or correct the rights of the node's keys. The node goes on by itself. To accept"
                     + " rows with one copy meanwhile, start the node without the key."),
     WAL_COPY_NOT_SWEPT(
@@ -497,7 +497,7 @@ public enum Alarm {
             "Acknowledged rows of an earlier start, or of a damaged part of the WAL, are only at"
                     + " `processing.wal.copy.url`, and cannot be read or sent. They stay there, and the node tries"
                     + " again.",
-            "Bring back the bucket, the endpoint or the output that the alarm names. To give the batches up, delete"
+            "Bring back the bucket, the storage node or the output that the alarm names. To give the batches up, delete"
                     + " the directory or file that it names."),
     WAL_COPY_SHARED(
             "wal-copy-shared", CRITICAL,
@@ -508,21 +508,21 @@ public enum Alarm {
     WAL_DAMAGED(
             "wal-damaged", CRITICAL,
             "A part of the WAL is damaged, and its batches are skipped. The rest is delivered.",
-            "Read the files `damage-*.txt` that the alarm names, and run `./openwit wal verify DIR`. `./openwit"
-                    + " archive restore`, once for each endpoint, sends what the archive has. Then remove those"
-                    + " files. With `processing.wal.copy.url`, the node sends the skipped batches from the copy by"
-                    + " itself, and the alarm says whether it has filled them."),
+            "Read the files `damage-*.txt` that the alarm names, and run `./openwit wal verify DIR`. `./openwit archive"
+                    + " restore`, once for each storage node, sends what the archive has. Then remove those files. With"
+                    + " `processing.wal.copy.url`, the node sends the skipped batches from the copy by itself, and the"
+                    + " alarm says whether it has filled them."),
     WAL_END_MISSING(
             "wal-end-missing", CRITICAL,
-            "The WAL ends before a position that a follower had reached: its last segment is missing or was never"
-                    + " forced.",
-            "Run `./openwit wal verify DIR`. `./openwit archive restore`, once for each endpoint, sends what the"
+            "The WAL ends before a position that one of its readers had reached: its last segment is missing or was"
+                    + " never synced to disk.",
+            "Run `./openwit wal verify DIR`. `./openwit archive restore`, once for each storage node, sends what the"
                     + " archive has."),
     WAL_FULL(
             "wal-full", CRITICAL,
             "The WAL has no room for a batch, because of `processing.wal.max_bytes`, a full volume, or the share of one"
-                    + " of several tenants. Clients are told to retry; nothing is lost.",
-            "Free room on the volume, or repair the follower that the alarm names: usually storage or an output is"
+                    + " of several tenants. Clients are throttled; nothing is lost.",
+            "Free space on the volume, or repair the WAL reader that the alarm names: usually storage or an output is"
                     + " unreachable or slow. `openwit_rows_refused_total` names the tenants."),
     WAL_KEEPER_FAILING(
             "wal-keeper-failing", CRITICAL,
@@ -530,7 +530,7 @@ public enum Alarm {
             "Repair the disk of the WAL before the WAL is full."),
     WAL_POISONED(
             "wal-poisoned", CRITICAL,
-            "A write or a force of the WAL has failed. The node acknowledges nothing more, and ends with exit code 3.",
+            "A write or an fsync of the WAL has failed. The node acknowledges nothing more, and ends with exit code 3.",
             "Repair the disk, and start the node again."),
     WAL_ROWS_LOST(
             "wal-rows-lost", CRITICAL,
@@ -538,14 +538,14 @@ public enum Alarm {
                     + " alarm gives their number, tenants and times of arrival, and survives restarts. It says"
                     + " \"up to\" if storage has not confirmed the number.",
             "If the earlier disk can be read, run the `wal replay` command that the alarm names. The alarm ends when"
-                    + " OpenWit's storage has the rows. To accept the loss, or with a third-party endpoint, delete"
+                    + " OpenWit's storage has the rows. To accept the loss, or with a third-party Flight server, delete"
                     + " `DATA_DIR/losses/wal.missing`."),
     WAL_SEGMENT_MISSING(
             "wal-segment-missing", CRITICAL,
             "Another program has deleted a segment of the WAL.",
-            "`./openwit wal verify DIR` shows which one. `./openwit archive restore`, once for each endpoint, sends"
-                    + " what the archive has. With `processing.wal.copy.url`, the node sends the skipped batches"
-                    + " from the copy by itself.");
+            "`./openwit wal verify DIR` shows which one. `./openwit archive restore`, once for each storage node, sends"
+                    + " what the archive has. With `processing.wal.copy.url`, the node sends the skipped batches from"
+                    + " the copy by itself.");
 
     private final String label;
     private final String placeholder;

@@ -45,12 +45,13 @@ public final class Metrics {
             new Label("tenant", "the name of the tenant; `(others)` for all tenants after the first 1,000");
     private static final Label SIGNAL = new Label("signal", "`logs`, `traces` or `metrics`");
     private static final Label SOURCE =
-            new Label("source", "`grpc`, `http`, `bulk` (Arrow from exporters) or `kafka`");
+            new Label("source", "`grpc`, `http`, `bulk` (the Arrow API) or `kafka`");
     private static final Label ENDPOINT =
             new Label("endpoint", "the address of storage, such as `grpc://127.0.0.1:9401`");
     private static final Label FOLLOWER =
             new Label("follower",
-                    "`archive`, `copy`, `metastore`, `handoff`, `handoff.NAME` for one of several endpoints, or `output:NAME`");
+                    "the WAL reader: `archive`, `copy` (the WAL copy), `metastore` (Postgres), `handoff` (delivery to"
+                            + " storage), `handoff.NAME` for one of several storage nodes, or `output:NAME`");
     private static final Label OUTPUT = new Label("output", "the name of the output");
     private static final Label WINDOW = new Label("window", "`rows` or `requests`");
     private static final Label NODE = new Label("node", "HOST:PORT of the ingest node");
@@ -103,16 +104,15 @@ public final class Metrics {
             TENANT, SIGNAL, SOURCE);
     public final Counter rowsDuplicate = counter(
             "openwit_rows_duplicate_total", "rows",
-            "Rows that were acknowledged but are not stored, because they repeat a row in the WAL",
+            "Rows that were acknowledged but are not stored, because they are duplicates of a row in the WAL",
             TENANT, SIGNAL, SOURCE);
     public final Counter rowsRefused = counter(
             "openwit_rows_refused_total", "rows",
-            "Rows that were decoded but not taken, because the WAL was full, busy or unreachable; the client may"
-                    + " retry",
+            "Rows that were decoded but throttled, because the WAL was full, busy or unreachable; the client may retry",
             TENANT, SIGNAL, SOURCE);
     public final Counter rowsRejected = counter(
             "openwit_rows_rejected_total", "rows",
-            "Rows rejected for their content; they count as refused if the client is told to repeat the request",
+            "Rows rejected for their content; they count as throttled if the client is told to retry the request",
             TENANT,
             SIGNAL,
             new Label("reason",
@@ -120,7 +120,7 @@ public final class Metrics {
                             + " `forbidden` if the ingest node has rejected them"));
     public final Gauge rowsInFlight = gauge(
             "openwit_rows_in_flight", "rows",
-            "Rows that the gateway has received and that are not yet accepted, duplicate, rejected or refused",
+            "Rows that the gateway has received and that are not yet accepted, duplicate, rejected or throttled",
             TENANT);
     public final Counter rowsMended = counter(
             "openwit_rows_mended_total", "rows",
@@ -130,7 +130,7 @@ public final class Metrics {
             new Label("reason", "a reason for repaired rows"));
     public final Counter requestsRefused = counter(
             "openwit_requests_refused_total", "requests",
-            "Requests refused as a whole",
+            "Requests rejected or throttled as a whole",
             SOURCE,
             new Label("reason",
                     "`malformed`, `unauthenticated`, `forbidden`, `too_large`, `overload`, `quota`, `stopping`,"
@@ -138,12 +138,12 @@ public final class Metrics {
                             + " `unsupported`, `timeout` or `dry_run`"));
     public final Counter tenantRequestsRefused = counter(
             "openwit_tenant_requests_refused_total", "requests",
-            "Requests refused as a whole after their tenant was known",
+            "Requests rejected or throttled as a whole after their tenant was known",
             TENANT,
             new Label("reason", "as for `openwit_requests_refused_total`"));
     public final Counter quotaRefused = counter(
             "openwit_quota_refused_total", "requests",
-            "Requests refused because their tenant has reached a quota of the tokens file",
+            "Requests throttled because their tenant has reached a quota of the tokens file",
             TENANT,
             new Label("quota", "`bytes_per_second`, `rows_per_second` or `connections`"));
     public final Gauge connections = gauge(
@@ -166,7 +166,8 @@ public final class Metrics {
             TENANT);
     public final Histogram requestSeconds = seconds(
             "openwit_request_seconds",
-            "Time from the start of a request's body until its answer; without requests refused before their body ends",
+            "Time from the start of a request's body until its answer; without requests answered before their body"
+                    + " ends",
             SOURCE);
 
     public final Counter batches = counter(
@@ -175,24 +176,24 @@ public final class Metrics {
             TENANT, SIGNAL);
     public final Counter walRows = counter(
             "openwit_wal_rows_total", "rows",
-            "Rows appended to the short-term WAL, without duplicates");
+            "Rows appended to the WAL, without duplicates");
     public final Gauge walBytes = gauge(
             "openwit_wal_bytes", "bytes",
-            "Bytes of the short-term WAL whose rows a follower still needs, and `processing.wal.max_bytes`; clients are"
-                    + " told to retry about a segment before the limit",
+            "Bytes of the WAL whose rows a reader still needs, and `processing.wal.max_bytes`; clients are told to"
+                    + " retry about a segment before the limit",
             new Label("state", "`used` or `limit`"));
     public final Counter walBytesWritten = counter(
             "openwit_wal_bytes_written_total", "bytes",
-            "Bytes appended to the short-term WAL");
+            "Bytes appended to the WAL");
     public final Counter walBytesPrewritten = counter(
             "openwit_wal_bytes_prewritten_total", "bytes",
             "Zero bytes written to prepare new segments");
     public final Counter walHeadsBytesWritten = counter(
             "openwit_wal_heads_bytes_written_total", "bytes",
-            "Bytes of heads files, which keep the fingerprints and headers of the short-term WAL without its rows");
+            "Bytes of the files that keep the fingerprints and headers of the WAL without its rows");
     public final Counter walRowsReadBytes = counter(
             "openwit_wal_rows_read_bytes_total", "bytes",
-            "Bytes of rows that followers have read from the short-term WAL",
+            "Bytes of rows that storage, outputs and other readers have read from the WAL",
             new Label("from", "`tail_cache` for the latest batches, which are in memory, or `file`"));
     public final Counter archiveBytesWritten = counter(
             "openwit_archive_bytes_written_total", "bytes",
@@ -271,7 +272,7 @@ public final class Metrics {
     public final WalCopyMetrics walCopy = new WalCopyMetrics(this);
     public final Histogram walForceSeconds = seconds(
             "openwit_wal_force_seconds",
-            "Duration of one force (fsync) of the WAL");
+            "Duration of one fsync of the WAL");
     public final Histogram stageSeconds = seconds(
             "openwit_stage_seconds",
             "Time that a request or a batch spends in a stage",
@@ -286,23 +287,23 @@ public final class Metrics {
 
     public final Gauge followerLagBytes = gauge(
             "openwit_follower_lag_bytes", "bytes",
-            "WAL bytes that a follower has not processed",
+            "WAL bytes that a reader has not processed",
             FOLLOWER);
     public final Gauge followerLagRows = gauge(
             "openwit_follower_lag_rows", "rows",
-            "Rows in the WAL that a follower has not processed, without duplicates",
+            "Rows in the WAL that a reader has not processed, without duplicates",
             FOLLOWER);
     public final Gauge followerOldestSeconds = gauge(
             "openwit_follower_oldest_seconds", "seconds",
-            "Time since the oldest row of a follower's backlog arrived in the WAL; 0 without a backlog",
+            "Time since the oldest row of a WAL reader's backlog arrived in the WAL; 0 without a backlog",
             FOLLOWER);
     public final Counter followerRows = counter(
             "openwit_follower_rows_total", "rows",
-            "Rows of the WAL that a follower has left behind, also those that it does not select or has skipped",
+            "Rows of the WAL that a reader has passed, including those that it does not select or has skipped",
             FOLLOWER);
     public final Histogram followerLagSeconds = histogram(
             "openwit_follower_lag_seconds", "seconds",
-            "Time from the arrival of a batch until a follower has processed it",
+            "Time from the arrival of a batch until a WAL reader has processed it",
             FOLLOWER)
             .unit(Unit.SECONDS)
             .classicUpperBounds(SECONDS)
@@ -345,7 +346,7 @@ public final class Metrics {
             "Free space on the volume of the data directory");
     public final Gauge walSyncOnWrite = gauge(
             "openwit_wal_sync_on_write", "0 or 1",
-            "1 if rows are forced to the disk before they are acknowledged, otherwise 0");
+            "1 if rows are synced to disk before they are acknowledged, otherwise 0");
     public final Gauge walQueueBytes = gauge(
             "openwit_wal_queue_bytes", "bytes",
             "Bytes of batches that wait for the WAL writer");
@@ -363,28 +364,29 @@ public final class Metrics {
             NODE);
     public final Counter reroutes = counter(
             "openwit_reroutes_total", "batches",
-            "Batches that went to another ingest node than the one that knows the repeats of their rows, by reason",
+            "Batches that went to an ingest node other than the one that would recognise their duplicates, by reason",
             new Label("reason", "`node_out` (that node takes no work), `no_answer` or `no_room`"));
     public final Counter questions = counter(
             "openwit_former_owner_questions_total", "questions",
-            "Questions to other ingest nodes whether they have rows of a batch, after resources may have moved",
+            "Requests that ask other ingest nodes whether they have rows of a batch, after resources may have moved",
             new Label("result", "`answered`, or `unanswered`: retries of that node's rows are then stored again"));
     public final Counter rowsFoundElsewhere = counter(
             "openwit_former_owner_rows_total", "rows",
-            "Rows that another ingest node than their own has recognised as repeats");
+            "Rows that an ingest node other than their own has recognised as duplicates");
     public final Gauge routedNodes = gauge(
             "openwit_routed_nodes", "nodes",
             "Ingest nodes to which this gateway sends new rows");
     public final Counter routingChanges = counter(
             "openwit_routing_changes_total", "changes",
-            "Changes of the ingest nodes that take new rows. Repeats of rows from before a change may be stored again");
+            "Changes of the ingest nodes that take new rows. Duplicates of rows from before a change may be stored"
+                    + " again");
     public final Gauge bulkQueuedBytes = gauge(
             "openwit_bulk_queued_bytes", "bytes",
             "Bytes of batches received from gateways and not answered yet");
     public final Gauge alarms = gauge(
             "openwit_alarm", "0 or 1",
-            "1 while the alarm stands, otherwise 0; an alarm with a thread or a node in its name is absent until it is"
-                    + " first raised",
+            "1 while the alarm is active, otherwise 0; an alarm with a thread or a node in its name is absent until it"
+                    + " is first raised",
             new Label("alarm", "the name of an alarm"));
 
     public final Gauge memoryLimitBytes = gauge(
@@ -416,11 +418,11 @@ public final class Metrics {
 
     public final Gauge nodesHealthy = gauge(
             "openwit_nodes_healthy_total", "nodes",
-            "Members of the cluster that are alive, as this node sees it; a standalone node counts for several roles",
+            "Nodes of the cluster that are alive, as this node sees it; a standalone node counts for several roles",
             new Label("role", "`gateway`, `ingest`, `storage` or `control`"));
     public final Counter gossipRefused = counter(
             "openwit_gossip_refused_total", "packets",
-            "Packets to the gossip port that came from no member",
+            "Packets to the gossip port that came from no node of the cluster",
             new Label("reason", "`malformed`, `flood`, `secret`, `clock`, `repeated` or `misdirected`"));
 
     public final Gauge controlLeading = gauge(
@@ -446,10 +448,10 @@ public final class Metrics {
     public final Counter storageBytesWritten = counter(
             "openwit_storage_bytes_written_total", "bytes",
             "Bytes written by storage",
-            new Label("kind", "`landing`, `parquet` or `compacted`"));
+            new Label("kind", "`landing` (staging files), `parquet` or `compacted`"));
     public final Counter storageForces = counter(
             "openwit_storage_forces_total", "forces",
-            "Forces of received batches to the disk; one can cover several batches");
+            "Syncs of received batches to disk; one can cover several batches");
     public final Gauge storagePendingRows = gauge(
             "openwit_storage_pending_rows", "rows",
             "Rows on the disk that are not yet in Parquet files");
@@ -458,18 +460,18 @@ public final class Metrics {
             "Batches on the disk that are not yet in Parquet files; each counts as 4 rows more in the limit for rows");
     public final Gauge storagePendingSeconds = gauge(
             "openwit_storage_pending_seconds", "seconds",
-            "Age of the oldest landing file that is not yet in Parquet files");
+            "Age of the oldest staging file that is not yet in Parquet files");
     public final LakeMetrics lake = new LakeMetrics(this);
     public final Gauge storageCopiesInMemory = gauge(
             "openwit_storage_copies_in_memory_bytes", "bytes",
-            "Copies of landed rows that queries read from memory, because the disk is full");
+            "Copies of rows not yet in Parquet that queries read from memory, because the disk is full");
     public final Gauge storageParquetFiles = gauge(
             "openwit_storage_parquet_files", "files",
             "Parquet files on the disk of storage that queries read; those of a lake are not counted");
     public final Gauge storageBytes = gauge(
             "openwit_storage_bytes", "bytes",
             "Size of the files on the disk that queries read; the size limits apply to those of the kind `parquet`",
-            new Label("kind", "`landing` or `parquet`"));
+            new Label("kind", "`landing` (staging files) or `parquet`"));
     public final Gauge storageTenantBytes = gauge(
             "openwit_storage_tenant_bytes", "bytes",
             "Size of a tenant's Parquet files on the disk of storage",

@@ -9,7 +9,7 @@ import java.util.Locale;
 public enum Stage {
     AUTHENTICATE(
             MemberRole.GATEWAY,
-            "Checks the token or the certificate of a request. Fails if the client is refused.",
+            "Checks the token or the certificate of a request. Fails if the client is rejected.",
             SpanAttribute.TENANT),
     DECODE(
             MemberRole.GATEWAY,
@@ -17,7 +17,7 @@ public enum Stage {
             SpanAttribute.TENANT, SpanAttribute.BYTES),
     BATCH(
             MemberRole.GATEWAY,
-            "From the first row of a batch until the batch is sealed.",
+            "From the first row of a batch until the batch is complete.",
             SpanAttribute.ORIGIN, SpanAttribute.TENANT, SpanAttribute.SIGNAL, SpanAttribute.ROWS,
             SpanAttribute.REQUESTS),
     APPEND(
@@ -27,16 +27,16 @@ public enum Stage {
             SpanAttribute.BATCH_ID, SpanAttribute.ORIGIN, SpanAttribute.TENANT, SpanAttribute.ROWS),
     FORCE(
             MemberRole.INGEST,
-            "One force (fsync) of the WAL. Each traced batch in it gets this span.",
+            "One fsync of the WAL. Each traced batch in it gets this span.",
             SpanAttribute.BATCH_ID, SpanAttribute.ORIGIN, SpanAttribute.BATCHES),
     COPY(
             MemberRole.INGEST,
-            "From a force until the copy of the WAL has its batches; only with `processing.wal.copy.url`. Each traced"
+            "From an fsync until the copy of the WAL has its batches; only with `processing.wal.copy.url`. Each traced"
                     + " batch in it gets this span.",
             SpanAttribute.BATCH_ID, SpanAttribute.ORIGIN),
     PLAN(
             MemberRole.INGEST,
-            "The handoff turns a batch of the WAL into Flight messages, without its duplicate rows.",
+            "Turns a batch of the WAL into Flight messages, without its duplicate rows.",
             SpanAttribute.BATCH_ID, SpanAttribute.ORIGIN, SpanAttribute.SIGNAL),
     TRANSFER(
             MemberRole.INGEST,

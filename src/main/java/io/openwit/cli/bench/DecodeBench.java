@@ -41,7 +41,7 @@ public record DecodeBench(Duration time, Consumer<String> progress) {
 
     public BenchTable run() {
         BenchTable table = new BenchTable(
-                "from OTLP to sealed batches on one thread; a row is a log record, a span or a metric point");
+                "from OTLP to batches on one thread; a row is a log record, a span or a metric point");
         for (Signal signal : Signal.values()) {
             progress.accept("reading " + signal.label());
             run(table, signal);
@@ -65,8 +65,8 @@ public record DecodeBench(Duration time, Consumer<String> progress) {
         double rules = nanosOfRules(signal, requests);
         table.add("  more with 20 declared and 20 renamed attributes", "%.0f ns of CPU time a row", rules)
                 .target("<= 60 ns", rules <= 60);
-        table.add("  sealed with LZ4", "%,.0f ns a row", sealing.nanos);
-        table.add("  sealed, of " + format("%,.0f B of OTLP a row", otlp / ROWS), "%.1f times smaller",
+        table.add("  compressed with LZ4", "%,.0f ns a row", sealing.nanos);
+        table.add("  compressed, of " + format("%,.0f B of OTLP a row", otlp / ROWS), "%.1f times smaller",
                 otlp / sealed.rows().remaining());
     }
 

@@ -117,7 +117,7 @@ public final class KafkaBench extends Benchmark {
 
     private static BenchTable table(Map<Door, Reading> costs) {
         BenchTable table = new BenchTable(format(
-                "a node that sends to an endpoint that only answers; logs, %,d per request", ROWS_PER_REQUEST));
+                "a node that sends to a Flight server that only answers; logs, %,d per request", ROWS_PER_REQUEST));
         double http = requireNonNull(costs.get(Door.HTTP)).rowsPerCpuSecond();
         costs.forEach((door, cost) -> {
             table.add(door.label, "%,.0f rows/s", cost.rows * 1e9 / cost.nanos);
@@ -133,7 +133,7 @@ public final class KafkaBench extends Benchmark {
             double share = cost.rowsPerCpuSecond() / http;
             table.add("  CPU of the node", cpu + format(", %.0f %% of HTTP's", share * 100))
                     .target(format("%.0f %%", SHARE_OF_HTTP * 100), share >= SHARE_OF_HTTP);
-            table.add("  allocated on its heap", "%d B a row, %d of them by the door",
+            table.add("  allocated on its heap", "%d B a row, %d of them by the consumer",
                     bytes, cost.doorBytes / cost.rows);
             if (door == Door.LIBRDKAFKA) {
                 table.target(BYTES_A_ROW + " B", bytes <= BYTES_A_ROW);

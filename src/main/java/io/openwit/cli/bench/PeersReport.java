@@ -43,7 +43,7 @@ public record PeersReport(String conditions, PeerFigures openWit, Optional<PeerF
                 title = "";
             }
         }
-        return out.append(row("from the command to open doors, s", "", PeerFigures::medianStartSeconds, ""))
+        return out.append(row("from the command to open ports, s", "", PeerFigures::medianStartSeconds, ""))
                 .toString();
     }
 

@@ -64,13 +64,13 @@ public final class PipelineBench extends Benchmark implements AutoCloseable {
             Duration behind = node.awaitFollowers();
             double rows = report.total().rowsAcknowledged();
             String name = "OTLP/" + (protocol == Protocol.HTTP ? "HTTP" : "gRPC");
-            table.add(name, "%,.0f rows/s, each forced before its answer", report.rowsPerSecond());
+            table.add(name, "%,.0f rows/s, each synced before its answer", report.rowsPerSecond());
             table.add("  p50, p99", "%.1f ms, %.1f ms", report.latency().p50Millis(), report.latency().p99Millis());
             table.add("  CPU of node and load during the load", "%.2f s per million rows",
                     report.cpu().toNanos() / 1e3 / Math.max(1, rows));
             table.add("  time until storage and archive caught up", "%.1f s", behind.toMillis() / 1e3);
             if (!report.lastTrouble().isEmpty()) {
-                table.add("  refused during the load", report.lastTrouble());
+                table.add("  throttled during the load", report.lastTrouble());
             }
         }
         return table;

@@ -27,7 +27,7 @@ public final class Producers {
         /// @throws CommandException so many batches were refused that the figures say nothing
         Throughput checked() throws CommandException {
             if (accepted.count() == 0 || refused > accepted.count()) {
-                throw CommandException.failed("the WAL refused " + refused + " batches and accepted "
+                throw CommandException.failed("the WAL throttled " + refused + " batches and accepted "
                         + accepted.count() + ": " + firstRefusal);
             }
             return accepted;

@@ -55,7 +55,7 @@ record SustainedTable(SteadyLoad steady, Readings readings, LoadReport load, boo
                         + (stored > 0 ? format(", %.1f s of work for storage", backlog / stored) : ""));
         table.add("  of these only in the WAL", "%,.0f rows",
                 Math.max(0, rows - readings.last(NodeFigure.LANDED_ROWS)));
-        table.add("  bytes of the WAL that a follower still needs", "%,.0f MB",
+        table.add("  bytes of the WAL that a reader still needs", "%,.0f MB",
                 readings.last(NodeFigure.WAL_LAG_BYTES) / 1e6);
     }
 
@@ -63,7 +63,7 @@ record SustainedTable(SteadyLoad steady, Readings readings, LoadReport load, boo
         LoadCounts counts = load.total();
         long refused = counts.requestsRefused() + counts.requestsThrottled();
         if (refused > 0) {
-            table.add("requests that the node refused", "%,d", refused);
+            table.add("requests that the node did not accept", "%,d", refused);
         }
         for (String why : List.of(load.firstRefusal(), load.lastTrouble())) {
             if (!why.isEmpty()) {
@@ -80,7 +80,7 @@ record SustainedTable(SteadyLoad steady, Readings readings, LoadReport load, boo
         if (Double.isFinite(storage)) {
             table.add("storage writes per byte of OTLP", "%.2f bytes", storage)
                     .target(format("%.1f", TARGET_STORAGE_BYTES_PER_BYTE), storage <= TARGET_STORAGE_BYTES_PER_BYTE);
-            table.add("  landing files, Parquet files, merged files", "%.2f, %.2f, %.2f", landing, parquet, merged);
+            table.add("  staging files, Parquet files, merged files", "%.2f, %.2f, %.2f", landing, parquet, merged);
         } else {
             table.add("storage writes per byte of OTLP", "no Parquet file was finished: measure for longer");
         }
@@ -103,7 +103,7 @@ record SustainedTable(SteadyLoad steady, Readings readings, LoadReport load, boo
         table.add("memory of the process, at most", "%,d MiB", (long) readings.most(NodeFigure.RESIDENT_BYTES) >> 20);
         table.add("open files and sockets, at most", "%,.0f", readings.most(NodeFigure.OPEN_FILES));
         table.add("Parquet files, at most", "%,.0f", readings.most(NodeFigure.PARQUET_FILES));
-        table.add("time from a landing file to Parquet, at most", "%.1f s", readings.most(NodeFigure.PENDING_SECONDS));
+        table.add("time from a staging file to Parquet, at most", "%.1f s", readings.most(NodeFigure.PENDING_SECONDS));
     }
 
     /// Bytes that were written for each byte of OTLP, of the rows that came as far as the bytes.

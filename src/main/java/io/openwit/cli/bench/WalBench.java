@@ -43,7 +43,7 @@ public final class WalBench extends Benchmark {
 
     /// @param backlogBytes of the WAL that a start finds; 0 skips the starts
     public BenchTable run(long backlogBytes) throws IOException, InterruptedException, CommandException {
-        BenchTable table = new BenchTable("short-term WAL and archive, below " + directory.path().getParent());
+        BenchTable table = new BenchTable("WAL and archive, below " + directory.path().getParent());
         new WriterRates(setup).run(table);
         smallBatches(table);
         tenants(table);
@@ -89,7 +89,7 @@ public final class WalBench extends Benchmark {
         try (DiskLimit limit = new DiskLimit(directory.resolve("limit"))) {
             Throughput disk = limit.measure(groupBytes, time);
             table.add("  the disk by itself, with blocks of such a group's bytes",
-                    "%,.0f forces/s of %,d KiB, p50 %.2f ms",
+                    "%,.0f fsyncs/s of %,d KiB, p50 %.2f ms",
                     disk.perSecond(),
                     groupBytes >> 10,
                     disk.latency().p50Millis());
@@ -116,7 +116,7 @@ public final class WalBench extends Benchmark {
             table.add(format("%d-row requests of %,d tenants, appended", TENANT_ROWS, TENANTS), "%,.0f batches/s",
                     result.perSecond())
                     .target(">= 5,000/s", result.perSecond() >= 5_000);
-            table.add("  archived too, and forced", "%,.0f batches/s", archivedPerSecond)
+            table.add("  archived too, and synced", "%,.0f batches/s", archivedPerSecond)
                     .target(">= 5,000/s", archivedPerSecond >= 5_000);
         }
     }

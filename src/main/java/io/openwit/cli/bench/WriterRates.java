@@ -64,7 +64,7 @@ final class WriterRates extends Benchmark {
                 rounds.add(new Round(disk.bytesPerSecond(), plain.bytesPerSecond(), withVerdicts.bytesPerSecond(),
                         backlog(), groupBytes));
             }
-            progress("single forces");
+            progress("single fsyncs");
             addTo(table, limit.measure(DiskLimit.PAGE_BYTES, time));
         }
     }
@@ -83,9 +83,9 @@ final class WriterRates extends Benchmark {
 
     private void addTo(BenchTable table, Throughput pages) {
         table.add("the disk: 1 MiB blocks over a pre-written file, fdatasync after each", rate(Round::disk));
-        table.add("the disk: the same with 4 KiB", "%,.0f forces/s, p50 %.2f ms, p99 %.2f ms",
+        table.add("the disk: the same with 4 KiB", "%,.0f fsyncs/s, p50 %.2f ms, p99 %.2f ms",
                 pages.perSecond(), pages.latency().p50Millis(), pages.latency().p99Millis());
-        table.add("WAL writer, 1 MiB groups", "%s, %,.0f KiB per force",
+        table.add("WAL writer, 1 MiB groups", "%s, %,.0f KiB per fsync",
                 rate(Round::normal), rounds.getLast().groupBytes / 1024);
         addShare(table, "  against the disk", round -> round.normal / round.disk, 70);
         table.add(format("  with %,d rows per group checked for duplicates", ROWS), "%s, %,.1f M rows/s",

@@ -213,7 +213,7 @@ public record Demo(
     private void live(Duration elapsed, LoadCounts counts, long rows) {
         String line = String.format(
                 Locale.ROOT,
-                "%5.1f s   %,9.0f rows/s   acknowledged %,d   sent twice %,d   followers behind %,d KiB",
+                "%5.1f s   %,9.0f rows/s   acknowledged %,d   sent twice %,d   backlog %,d KiB",
                 elapsed.toMillis() / 1e3,
                 rows / (LIVE.toMillis() / 1e3),
                 counts.rowsAcknowledged(),
@@ -282,7 +282,7 @@ public record Demo(
             say("%s: %,.0f rows/s acknowledged, %s; p50 %.1f ms, p99 %.1f ms",
                     report.protocol().label(),
                     report.rowsPerSecond(),
-                    report.protocol() == Protocol.KAFKA ? "by the broker" : "forced to the disk before each answer",
+                    report.protocol() == Protocol.KAFKA ? "by the broker" : "synced to disk before each answer",
                     report.latency().p50Millis(),
                     report.latency().p99Millis());
             if (!report.firstRefusal().isEmpty()) {

@@ -330,7 +330,7 @@ public final class LoadRun implements AutoCloseable {
                 }
                 case Answer.Refused refused -> {
                     tally.refused(request);
-                    refusal(signal.label() + " refused: " + refused.why());
+                    refusal(signal.label() + " rejected: " + refused.why());
                 }
                 case Answer.Again _ -> {
                 }
@@ -343,7 +343,7 @@ public final class LoadRun implements AutoCloseable {
             switch (sendUntilAnswered(export, tally)) {
                 case Answer.Acknowledged acknowledged -> tally.duplicateAcknowledged();
                 case Answer.Refused refused ->
-                    refusal(export.signal().label() + " refused when sent twice: " + refused.why());
+                    refusal(export.signal().label() + " rejected when sent twice: " + refused.why());
                 case Answer.Again _ -> {
                 }
             }

@@ -174,7 +174,7 @@ public final class ConfigRules {
                 .filter(lag -> maxBytes.isPresent()
                         && lag > maxBytes.get() - MIN_SEGMENTS * config.get(WAL_SEGMENT_BYTES))
                 .map(_ -> " must be " + MIN_SEGMENTS + " segments below processing.wal.max_bytes, or the WAL is full"
-                        + " before " + follower + " leaves a gap");
+                        + " before " + follower + " skips rows");
     }
 
     /// A configuration that the first release accepted still starts, with a warning of [#warnings].

@@ -92,11 +92,11 @@ public final class GossipRules {
                     + " secret: set networking.gossip.secret_file, or security.allow_unauthenticated: true");
         }
         if (isAnyAddress(host) && config.get(ADVERTISE).isEmpty()) {
-            mistakes.add(config.about(GOSSIP_LISTEN) + " is " + host + ", at which no other member reaches this one:"
-                    + " set networking.advertise_address to this machine's name or address");
+            mistakes.add(config.about(GOSSIP_LISTEN) + " is " + host + ", at which no other node reaches this one: set"
+                    + " networking.advertise_address to this machine's name or address");
         }
         if (config.get(GOSSIP_SEEDS).stream().anyMatch(seed -> seed.port() == 0)) {
-            mistakes.add(config.about(GOSSIP_SEEDS) + " has a seed with port 0, at which no member can be reached");
+            mistakes.add(config.about(GOSSIP_SEEDS) + " has a seed with port 0, at which no node can be reached");
         }
         try {
             advertised(config, listen.get());

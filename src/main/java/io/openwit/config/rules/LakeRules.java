@@ -79,7 +79,7 @@ public final class LakeRules {
         mistakes.addAll(sharedWithCopy(config, LakeSettings.LAKE_WAREHOUSE));
         if (!config.get(LakeSettings.LAKE_NAMESPACE).matches(NAMESPACE)) {
             mistakes.add(config.where(LakeSettings.LAKE_NAMESPACE)
-                    + "lake.namespace may have only small letters, digits and _, and begins with no digit");
+                    + "lake.namespace may have only lower-case letters, digits and _, and must not begin with a digit");
         }
         if (isOn(config) && config.get(NodeSettings.DEPLOYMENT_ROLE) == Role.STORAGE
                 && config.get(PostgresSettings.POSTGRES).isEmpty()) {

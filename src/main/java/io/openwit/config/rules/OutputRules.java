@@ -80,8 +80,8 @@ final class OutputRules {
             mistakes.add(place + "so the rows would go nowhere: add an entry to outputs, or set it to true");
         }
         if (FlightEndpoints.areNamed(config)) {
-            mistakes.add(place + "but handoff.flight names an endpoint: remove one of the two, or make that endpoint"
-                    + " an output");
+            mistakes.add(place + "but handoff.flight names a server: remove one of the two, or make that server an"
+                    + " output");
         }
     }
 

@@ -41,7 +41,7 @@ final class OutputWarnings {
             }
             if (entry.get(ON_LAG) == OnLag.GAP && !config.get(ArchiveSettings.ARCHIVE_ENABLED)) {
                 warnings.add(entry.where(ON_LAG)
-                        + "on_lag is gap, and archive.enabled is false: the rows of a gap are lost for this output");
+                        + "on_lag is gap, and archive.enabled is false: skipped rows are lost for this output");
             }
             ConfigKey<?> certificate = Outputs.access(entry).tls().certificate();
             TlsFiles files = Outputs.tlsFiles(entry);

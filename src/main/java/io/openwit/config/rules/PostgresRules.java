@@ -58,7 +58,7 @@ public final class PostgresRules {
             List<String> ignored = connects(config) ? address(config).ignored() : List.of();
             return ignored.stream()
                     .map(name -> config.about(POSTGRES) + ": the option " + name
-                            + " has no effect; docs/postgres.md lists the options")
+                            + " has no effect; see docs/reference/deployment.md#postgres-options")
                     .toList();
         } catch (AddressException e) {
             return List.of(); // reported by [#mistake]

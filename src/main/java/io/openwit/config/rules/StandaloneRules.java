@@ -37,7 +37,7 @@ public final class StandaloneRules {
         }
         List<String> cures = new ArrayList<>();
         if (!GossipRules.sharesPostgres(config)) {
-            cures.add("give all members the same metastore.postgres.connection_string before their first start");
+            cures.add("give all nodes the same metastore.postgres.connection_string before their first start");
         }
         if (HostPort.isLoopback(config.get(INGEST_BIND)) && !HostPort.isLoopback(gossip.get().host())) {
             cures.add("set ingest_node.bind, which is " + config.get(INGEST_BIND)
@@ -50,7 +50,7 @@ public final class StandaloneRules {
         cures.addAll(TlsRules.mistakesToIngestNodes(config));
         return cures.isEmpty()
                 ? Optional.empty()
-                : Optional.of("the standalone members of this cluster cannot route rows to each other, so a retry that"
+                : Optional.of("the standalone nodes of this cluster cannot route rows to each other, so a retry that"
                         + " reaches two of them is stored twice: " + String.join("; ", cures));
     }
 

@@ -36,7 +36,7 @@ public final class HttpSettings {
     public static final ConfigKey<List<String>> HTTP_ALLOWED_ORIGINS = SECTION.key(
             "ingestion.http.cors.allowed_origins", list(ORIGIN), List.of(),
             "origins of the web pages that may send telemetry from browsers, such as [https://shop.example]; \"*\""
-                    + " stands for any text, and alone for all origins");
+                    + " matches any text, and alone allows all origins");
     public static final TlsKeys HTTP_TLS =
             TlsKeys.ofDoor(SECTION, "ingestion.http.tls", "the OTLP/HTTP port", TlsKeys.AS_TENANT);
 

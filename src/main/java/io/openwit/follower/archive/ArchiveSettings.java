@@ -23,7 +23,7 @@ public final class ArchiveSettings {
 
     public static final ConfigKey<Boolean> ARCHIVE_ENABLED = SECTION.key(
             "archive.enabled", BOOLEAN, true,
-            "whether the archive, which is the long-term WAL, is written");
+            "whether the archive is written");
     public static final ConfigKey<Optional<ObjectUrl>> ARCHIVE_URL = SECTION.key(
             "archive.url", optional(OBJECT_URL), Optional.empty(),
             "s3://BUCKET/PATH or file:///PATH; with it, the node also copies its archive there, within about a minute");
@@ -39,7 +39,7 @@ public final class ArchiveSettings {
                     + " processing.wal.max_bytes");
     public static final ConfigKey<OnLag> ARCHIVE_ON_LAG = SECTION.key(
             "archive.on_lag", choice(OnLag.class), OnLag.GAP,
-            "gap: the archive skips batches and records the gap; backpressure: the WAL keeps them, and requests are"
+            "gap: the archive skips batches and records which ones; backpressure: the WAL keeps them, and requests are"
                     + " throttled when it is full");
 
     private ArchiveSettings() {}

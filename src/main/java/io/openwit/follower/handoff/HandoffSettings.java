@@ -29,41 +29,42 @@ public final class HandoffSettings {
 
     public static final ConfigKey<Boolean> HANDOFF_ENABLED = SECTION.key(
             "handoff.enabled", BOOLEAN, true,
-            "whether batches go to storage; with false, the node has no storage inside and no endpoint of"
-                    + " handoff.flight, and sends its rows to the outputs alone");
+            "whether batches go to storage; with false, the node has no storage inside and no server of handoff.flight,"
+                    + " and sends its rows to the outputs alone");
     public static final ConfigKey<Optional<String>> FLIGHT_ENDPOINT = SECTION.key(
             "handoff.flight.endpoint", optional(TEXT), Optional.empty(),
-            "the Flight server that gets the batches, such as grpc://host:9401; a new endpoint also gets the batches"
-                    + " that still wait; by default the storage inside this process; required for role ingest, unless"
+            "the Flight server that gets the batches, such as grpc://host:9401; a new server also gets the batches that"
+                    + " still wait; by default the storage inside this process; required for role ingest, unless"
                     + " handoff.enabled is false");
     public static final ConfigKey<List<String>> FLIGHT_ENDPOINTS = SECTION.key(
             "handoff.flight.endpoints", list(TEXT), List.of(),
-            "several endpoints instead of one, which share the tenants, such as [grpc://a:9401, name=grpc://b:9401]");
+            "several Flight servers instead of one, which share the tenants, such as [grpc://a:9401,"
+                    + " name=grpc://b:9401]");
     public static final ConfigKey<Optional<Path>> FLIGHT_TOKEN_FILE = SECTION.key(
             "handoff.flight.token_file", optional(PATH), Optional.empty(),
-            "file with the token that the endpoints ask for");
+            "file with the token that the Flight servers ask for");
     public static final TlsKeys FLIGHT_TLS = new TlsKeys(
             TlsKeys.usesTls(SECTION, "handoff.flight.tls",
-                    "whether the endpoints use TLS, as with grpc+tls://host:9401"),
-            TlsKeys.clientCertificate(SECTION, "handoff.flight.cert_path", "the handoff"),
+                    "whether the Flight servers use TLS, as with grpc+tls://host:9401"),
+            TlsKeys.clientCertificate(SECTION, "handoff.flight.cert_path", "delivery to storage"),
             TlsKeys.clientKey(SECTION, "handoff.flight.key_path", "handoff.flight.cert_path"),
-            TlsKeys.authorities(SECTION, "handoff.flight.ca_path", "the endpoints"));
+            TlsKeys.authorities(SECTION, "handoff.flight.ca_path", "the Flight servers"));
     public static final ConfigKey<Acknowledge> FLIGHT_ACKNOWLEDGE = SECTION.key(
             "handoff.flight.acknowledge", choice(Acknowledge.class), Acknowledge.PER_BATCH,
-            "per_batch: the endpoint answers each batch with a PutResult that has the batch id; per_stream: the"
-                    + " endpoint sends no PutResult, and its final OK acknowledges the whole stream");
+            "per_batch: the Flight server answers each batch with a PutResult that has the batch id; per_stream: the"
+                    + " Flight server sends no PutResult, and its final OK acknowledges the whole stream");
     public static final ConfigKey<Integer> FLIGHT_STREAM_BATCHES = SECTION.key(
             "handoff.flight.stream_batches", integer(1, 65_536), HandoffConfig.DEFAULT_STREAM_BATCHES,
             "with per_stream: batches after which a stream is closed");
     public static final ConfigKey<Long> FLIGHT_MAX_IN_FLIGHT = SECTION.key(
             "handoff.flight.max_in_flight_bytes", size(MIB, 4 * GIB), HandoffConfig.DEFAULT_MAX_IN_FLIGHT_BYTES,
-            "bytes that are sent but not answered yet, for all endpoints together");
+            "bytes that are sent but not answered yet, for all Flight servers together");
     public static final ConfigKey<Compression> FLIGHT_COMPRESSION = SECTION.key(
             "handoff.flight.compression", choice(Compression.class), Compression.LZ4,
-            "lz4: Arrow's LZ4_FRAME; none: for endpoints without Arrow's codecs");
+            "lz4: Arrow's LZ4_FRAME; none: for servers without Arrow's codecs");
     public static final ConfigKey<Duration> FLIGHT_GIVE_UP_AFTER = SECTION.key(
             "handoff.flight.give_up_after", DURATION_TEXT, Duration.ofHours(24),
-            "a refused batch is sent again for this long, with growing pauses; then it waits for `openwit deadletter"
+            "a rejected batch is sent again for this long, with growing pauses; then it waits for `openwit deadletter"
                     + " redrive`");
 
     private HandoffSettings() {}

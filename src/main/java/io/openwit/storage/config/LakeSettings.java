@@ -33,8 +33,7 @@ public final class LakeSettings {
             "seconds between two commits to a table; other engines see rows only after their commit");
     public static final ConfigKey<Long> LAKE_QUERY_CACHE = SECTION.key(
             "lake.query_cache_bytes", size(MIB, 1024 * TIB), 4 * GIB,
-            "room on the disk of storage for the files of the lake that queries read; a query that needs more is"
-                    + " refused");
+            "room on the disk of storage for the files of the lake that queries read; a query that needs more fails");
     public static final ConfigKey<MaintainedBy> LAKE_MAINTENANCE = SECTION.key(
             "lake.maintenance", choice(MaintainedBy.class), MaintainedBy.INTERNAL,
             "internal: the node that commits merges files, expires snapshots and deletes orphans; external: a catalog"

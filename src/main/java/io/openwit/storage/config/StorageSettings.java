@@ -46,11 +46,11 @@ public final class StorageSettings {
                     + " its oldest days, but never yesterday and today");
     public static final ConfigKey<Integer> STORAGE_FLUSH_SECONDS = SECTION.key(
             "storage_node.parquet.flush_seconds", integer(1, 86_400), 30,
-            "seconds after which a landing file is closed and queued for conversion to Parquet, which takes longer"
+            "seconds after which a staging file is closed and queued for conversion to Parquet, which takes longer"
                     + " under load; SQL sees its rows before that");
     public static final ConfigKey<Integer> STORAGE_FLUSH_ROWS = SECTION.key(
             "storage_node.parquet.flush_rows", integer(1, 10_000_000), 250_000,
-            "rows at which a landing file is closed earlier");
+            "rows at which a staging file is closed earlier");
     public static final ConfigKey<Optional<Long>> STORAGE_SQL_MEMORY = SECTION.key(
             "storage_node.sql.memory_bytes", optional(size(64 * MIB, TIB)), Optional.empty(),
             "memory for queries; what does not fit is spilled to the disk; by default a quarter of"

@@ -29,7 +29,7 @@ public final class IngestSettings {
     public static final KeySection DEDUP = new KeySection();
 
     public static final ConfigKey<Boolean> DEDUP_ENABLED = DEDUP.key(
-            "processing.dedup_enabled", BOOLEAN, true, "whether repeated rows and requests are dropped");
+            "processing.dedup_enabled", BOOLEAN, true, "whether duplicate rows and requests are dropped");
     public static final ConfigKey<Integer> DEDUP_WINDOW_SECONDS = DEDUP.key(
             "processing.dedup_window_seconds", integer(1, 86_400), 300,
             "seconds for which a row's fingerprint is remembered; time while the node is stopped does not count");
@@ -52,7 +52,7 @@ public final class IngestSettings {
 
     public static final ConfigKey<Boolean> WAL_SYNC = WAL.key(
             "processing.wal.sync_on_write", BOOLEAN, true,
-            "whether rows are forced to the disk before the answer; with false, a power cut loses acknowledged rows");
+            "whether rows are synced to disk before the answer; with false, a power cut loses acknowledged rows");
     public static final ConfigKey<Optional<ObjectUrl>> WAL_COPY_URL = WAL.key(
             "processing.wal.copy.url", optional(OBJECT_URL), Optional.empty(),
             "s3://BUCKET/PATH or file:///PATH; with it, the node copies its WAL there, and each answer waits for that");
@@ -61,11 +61,10 @@ public final class IngestSettings {
             "how long the copy keeps a batch after storage and all outputs have answered it");
     public static final ConfigKey<Long> WAL_SEGMENT_BYTES = WAL.key(
             "processing.wal.segment_bytes", size(4 * MIB, GIB), 128 * MIB,
-            "bytes of one file of the short-term WAL; a multiple of 4096");
+            "bytes of one file of the WAL; a multiple of 4096");
     public static final ConfigKey<Optional<Long>> WAL_MAX_BYTES = WAL.key(
             "processing.wal.max_bytes", optional(size(8 * MIB, 1024 * TIB)), Optional.empty(),
-            "largest size of the short-term WAL; requests are throttled when it is full; by default half of the"
-                    + " volume");
+            "largest size of the WAL; requests are throttled when it is full; by default half of the volume");
     public static final ConfigKey<Optional<Long>> WAL_RESERVE_BYTES = WAL.key(
             "processing.wal.reserve_bytes", optional(size(0, TIB)), Optional.empty(),
             "bytes of the volume that must stay free; requests are throttled when less is free; by default two"

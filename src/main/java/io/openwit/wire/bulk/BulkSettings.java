@@ -25,7 +25,7 @@ public final class BulkSettings {
                     + " (networking.gossip) needs none, and then uses all ingest nodes of the cluster");
     public static final ConfigKey<Optional<Path>> GATEWAY_TOKEN_FILE = SECTION.key(
             "gateway.token_file", optional(PATH), Optional.empty(),
-            "file with the token that a gateway or a standalone member shows to the other ingest nodes");
+            "file with the token that a gateway or a standalone node shows to the other ingest nodes");
     public static final TlsKeys GATEWAY_TLS = new TlsKeys(
             TlsKeys.usesTls(SECTION, "gateway.tls.enabled", "whether the gateway reaches the ingest nodes with TLS"),
             TlsKeys.clientCertificate(SECTION, "gateway.tls.cert_path", "the gateway"),
@@ -34,13 +34,13 @@ public final class BulkSettings {
 
     public static final ConfigKey<String> INGEST_BIND = SECTION.key(
             "ingest_node.bind", TEXT, "127.0.0.1",
-            "address to listen on for batches from gateways and standalone members");
+            "address to listen on for batches from gateways and standalone nodes");
     public static final ConfigKey<Integer> INGEST_PORT = SECTION.key(
             "ingest_node.port", PORT, 50_051,
             "port for batches from gateways; 0 picks a free port");
     public static final ConfigKey<Optional<Path>> INGEST_TOKENS = SECTION.key(
             "ingest_node.tokens_file", optional(PATH), Optional.empty(),
-            "tokens file with the tokens of the gateways and standalone members; read again when it changes");
+            "tokens file with the tokens of the gateways and standalone nodes; read again when it changes");
     public static final TlsKeys INGEST_TLS = TlsKeys.ofDoor(
             SECTION, "ingest_node.tls", "the port for gateways", TlsKeys.AS_TOKEN);
 

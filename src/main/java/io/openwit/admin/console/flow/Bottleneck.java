@@ -70,7 +70,7 @@ final class Bottleneck {
         return rules.badOn(Alarm.WAL_COPY_FAILING, CopyFollower.NAME, "The copy of the WAL is behind, so " + RETRY)
                 .or(() -> rules.failing(true))
                 .or(() -> rules.badOn(
-                        Alarm.STORAGE_WRITE_FAILED, "storage", "Storage cannot write, so it refuses batches"))
+                        Alarm.STORAGE_WRITE_FAILED, "storage", "Storage cannot write, so it accepts no batches"))
                 .or(() -> rules.slow(true).filter(verdict -> verdict.level() == Grade.BAD))
                 .or(() -> rules.badOn(Alarm.WAL_FULL, "wal", "The WAL or its volume is full, so " + RETRY))
                 .or(() -> rules.badOn(Alarm.NO_FREE_INGEST_NODE, null, "No ingest node is free to take rows"))
@@ -117,10 +117,10 @@ final class Bottleneck {
         Map<Alarm, String> verbs = Map.of(
                 Alarm.STORAGE_UNREACHABLE, " is unreachable",
                 Alarm.POSTGRES_UNREACHABLE, " is unreachable",
-                Alarm.STALE_SENDER, " refuses this node",
-                Alarm.POSTGRES_REFUSES_NODE, " refuses this node",
+                Alarm.STALE_SENDER, " rejects this node",
+                Alarm.POSTGRES_REFUSES_NODE, " rejects this node",
                 Alarm.EMBEDDED_POSTGRES, " did not start",
-                Alarm.BATCH_REFUSED, " refuses a batch",
+                Alarm.BATCH_REFUSED, " rejects a batch",
                 Alarm.HANDOFF_CANNOT_READ, " gets no rows because the WAL's disk fails",
                 Alarm.ARCHIVE_FULL, " is full",
                 Alarm.ARCHIVE_FAILING, " cannot write");
@@ -170,7 +170,7 @@ final class Bottleneck {
             return receiver + (follower.rowsPerSecond() == 0 ? " does not answer" : " answers slowly");
         }
         return follower.load().busy() >= SATURATED
-                ? "The follower `" + follower.part().name() + "` is " + percent(follower.load().busy()) + " busy"
+                ? "The WAL reader `" + follower.part().name() + "` is " + percent(follower.load().busy()) + " busy"
                 : receiver + " is " + duration(follower.ageSeconds()) + " behind";
     }
 
@@ -198,7 +198,7 @@ final class Bottleneck {
 
     private Optional<FlowVerdict> notReady() {
         long waiting = flow.followers().stream().mapToLong(FollowerFlow::lagRows).max().orElse(0);
-        String rest = waiting == 0 ? "." : "; its followers have " + about((double) waiting, "row") + " left.";
+        String rest = waiting == 0 ? "." : "; its WAL readers have " + about((double) waiting, "row") + " left.";
         return switch (flow.state()) {
             case READY -> Optional.empty();
             case JOINING -> alarms().or(() -> verdict(Grade.IDLE, "The node is starting.", null));
@@ -327,7 +327,7 @@ final class Bottleneck {
                         .max(Map.Entry.comparingByValue()))
                 .flatMap(refusal -> verdict(
                         Grade.WARN,
-                        "No rows arrive, because requests are refused as `" + refusal.getKey() + "`.",
+                        "No rows arrive, because requests are rejected as `" + refusal.getKey() + "`.",
                         "gateway"));
     }
 

@@ -32,10 +32,10 @@ final class LetterTrial {
             return Optional.of("a batch is sent again as it is, without rules");
         }
         if (letter.request().isEmpty()) {
-            return Optional.of("the letter has no content, or does not tell its tenant and signal");
+            return Optional.of("the dead letter has no content, or does not name its tenant and signal");
         }
         return letter.value().length > DryRun.MAX_BYTES
-                ? Optional.of("the letter has more than " + DryRun.MAX_BYTES + " bytes, the limit for a dry run")
+                ? Optional.of("the dead letter has more than " + DryRun.MAX_BYTES + " bytes, the limit for a dry run")
                 : Optional.empty();
     }
 
@@ -59,7 +59,8 @@ final class LetterTrial {
                 Function.identity());
         List<String> notes = verdicts(result);
         if (letter.hasHashes()) {
-            notes.add("The letter was kept without the values that `drop` and `hash` hide. No draft brings them back.");
+            notes.add("The dead letter was kept without the values that `drop` and `hash` hide. No draft brings them"
+                    + " back.");
         }
         present.differences(drafted).stream()
                 .filter(key -> !RuleSections.isReloaded(key))
@@ -82,11 +83,11 @@ final class LetterTrial {
     private static List<String> verdicts(DryRun.Result result) {
         List<String> notes = new ArrayList<>();
         if (result.outcome() instanceof Rejected rejected) {
-            notes.add("Refused as a whole: " + rejected.detail() + ".");
+            notes.add("Rejected as a whole: " + rejected.detail() + ".");
         }
         result.reasons().forEach(reason -> notes.add("Rejected: " + reason + "."));
         result.mended().forEach((reason, rows) -> notes
-                .add("Mended in " + rows + (rows == 1 ? " row: " : " rows: ") + reason.text() + "."));
+                .add("Corrected in " + rows + (rows == 1 ? " row: " : " rows: ") + reason.text() + "."));
         return notes;
     }
 }
