@@ -157,7 +157,7 @@ function cluster({members, leader}, order) {
     );
   };
   return panel(
-    'Nodes',
+    'Nodes of the cluster',
     table(
       [
         ['Node', each => [each.node, ' ', each.node === leader && badge('leader')]],

@@ -78,7 +78,8 @@ public final class AdminGuard {
                 "a token is needed: Authorization: Bearer TOKEN" + aboutCertificate(certificateName(request))));
         if (viewer.tenant().isPresent() && !access.admitsTenant(Browsers.isBrowser(request.getHeaders()))) {
             throw new RouteException(HttpStatus.FORBIDDEN_403, "the token of a tenant cannot call "
-                    + Request.getPathInContext(request) + ": use the one in admin.token_file");
+                    + Request.getPathInContext(request) + ": use the one in admin.token_file"
+                    + "; see docs/security.md#the-admin-port");
         }
         return Optional.of(viewer);
     }

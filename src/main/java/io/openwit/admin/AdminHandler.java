@@ -2,6 +2,7 @@ package io.openwit.admin;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.base.model.FailureText;
 import io.openwit.base.telemetry.Telemetry;
 import io.prometheus.metrics.expositionformats.ExpositionFormatWriter;
 import io.prometheus.metrics.expositionformats.ExpositionFormats;
@@ -82,7 +83,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
         } catch (RouteException e) {
             reply.refuse(e);
         } catch (IOException e) {
-            reply.fail(HttpStatus.SERVICE_UNAVAILABLE_503, String.valueOf(e.getMessage()), e);
+            reply.fail(HttpStatus.SERVICE_UNAVAILABLE_503, FailureText.of(e), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             reply.fail(HttpStatus.SERVICE_UNAVAILABLE_503, "the node is stopping", e);

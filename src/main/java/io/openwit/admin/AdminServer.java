@@ -1,6 +1,7 @@
 package io.openwit.admin;
 
 import io.openwit.base.keys.Config;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.net.HeadDeadline;
 import io.openwit.base.net.LargeHeaders;
 import io.openwit.base.telemetry.Telemetry;
@@ -64,7 +65,7 @@ public final class AdminServer implements AutoCloseable {
             server.start();
         } catch (Exception e) {
             Throwable cause = e instanceof IOException && e.getCause() != null ? e.getCause() : e;
-            throw new IOException("the admin address cannot be bound: " + cause.getMessage(), e);
+            throw new IOException("the admin address cannot be bound: " + FailureText.of(cause), e);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.openwit.cli;
 
 import io.openwit.base.disk.Disk;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.ObjectStore;
@@ -93,6 +94,6 @@ final class ArchiveOptions {
     }
 
     CommandException unreadable(IOException e) {
-        return CommandException.failed("the archive in " + source + " cannot be read: " + e.getMessage(), e);
+        return CommandException.failed("the archive in " + source + " cannot be read: " + FailureText.of(e), e);
     }
 }

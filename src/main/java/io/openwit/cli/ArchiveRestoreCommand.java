@@ -3,6 +3,7 @@ package io.openwit.cli;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.keys.ConfigException;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.process.CommandException;
@@ -130,7 +131,7 @@ final class ArchiveRestoreCommand extends Subcommand {
             return hasEverything ? ExitCode.DONE : ExitCode.FAILED;
         } catch (IOException e) {
             throw CommandException.failed(
-                    "the restore stopped: " + e.getMessage() + "; the same command continues it", e);
+                    "the restore stopped: " + FailureText.of(e) + "; the same command continues it", e);
         }
     }
 

@@ -8,6 +8,7 @@ import io.openwit.base.disk.DiskError;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
@@ -75,7 +76,7 @@ final class BackupCommand extends Subcommand {
             throw CommandException.failed(failed + e.getFile() + ": no such file or directory", e);
         } catch (IOException e) {
             throw CommandException.failed(
-                    failed + (DiskError.isFull(e) ? "the volume of " + directory + " is full" : e.getMessage()), e);
+                    failed + (DiskError.isFull(e) ? "the volume of " + directory + " is full" : FailureText.of(e)), e);
         }
     }
 

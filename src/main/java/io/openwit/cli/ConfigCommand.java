@@ -40,7 +40,7 @@ final class ConfigCommand extends CommandGroup {
                 say(file + ": no mistakes, " + written + " keys");
                 return ExitCode.DONE;
             } catch (ConfigException e) {
-                e.mistakes().forEach(this::tell);
+                e.mistakes().stream().map(ErrorText::ofMistake).forEach(this::tell);
                 return ExitCode.USAGE;
             }
         }

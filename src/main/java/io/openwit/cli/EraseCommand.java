@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
         description = {
             "Erases a tenant for good: from storage, the archive, the dead letters, the WAL and Postgres.",
             "Shows what would go and asks first. Reaches all nodes of the cluster.",
-            "The tenant's clients are told to retry meanwhile, and the rows that they send afterwards are kept.",
+            "The tenant's clients are throttled meanwhile, and the rows that they send afterwards are kept.",
             "A node that has the order finishes it by itself, also after a crash.",
             "Exits with 0 only if all nodes have finished."
         })

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.openwit.base.keys.ValueType;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
@@ -170,7 +171,7 @@ final class LoadCommand extends Subcommand {
         try (Writer writer = Files.newBufferedWriter(out, UTF_8)) {
             report.writeJson(writer);
         } catch (IOException e) {
-            throw CommandException.failed("the report cannot be written to " + out + ": " + e.getMessage(), e);
+            throw CommandException.failed("the report cannot be written to " + out + ": " + FailureText.of(e), e);
         }
     }
 }

@@ -3,6 +3,7 @@ package io.openwit.cli;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.HostPort;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.tls.TlsSettings;
 import io.openwit.config.AdminSettings;
@@ -54,7 +55,8 @@ record LocalNode(Config config) {
         try {
             return file.isEmpty() ? Optional.empty() : Optional.of(Files.readString(file.get()).strip());
         } catch (IOException e) {
-            throw CommandException.usage("admin.token_file cannot be read (" + e + "): give a token with --token", e);
+            throw CommandException.usage(
+                    "admin.token_file cannot be read (" + FailureText.of(e) + "): give a token with --token", e);
         }
     }
 }

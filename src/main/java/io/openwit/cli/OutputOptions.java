@@ -2,6 +2,7 @@ package io.openwit.cli;
 
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectStores;
 import io.openwit.base.process.CommandException;
@@ -126,7 +127,7 @@ final class OutputOptions {
                     new FlightResender(flight.forOutput(tls), clocks);
             }).checked();
         } catch (MistakenFileException | IOException e) {
-            throw CommandException.usage("output " + output.name() + ": " + e.getMessage(), e);
+            throw CommandException.usage("output " + output.name() + ": " + FailureText.of(e), e);
         }
     }
 }

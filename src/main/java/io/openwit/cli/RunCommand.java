@@ -5,6 +5,7 @@ import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.keys.Role;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.natives.CodeDirectory;
 import io.openwit.base.natives.LoadFailure;
 import io.openwit.base.natives.Platform;
@@ -131,7 +132,7 @@ public final class RunCommand extends Subcommand {
                 throw CommandException.usage("the node does not start: " + e.getMessage(), e);
             } catch (IOException e) {
                 if (!signal.given()) {
-                    throw CommandException.failed("the node does not start: " + e.getMessage(), e);
+                    throw CommandException.failed("the node does not start: " + FailureText.of(e), e);
                 }
                 LOG.log(Level.FINE, "the start was interrupted", e);
             } catch (CommandException | InterruptedException e) {

@@ -3,6 +3,7 @@ package io.openwit.cli;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
@@ -69,7 +70,7 @@ final class WalCommand extends CommandGroup {
             try {
                 return read(new WalVerifier(new FileDisk(), directory));
             } catch (IOException e) {
-                throw CommandException.failed("the WAL in " + directory + " cannot be read: " + e.getMessage(), e);
+                throw CommandException.failed("the WAL in " + directory + " cannot be read: " + FailureText.of(e), e);
             }
         }
 
@@ -193,7 +194,7 @@ final class WalCommand extends CommandGroup {
         }
 
         private static CommandException unwritable(IOException e) {
-            return CommandException.failed("rows cannot be written to standard output: " + e.getMessage(), e);
+            return CommandException.failed("rows cannot be written to standard output: " + FailureText.of(e), e);
         }
 
         private WalDump.Selection selection() throws CommandException {

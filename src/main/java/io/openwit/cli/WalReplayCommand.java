@@ -3,6 +3,7 @@ package io.openwit.cli;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.keys.ConfigException;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.objects.ObjectsRefusedException;
@@ -97,7 +98,7 @@ final class WalReplayCommand extends WalCommand.Reading {
                 return isComplete ? ExitCode.DONE : ExitCode.FAILED;
             }
         } catch (IOException e) {
-            throw CommandException.failed("--state: " + e.getMessage(), e);
+            throw CommandException.failed("--state: " + FailureText.of(e), e);
         }
     }
 
@@ -114,7 +115,7 @@ final class WalReplayCommand extends WalCommand.Reading {
         } catch (IllegalArgumentException | ObjectsRefusedException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);
         } catch (IOException e) {
-            throw CommandException.failed("the WAL in " + source + " cannot be read: " + e.getMessage(), e);
+            throw CommandException.failed("the WAL in " + source + " cannot be read: " + FailureText.of(e), e);
         }
     }
 
@@ -172,7 +173,7 @@ final class WalReplayCommand extends WalCommand.Reading {
                 try {
                     to.checked();
                 } catch (IOException e) {
-                    throw CommandException.failed("--token-file cannot be used: " + e.getMessage(), e);
+                    throw CommandException.failed("--token-file cannot be used: " + FailureText.of(e), e);
                 }
             }
             isComplete = fromDirectory(replay, output, storage) && !withLetters.contains(STORAGE);
@@ -318,7 +319,7 @@ final class WalReplayCommand extends WalCommand.Reading {
             ResendReport.printResumed(before, out());
             return before;
         } catch (IOException e) {
-            throw CommandException.failed("--state: " + e.getMessage(), e);
+            throw CommandException.failed("--state: " + FailureText.of(e), e);
         }
     }
 }

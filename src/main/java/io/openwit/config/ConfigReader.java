@@ -15,6 +15,7 @@ import io.openwit.base.keys.YamlValue.Empty;
 import io.openwit.base.keys.YamlValue.Fields;
 import io.openwit.base.keys.YamlValue.Items;
 import io.openwit.base.keys.YamlValue.Text;
+import io.openwit.base.model.FailureText;
 import io.openwit.follower.handoff.HandoffSettings;
 import io.openwit.follower.output.OutputEntry;
 import io.openwit.follower.output.OutputSettings;
@@ -106,7 +107,7 @@ public final class ConfigReader {
         } catch (CharacterCodingException e) {
             mistakes.add(file + ": not UTF-8");
         } catch (IOException e) {
-            mistakes.add(file + ": cannot be read: " + e.getMessage());
+            mistakes.add(file + ": cannot be read: " + FailureText.of(e));
         }
     }
 

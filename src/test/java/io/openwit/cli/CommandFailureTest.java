@@ -23,12 +23,13 @@ final class CommandFailureTest {
     private HttpServer stranger;
     private String address;
     private String failure = "";
+    private volatile int status = 200;
 
     @BeforeEach
     void startAServerThatIsNoNode() throws IOException {
         stranger = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", exchange -> {
             try (exchange) {
-                exchange.sendResponseHeaders(200, 0);
+                exchange.sendResponseHeaders(status, 0);
                 exchange.getResponseBody().write("{\"status\": \"ok\"}".getBytes(UTF_8));
             }
         });
@@ -51,6 +52,24 @@ final class CommandFailureTest {
     }
 
     @Test
+    void aMissingTokenNamesTheOptionAndThePage() {
+        status = 401;
+
+        run("cluster", "--url", address);
+
+        assertThat(failure).contains("--token").endsWith("; see docs/security.md#tokens");
+    }
+
+    @Test
+    void aMissingNodeNamesThePageAndNoJavaClass() {
+        stranger.stop(0);
+
+        run("cluster", "--url", address);
+
+        assertThat(failure).doesNotContain("Exception").endsWith("; see docs/troubleshooting.md");
+    }
+
+    @Test
     void aReplayDoesNotBlameTheWalForAMissingTokenFile(@TempDir Path data) throws IOException {
         new WalNode(data, WalNode.Behind.STANDING, 1L << 30, false).abandon();
         Path token = data.resolve("missing.token");
@@ -58,7 +77,7 @@ final class CommandFailureTest {
         int code = run("wal", "replay", data.toString(), "--endpoint=grpc://" + address, "--token-file=" + token);
 
         assertThat(code).isEqualTo(ExitCode.FAILED);
-        assertThat(failure).isEqualTo("--token-file cannot be used: " + token);
+        assertThat(failure).isEqualTo("--token-file cannot be used: " + token + ": no such file or directory");
     }
 
     /// Leaves the log and the temporary directory of this process as they are.

@@ -174,7 +174,7 @@ class NormalizeCommandTest {
     @Test
     void aMalformedRequestIsRefusedInOneLine() {
         assertThat(normalize("{\"resourceSpans\": 1}")).isEqualTo(ExitCode.FAILED);
-        assertThat(err.toString().lines()).singleElement().asString().startsWith("openwit: the request is refused: ");
+        assertThat(err.toString().lines()).singleElement().asString().startsWith("openwit: the request is rejected: ");
         assertThat(out.toString()).isEmpty();
     }
 }

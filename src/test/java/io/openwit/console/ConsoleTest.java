@@ -101,16 +101,16 @@ class ConsoleTest {
                 browser.saveScreenshot("empty");
 
                 log(lonely, "", Map.of("message", "waits"));
-                browser.sees(".card.bad", "Handoff");
+                browser.sees(".card.bad", "Delivery");
                 browser.sees(".verdict.bad", "storage");
                 browser.sees(".alarm", "down for repair");
                 browser.saveScreenshot("outage");
                 browser.clicks(".card.bad");
-                assertThat(browser.sees("tr", "failing")).contains("Handoff");
+                assertThat(browser.sees("tr", "failing")).contains("Delivery");
                 browser.saveScreenshot("outage-backlog");
 
                 storage.react((id, answers) -> answers.answer(id));
-                browser.sees("tr:has-text('Handoff')", "up to date");
+                browser.sees("tr:has-text('Delivery')", "up to date");
                 browser.run("open", "about:blank");
             }
         }
@@ -133,7 +133,7 @@ class ConsoleTest {
         browser.saveScreenshot("dry-run");
 
         browser.clicks("tr:has-text('strict') >> text=Send again");
-        browser.sees(".note", "0 letters accepted, 1 refused again");
+        browser.sees(".note", "0 dead letters accepted, 1 failed again");
     }
 
     @Test
@@ -167,7 +167,7 @@ class ConsoleTest {
     @Test
     void tokenOfALinkReplacesTheViewerUnlessItCannotBeSent() throws Exception {
         open("backlog", "acme");
-        browser.sees("main", "Members");
+        browser.sees("main", "Nodes of the cluster");
 
         browser.run("evaluate", "location.hash = '#/backlog?token=" + OPERATOR + "'");
         browser.sees("button", "Drain");

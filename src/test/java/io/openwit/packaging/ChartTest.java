@@ -59,7 +59,7 @@ class ChartTest {
     @CsvSource(delimiter = '|', textBlock = """
             roles.standalone.replicas=2 | /roles/standalone/replicas
             roles.storage.replicas=2    | several storage pods need a lake
-            roles.storage.replicas=0    | the rows need another endpoint
+            roles.storage.replicas=0    | the rows need another Flight server
             roles.ingest.replica=3      | additional properties
             roles.control=null          | missing property 'control'
             secrets.existing=ours       | put them into that Secret

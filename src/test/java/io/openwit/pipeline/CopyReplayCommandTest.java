@@ -121,7 +121,7 @@ class CopyReplayCommandTest {
 
             assertThat(List.of(toStorage, toOutput)).allSatisfy(replay -> {
                 assertThat(replay.code()).as(replay.errors()).isEqualTo(1);
-                assertThat(replay.errors()).contains(damage).contains("also owed");
+                assertThat(replay.errors()).contains(damage).contains("also not yet delivered");
                 assertThat(replay.out()).contains("3 answered", "2 damaged places");
             });
             nodes.awaitStoredOnce(3 * ROWS);

@@ -82,7 +82,7 @@ class LakeRecoveryTest {
             post(node, 30, 5);
             Ended repaired = Ended.openwit(directory, "lake", "repair", "--url", node.url("admin", "").toString());
 
-            assertThat(repaired.out()).as(repaired.errors()).contains("newest version of logs", "no published rows");
+            assertThat(repaired.out()).as(repaired.errors()).contains("newest version of logs", "has lost no rows");
             awaitRowsInTable(35);
             awaitNoAlarm(node, "lake-");
             assertThat(Sql.of(node).number("select count(*) from logs")).isEqualTo(35);

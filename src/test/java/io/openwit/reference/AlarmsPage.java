@@ -37,7 +37,11 @@ final class AlarmsPage implements Page {
                                 .sorted(Comparator.comparing(Alarm::label))
                                 .map(alarm -> List.of(
                                         code(alarm.label()), alarm.severity().name().toLowerCase(Locale.ROOT),
-                                        alarm.meaning(), alarm.remedy())))
+                                        alarm.meaning(), withLinks(alarm.remedy()))))
                 .toString();
+    }
+
+    private static String withLinks(String remedy) {
+        return remedy.replaceAll("docs/([\\w/-]+\\.md)(#[\\w-]+)?", "[$1](../$1$2)");
     }
 }

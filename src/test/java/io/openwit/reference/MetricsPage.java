@@ -36,6 +36,9 @@ final class MetricsPage implements Page {
                         A series with labels appears when it is first counted.
                         A histogram has the series `_bucket`, `_sum` and `_count`.
                         [Alarms](alarms.md) and [spans](spans.md) have pages of their own.
+
+                        In names and labels, `follower` is a WAL reader, `handoff` is delivery to storage, and `force` is fsync.
+                        `refused` means throttled if a retry can help, and otherwise rejected.
                         """)
                 .table(
                         List.of("metric", "type", "unit", "meaning", "labels"),
@@ -50,7 +53,7 @@ final class MetricsPage implements Page {
                 .table(
                         List.of("reason", "meaning"),
                         Stream.of(RejectReason.values()).map(reason -> List.of(code(reason.label()), reason.text())))
-                .heading(2, "Reasons for repaired rows")
+                .heading(2, "Reasons for corrected rows")
                 .table(
                         List.of("reason", "meaning"),
                         Stream.of(MendReason.values()).map(reason -> List.of(code(reason.label()), reason.text())))

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
@@ -72,7 +73,7 @@ public final class AuditFile implements Stepper {
             telemetry.alarms().clear(Alarm.AUDIT_FILE);
         } catch (IOException e) {
             telemetry.alarms().raise(Alarm.AUDIT_FILE,
-                    file + " cannot be written: " + e + "; events wait, and are then dropped");
+                    file + " cannot be written: " + FailureText.of(e) + "; events wait, and are then dropped");
         }
         return false; // the loop sleeps, so that a flood of events needs few writes
     }

@@ -18,10 +18,10 @@ import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.BodyRefusedException;
 import io.openwit.gateway.limits.RequestBody;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Sends dead letters to the gateway again. Each letter has a name that identifies it, so a letter that is sent twice
@@ -120,6 +120,7 @@ final class InputRedrive {
     }
 
     private static Encoding encodingOf(String label) {
-        return Encoding.valueOf(label.toUpperCase(Locale.ROOT));
+        return Stream.of(Encoding.values()).filter(each -> each.name().equalsIgnoreCase(label)).findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("unknown encoding " + label));
     }
 }

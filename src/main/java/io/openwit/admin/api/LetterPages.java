@@ -6,6 +6,7 @@ import io.openwit.admin.AdminServer;
 import io.openwit.admin.Question;
 import io.openwit.admin.RouteException;
 import io.openwit.base.deadletter.Redriven;
+import io.openwit.base.model.FailureText;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -69,7 +70,7 @@ public record LetterPages(List<KeptLetters> all) {
                     moved.add(batch + kind.output().map(name -> "@" + name).orElse(""));
                 }
             } catch (IOException e) {
-                failures.add(String.valueOf(e.getMessage()));
+                failures.add(FailureText.of(e));
             }
         }
         if (!failures.isEmpty()) {
@@ -100,7 +101,7 @@ public record LetterPages(List<KeptLetters> all) {
                 sum = sum.plus(kind.getKey().redrive(ids, question.viewer()));
             } catch (IOException e) {
                 // A failure counts as a refusal, so that the other kinds are still sent.
-                sum = sum.plus(new Redriven(0, Math.max(1, ids.size()), List.of(String.valueOf(e.getMessage()))));
+                sum = sum.plus(new Redriven(0, Math.max(1, ids.size()), List.of(FailureText.of(e))));
             }
         }
         return sum;

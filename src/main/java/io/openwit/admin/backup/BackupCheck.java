@@ -3,6 +3,7 @@ package io.openwit.admin.backup;
 import io.openwit.admin.backup.Manifest.Entry;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.FailureText;
 import io.openwit.storage.parquet.FileChecksums;
 import java.io.Closeable;
 import java.io.IOException;
@@ -49,7 +50,7 @@ public record BackupCheck(Instant began, int files, long bytes, List<String> dam
                     damages.add(path + " has changed since it was copied");
                 }
             } catch (IOException e) {
-                damages.add(path + (disk.exists(path) ? " cannot be read: " + e.getMessage() : " is missing"));
+                damages.add(path + (disk.exists(path) ? " cannot be read: " + FailureText.of(e) : " is missing"));
             }
             bytes += entry.length();
             progress.accept(bytes);

@@ -3,6 +3,7 @@ package io.openwit.admin.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.disk.Disk;
+import io.openwit.base.model.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +28,7 @@ final class DirectoryId {
                 disk.replace(file, UTF_8.encode(UUID.randomUUID() + "\n"));
             }
         } catch (IOException e) {
-            LOG.warning("backups know this directory only by its path: file=" + file + " reason=" + e.getMessage());
+            LOG.warning("backups know this directory only by its path: file=" + file + " reason=" + FailureText.of(e));
         }
     }
 

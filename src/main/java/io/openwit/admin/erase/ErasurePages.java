@@ -8,6 +8,7 @@ import io.openwit.base.erase.Eraser;
 import io.openwit.base.erase.Erasure;
 import io.openwit.base.erase.Erasures;
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.StorageNode;
@@ -87,7 +88,7 @@ public record ErasurePages(NodeId node, Erasures erasures, Neighbours neighbours
         try {
             return eraser.describe(tenant).orElse(null);
         } catch (IOException e) {
-            return "unknown: " + e.getMessage();
+            return "unknown: " + FailureText.of(e);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.openwit.admin.erase;
 
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.NodeId;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.flight.StorageLookup;
@@ -35,7 +36,7 @@ public record Neighbours(
                     ? Optional.empty()
                     : Optional.of("it is not OpenWit's storage, so erase the tenant with its own tools"));
         } catch (IOException e) {
-            return new Endpoint(address, Optional.empty(), Optional.of(String.valueOf(e.getMessage())));
+            return new Endpoint(address, Optional.empty(), Optional.of(FailureText.of(e)));
         }
     }
 }

@@ -12,6 +12,7 @@ import io.openwit.base.erase.UsedBuckets;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.process.CommandException;
@@ -136,7 +137,7 @@ public final class NodeBuckets {
             return task.get((isRestored ? RESTORED_WAIT : USUAL_WAIT).toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException | TimeoutException e) {
             String why = "the erasures in " + notes.directory() + " cannot be read: "
-                    + (e.getCause() == null ? "no answer" : e.getCause().getMessage());
+                    + (e.getCause() == null ? "no answer" : FailureText.of(e));
             if (isRestored) {
                 throw CommandException.failed("a restored backup does not start while " + why + "; try again, or"
                         + " start it once with --isolated and erase the tenants again that were erased since", e);

@@ -69,12 +69,13 @@ public enum Alarm {
             "batch-refused", WARNING,
             "Storage or an output rejects the batch that the alarm names, so the batch stays in the WAL. Other batches"
                     + " are delivered until the WAL is full.",
-            "Repair storage, make room for dead letters, or run `./openwit deadletter set-aside ID`."),
+            "Repair storage, make room for dead letters, or run `./openwit deadletter set-aside ID`. See"
+                    + " docs/dead-letters.md."),
     CERTIFICATE_ENDING(
             "certificate-ending", WARNING,
             "A certificate expires within 14 days, or has expired. A short-lived certificate gets shorter notice.",
             "Replace the certificate that the alarm names, which may be that of a CA in the chain. The node reads the"
-                    + " file without a restart."),
+                    + " file without a restart. See docs/security.md#tls."),
     CERTIFICATE_FILE(
             "certificate-file", WARNING,
             "A changed file with a certificate, a key or CAs has a mistake. The previous content stays in use.",
@@ -89,7 +90,7 @@ public enum Alarm {
             "For 10 seconds or more, clients have been throttled because the gateway's buffer is full or the disk of"
                     + " the WAL is too slow. Nothing is lost while they retry.",
             "`./openwit top` names the stage and the tenant that floods it. Give that tenant a quota, check the disk,"
-                    + " or add a node."),
+                    + " or add a node. See docs/troubleshooting.md#clients-are-throttled."),
     CLOCK_JUMPED(
             "clock-jumped", WARNING,
             "The system clock has jumped by more than 5 minutes. Arrival times follow the monotonic clock instead,"
@@ -117,7 +118,8 @@ public enum Alarm {
             "dead-letters", WARNING,
             "Storage or the output that the alarm names has rejected batches, or an operator has set them aside. They"
                     + " are kept as dead letters, and queries do not see their rows.",
-            "Repair the cause that `./openwit deadletter ls` shows, then run `./openwit deadletter redrive`."),
+            "Repair the cause that `./openwit deadletter ls` shows, then run `./openwit deadletter redrive`. See"
+                    + " docs/dead-letters.md."),
     DEAD_LETTERS_DAMAGED(
             "dead-letters-damaged", WARNING,
             "The file of a dead letter is damaged, so its rows cannot be sent again.",
@@ -127,11 +129,13 @@ public enum Alarm {
             "dead-letters-full", WARNING,
             "The dead letters for rejected rows have reached their share of `deadletter.max_bytes`, or cannot be"
                     + " written. Further rejected rows are counted but not kept.",
-            "Run `./openwit deadletter redrive`, move the files elsewhere, or raise the key."),
+            "Run `./openwit deadletter redrive`, move the files elsewhere, or raise the key. See"
+                    + " docs/dead-letters.md."),
     DEAD_RECORDS(
             "dead-records", WARNING,
             "Kafka records, or rows in them, were rejected and are kept as dead letters.",
-            "Repair the cause that `./openwit deadletter ls` shows, then run `./openwit deadletter redrive`."),
+            "Repair the cause that `./openwit deadletter ls` shows, then run `./openwit deadletter redrive`. See"
+                    + " docs/dead-letters.md."),
     DEDUP_KEY_DAMAGED(
             "dedup-key-damaged", WARNING,
             "The file with the key of the fingerprints was damaged and has been replaced. Duplicates of rows from"
@@ -151,7 +155,8 @@ public enum Alarm {
             "erasure-unfinished", WARNING,
             "The erasure of a tenant has run for more than a minute, still has to reach a bucket that is turned off, or"
                     + " has a damaged file.",
-            "The alarm says what the erasure waits for: repair that. The node then finishes the erasure by itself."),
+            "The alarm says what the erasure waits for: repair that. The node then finishes the erasure by itself. See"
+                    + " docs/personal-data.md#erase-a-tenant."),
     FINGERPRINT_KEY_CHANGED(
             "fingerprint-key-changed", WARNING,
             "An ingest node has a new key for fingerprints, so it does not recognise the duplicates that this gateway"
@@ -203,7 +208,8 @@ public enum Alarm {
     KAFKA_DEAD_LETTERS_FULL(
             "kafka-dead-letters-full", CRITICAL,
             "A rejected Kafka record cannot be kept as a dead letter, so its partition waits.",
-            "Run `./openwit deadletter redrive`, move the files elsewhere, or raise `deadletter.max_bytes`."),
+            "Run `./openwit deadletter redrive`, move the files elsewhere, or raise `deadletter.max_bytes`. See"
+                    + " docs/dead-letters.md."),
     KAFKA_PARTITION_STOPPED(
             "kafka-partition-stopped", CRITICAL,
             "A record cannot be read, and `on_error` of its topic is `stop`.",
@@ -244,7 +250,7 @@ public enum Alarm {
             "A query or a merge has found a file of the lake missing or damaged. Queries that need it fail.",
             "Put the object back from a version or a copy of the bucket. The alarm of a query ends when a query has"
                     + " read it, or when queries have not needed it for a day. That of a merge ends with a restart, or"
-                    + " when the file has left its table."),
+                    + " when the file has left its table. See docs/recovery.md#the-lake."),
     LAKE_MAINTENANCE_FAILED(
             "lake-maintenance-failed", WARNING,
             "A task that merges or deletes files of the lake has failed twice, and the node tries again. No row is"
@@ -255,7 +261,7 @@ public enum Alarm {
             "lake-import-needed", WARNING,
             "This node stores new rows in the lake, but its disk still has Parquet files. Queries do not see their"
                     + " rows.",
-            "Run `./openwit lake import` against this node."),
+            "Run `./openwit lake import` against this node. See docs/lake.md#import-existing-storage."),
     LAKE_PUBLISH_FAILED(
             "lake-publish-failed", WARNING,
             "Storage cannot move rows from its staging files to the lake, and tries again. It accepts nothing more once"
@@ -266,7 +272,7 @@ public enum Alarm {
             "Postgres or the catalog is older than the lake, because it was restored or because another installation"
                     + " writes to the same tables. No node changes the lake, and rows wait in the WAL.",
             "Run `./openwit lake repair`. If the alarm names another installation, stop one of the two, and give it"
-                    + " another `lake.warehouse` or `lake.namespace`."),
+                    + " another `lake.warehouse` or `lake.namespace`. See docs/recovery.md#the-lake."),
     LAKE_TENANT_DAYS_FAILED(
             "lake-tenant-days-failed", WARNING,
             "Days that single tenants have dropped cannot be removed from a table of the lake, and the node tries"
@@ -297,13 +303,14 @@ public enum Alarm {
             "This standalone node sends no rows to the ingest node in the name: its port is out of reach or rejects"
                     + " this node, or it has another fingerprint key. No row is lost, but a retry that reaches both is"
                     + " stored twice.",
-            "Set the keys that the alarm names, and restart the node whose configuration has changed."),
+            "Set the keys that the alarm names, and restart the node whose configuration has changed. See"
+                    + " docs/cluster.md."),
     NODE_ALONE(
             "node-alone", WARNING,
             "The node has seen no other node for 10 seconds, although `networking.gossip.seeds` names other nodes. It"
                     + " works as a cluster of one, and goes on asking.",
-            "Check what the alarm says about each seed: its name, that it runs, the secret, and UDP in both"
-                    + " directions."),
+            "Check what the alarm says about each seed: its name, that it runs, the secret, and UDP in both directions."
+                    + " See docs/cluster.md."),
     NODE_BUSY(
             "node-busy", INFO,
             "A node has reached `control_plane.monitoring.thresholds.queue_depth_warning`. It still gets work.",
@@ -318,19 +325,21 @@ public enum Alarm {
             "node-replaced", CRITICAL,
             "Another process runs under the same `node.id`. This process accepts nothing more.",
             "Stop this process, and send the rows that only it has with `./openwit wal replay DIR`. The command names"
-                    + " the outputs that need a replay of their own."),
+                    + " the outputs that need a replay of their own. See docs/recovery.md#a-lost-node."),
     OUTPUT_FAILING(
             "output-failing", WARNING,
             "The backend of an output does not take rows. They stay in the WAL and are sent again, and the output's"
                     + " `on_lag` applies.",
-            "The alarm has the backend's answer, and says what to check. If one batch is the cause,"
-                    + " `./openwit deadletter set-aside ID --output NAME` moves it out of the way."),
+            "The alarm has the backend's answer, and says what to check. If one batch is the cause, `./openwit"
+                    + " deadletter set-aside ID --output NAME` moves it out of the way. See"
+                    + " docs/troubleshooting.md#an-output-is-stuck."),
     OUTPUT_GAP(
             "output-gap", WARNING,
             "An output has skipped batches, found them damaged in the WAL, or was removed before it had sent them. The"
                     + " archive has them until their day expires.",
             "Send them with the `./openwit archive restore` that the alarm shows, or delete the files that record them."
-                    + " The node fills damaged batches from a copy of the WAL by itself."),
+                    + " The node fills damaged batches from a copy of the WAL by itself. See"
+                    + " docs/recovery.md#rows-that-an-output-skipped."),
     OUTPUT_HEADERS_FILE(
             "output-headers-file", WARNING,
             "The `otlp.headers_file` of an output has changed and has a mistake. The previous headers stay in use.",
@@ -352,7 +361,8 @@ public enum Alarm {
                     + " The alarm gives an upper bound of their number, with tenants and times of arrival, and survives"
                     + " restarts.",
             "If the earlier disk can be read, run the `wal replay` command that the alarm names. Then, or to accept the"
-                    + " loss, delete the file in `DATA_DIR/losses/outputs` that it names."),
+                    + " loss, delete the file in `DATA_DIR/losses/outputs` that it names. See"
+                    + " docs/recovery.md#a-lost-disk."),
     POSTGRES_INCOMPLETE(
             "postgres-incomplete", WARNING,
             "Postgres lacks batches that the WAL has already dropped, usually because Postgres was restored from an"
@@ -375,13 +385,14 @@ public enum Alarm {
     STORAGE_BATCH_DAMAGED(
             "storage-batch-damaged", CRITICAL,
             "A batch in a staging file of storage is damaged. Queries that need its rows fail.",
-            "Run the `archive restore` command that the alarm names, and check the disk."),
+            "Run the `archive restore` command that the alarm names, and check the disk. See"
+                    + " docs/recovery.md#damaged-storage."),
     STORAGE_BATCH_QUARANTINED(
             "storage-batch-quarantined", CRITICAL,
             "A batch cannot be converted to Parquet, and is kept in `DATA_DIR/storage/quarantine`. Queries answer"
                     + " without its rows, with a warning.",
             "To try again, move the files that the alarm names elsewhere, and send the rows with `./openwit archive"
-                    + " restore`."),
+                    + " restore`. See docs/recovery.md#damaged-storage."),
     STORAGE_COMPACTION_FAILED(
             "storage-compaction-failed", WARNING,
             "Parquet files cannot be merged, listed or deleted. Small files stay, and queries get slower.",
@@ -394,13 +405,13 @@ public enum Alarm {
             "storage-disk-filling", WARNING,
             "Storage holds 80 % of the room that its volume leaves it, or will fill the volume within seven days.",
             "Enlarge the volume. Without a lake, you may instead set or lower `days` or `max_bytes` in"
-                    + " `storage_node.retention`."),
+                    + " `storage_node.retention`. See docs/storage.md#retention."),
     STORAGE_DROPPED_EARLY(
             "storage-dropped-early", WARNING,
             "A size limit has dropped rows that their tenant's days would keep. The alarm ends on the third day after"
                     + " the last such drop.",
-            "Raise `max_bytes` or lower `days` in `storage_node.retention`, or give the tenant that has grown a"
-                    + " quota."),
+            "Raise `max_bytes` or lower `days` in `storage_node.retention`, or give the tenant that has grown a quota."
+                    + " See docs/storage.md#retention."),
     STORAGE_INDEX_DAMAGED(
             "storage-index-damaged", WARNING,
             "The index of known batches in `DATA_DIR/storage/known` is damaged. Storage rebuilds it by itself.",
@@ -409,17 +420,19 @@ public enum Alarm {
             "storage-landing-damaged", CRITICAL,
             "A staging file of storage was found damaged at the start. If rows are missing, queries that need them"
                     + " fail.",
-            "If the alarm names an `archive restore` command, run it. Check the disk."),
+            "If the alarm names an `archive restore` command, run it. Check the disk. See"
+                    + " docs/recovery.md#damaged-storage."),
     STORAGE_OVER_LIMIT(
             "storage-over-limit", WARNING,
             "Storage or a tenant holds more than its `max_bytes`. Either the limit is new and the oldest days are"
                     + " about to be dropped, or the rest is too recent to be dropped.",
             "If the limit is mistyped, correct it and restart at once. If the alarm lasts for more than two hours,"
-                    + " raise the limit, or give the largest tenants a quota."),
+                    + " raise the limit, or give the largest tenants a quota. See docs/storage.md#retention."),
     STORAGE_PARQUET_DAMAGED(
             "storage-parquet-damaged", CRITICAL,
             "A Parquet file is damaged or unreadable. Queries that need its rows fail.",
-            "Run the `archive restore` command that the alarm names, and check the disk."),
+            "Run the `archive restore` command that the alarm names, and check the disk. See"
+                    + " docs/recovery.md#damaged-storage."),
     STORAGE_PARQUET_FAILED(
             "storage-parquet-failed", WARNING,
             "Storage cannot write Parquet files, and tries again. It accepts nothing more once a million rows wait.",
@@ -434,7 +447,8 @@ public enum Alarm {
                     + " empty or older disk, or without its `lake.warehouse`. The alarm gives their number, tenants and"
                     + " times of arrival, and survives restarts.",
             "Run the `archive restore` command that the alarm names. The alarm ends when the rows are back. To accept"
-                    + " the loss, delete the file in `DATA_DIR/losses` that it names."),
+                    + " the loss, delete the file in `DATA_DIR/losses` that it names. See"
+                    + " docs/recovery.md#a-lost-disk."),
     STORAGE_SET_BACK(
             "storage-set-back", CRITICAL,
             "Storage lacks batches that it has acknowledged, because it was restored from an older copy or started"
@@ -452,7 +466,8 @@ public enum Alarm {
     STORAGE_STATE_DAMAGED(
             "storage-state-damaged", WARNING,
             "A small file in which storage keeps its state is damaged. The alarm says whether rows are missing.",
-            "If the alarm names an `archive restore` command, run it. Check the disk."),
+            "If the alarm names an `archive restore` command, run it. Check the disk. See"
+                    + " docs/recovery.md#damaged-storage."),
     STORAGE_UNREACHABLE(
             "storage-unreachable", WARNING,
             "The node cannot deliver batches to storage. The WAL keeps them up to `processing.wal.max_bytes`. If"
@@ -466,11 +481,12 @@ public enum Alarm {
     STORAGE_WRITE_FAILED(
             "storage-write-failed", WARNING,
             "Storage cannot write, and accepts no batches until it can. They wait in the WAL.",
-            "Free space in `DATA_DIR/storage`, or correct its permissions."),
+            "Free space in `DATA_DIR/storage`, or correct its permissions. See"
+                    + " docs/troubleshooting.md#the-disk-is-full."),
     TOKENS_FILE(
             "tokens-file", WARNING,
             "A tokens file has changed and has a mistake. The previous tokens and quotas stay valid.",
-            "Correct the line that the alarm names."),
+            "Correct the line that the alarm names. See docs/security.md#tokens."),
     TRACING_TOKEN_FILE(
             "tracing-token-file", WARNING,
             "The file of `observability.tracing.token_file` has no usable token. Spans are sent with the previous one.",
@@ -480,13 +496,14 @@ public enum Alarm {
             "An object in the copy of a lost WAL is damaged or missing. The node has sent all other batches, and keeps"
                     + " the objects of that start.",
             "The log names each place. If the earlier disk can still be read, send its batches with `./openwit wal"
-                    + " replay DIR`. Then delete the directory that the alarm names."),
+                    + " replay DIR`. Then delete the directory that the alarm names. See docs/recovery.md."),
     WAL_COPY_FAILING(
             "wal-copy-failing", CRITICAL,
             "The store at `processing.wal.copy.url` has not taken an object for 2 seconds. The node acknowledges"
                     + " nothing, and clients are throttled.",
             "Bring back the bucket, or correct the rights of the node's keys. The node goes on by itself. To accept"
-                    + " rows with one copy meanwhile, start the node without the key."),
+                    + " rows with one copy meanwhile, start the node without the key. See"
+                    + " docs/backup.md#the-wal-copy."),
     WAL_COPY_NOT_SWEPT(
             "wal-copy-not-swept", WARNING,
             "Objects at `processing.wal.copy.url` cannot be listed or deleted. They pile up, and the batches of a"
@@ -511,19 +528,20 @@ public enum Alarm {
             "Read the files `damage-*.txt` that the alarm names, and run `./openwit wal verify DIR`. `./openwit archive"
                     + " restore`, once for each storage node, sends what the archive has. Then remove those files. With"
                     + " `processing.wal.copy.url`, the node sends the skipped batches from the copy by itself, and the"
-                    + " alarm says whether it has filled them."),
+                    + " alarm says whether it has filled them. See docs/recovery.md."),
     WAL_END_MISSING(
             "wal-end-missing", CRITICAL,
             "The WAL ends before a position that one of its readers had reached: its last segment is missing or was"
                     + " never synced to disk.",
             "Run `./openwit wal verify DIR`. `./openwit archive restore`, once for each storage node, sends what the"
-                    + " archive has."),
+                    + " archive has. See docs/recovery.md."),
     WAL_FULL(
             "wal-full", CRITICAL,
             "The WAL has no room for a batch, because of `processing.wal.max_bytes`, a full volume, or the share of one"
                     + " of several tenants. Clients are throttled; nothing is lost.",
             "Free space on the volume, or repair the WAL reader that the alarm names: usually storage or an output is"
-                    + " unreachable or slow. `openwit_rows_refused_total` names the tenants."),
+                    + " unreachable or slow. `openwit_rows_refused_total` names the tenants. See"
+                    + " docs/troubleshooting.md#the-disk-is-full."),
     WAL_KEEPER_FAILING(
             "wal-keeper-failing", CRITICAL,
             "Segments of the WAL cannot be prepared or recycled.",
@@ -539,13 +557,13 @@ public enum Alarm {
                     + " \"up to\" if storage has not confirmed the number.",
             "If the earlier disk can be read, run the `wal replay` command that the alarm names. The alarm ends when"
                     + " OpenWit's storage has the rows. To accept the loss, or with a third-party Flight server, delete"
-                    + " `DATA_DIR/losses/wal.missing`."),
+                    + " `DATA_DIR/losses/wal.missing`. See docs/recovery.md#a-lost-disk."),
     WAL_SEGMENT_MISSING(
             "wal-segment-missing", CRITICAL,
             "Another program has deleted a segment of the WAL.",
             "`./openwit wal verify DIR` shows which one. `./openwit archive restore`, once for each storage node, sends"
                     + " what the archive has. With `processing.wal.copy.url`, the node sends the skipped batches from"
-                    + " the copy by itself.");
+                    + " the copy by itself. See docs/recovery.md.");
 
     private final String label;
     private final String placeholder;

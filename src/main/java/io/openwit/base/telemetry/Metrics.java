@@ -179,8 +179,8 @@ public final class Metrics {
             "Rows appended to the WAL, without duplicates");
     public final Gauge walBytes = gauge(
             "openwit_wal_bytes", "bytes",
-            "Bytes of the WAL whose rows a reader still needs, and `processing.wal.max_bytes`; clients are told to"
-                    + " retry about a segment before the limit",
+            "Bytes of the WAL whose rows a reader still needs, and `processing.wal.max_bytes`; clients are throttled"
+                    + " about a segment before the limit",
             new Label("state", "`used` or `limit`"));
     public final Counter walBytesWritten = counter(
             "openwit_wal_bytes_written_total", "bytes",
@@ -256,7 +256,7 @@ public final class Metrics {
             "WAL bytes that an output has skipped",
             OUTPUT);
     public final Counter deadLetters = counter(
-            "openwit_dead_letters_total", "letters",
+            "openwit_dead_letters_total", "dead letters",
             "Batches, records and requests kept as dead letters because content was rejected",
             new Label("source", "as for the rows, or `handoff` or `output:NAME` for a batch"),
             new Label("reason", "`unreadable` or `rejected` for input; `transfer`, `read` or `set-aside` for a batch"));
@@ -367,7 +367,7 @@ public final class Metrics {
             "Batches that went to an ingest node other than the one that would recognise their duplicates, by reason",
             new Label("reason", "`node_out` (that node takes no work), `no_answer` or `no_room`"));
     public final Counter questions = counter(
-            "openwit_former_owner_questions_total", "questions",
+            "openwit_former_owner_questions_total", "requests",
             "Requests that ask other ingest nodes whether they have rows of a batch, after resources may have moved",
             new Label("result", "`answered`, or `unanswered`: retries of that node's rows are then stored again"));
     public final Counter rowsFoundElsewhere = counter(
@@ -450,7 +450,7 @@ public final class Metrics {
             "Bytes written by storage",
             new Label("kind", "`landing` (staging files), `parquet` or `compacted`"));
     public final Counter storageForces = counter(
-            "openwit_storage_forces_total", "forces",
+            "openwit_storage_forces_total", "fsyncs",
             "Syncs of received batches to disk; one can cover several batches");
     public final Gauge storagePendingRows = gauge(
             "openwit_storage_pending_rows", "rows",

@@ -1,6 +1,7 @@
 package io.openwit.cli.bench;
 
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.process.CommandException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +21,7 @@ public final class BenchDirectory implements AutoCloseable {
             Files.createDirectories(parent);
             return new BenchDirectory(Files.createTempDirectory(parent.toAbsolutePath(), "openwit-bench-"));
         } catch (IOException e) {
-            throw CommandException.usage("--dir " + parent + " cannot be written: " + e, e);
+            throw CommandException.usage("--dir " + parent + " cannot be written: " + FailureText.of(e), e);
         }
     }
 

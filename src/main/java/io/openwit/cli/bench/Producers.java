@@ -27,7 +27,7 @@ public final class Producers {
         /// @throws CommandException so many batches were refused that the figures say nothing
         Throughput checked() throws CommandException {
             if (accepted.count() == 0 || refused > accepted.count()) {
-                throw CommandException.failed("the WAL throttled " + refused + " batches and accepted "
+                throw CommandException.failed("the WAL did not accept " + refused + " batches and accepted "
                         + accepted.count() + ": " + firstRefusal);
             }
             return accepted;
@@ -65,7 +65,7 @@ public final class Producers {
                         Outcome outcome = node.consume(batch);
                         while (!(outcome instanceof Outcome.Accepted)) {
                             refused.increment();
-                            firstRefusal.compareAndSet("", outcome.toString());
+                            firstRefusal.compareAndSet("", detailOf(outcome));
                             if (!(outcome instanceof Outcome.Throttled) || System.nanoTime() - end >= 0) {
                                 return;
                             }
@@ -88,5 +88,14 @@ public final class Producers {
         }
         Throughput accepted = new Throughput(sent.sum(), bytes.sum(), System.nanoTime() - began, latencies.snapshot());
         return new Result(accepted, refused.sum(), firstRefusal.toString());
+    }
+
+    private static String detailOf(Outcome outcome) {
+        return switch (outcome) {
+            case Outcome.Accepted accepted -> accepted.notice();
+            case Outcome.Rejected rejected -> rejected.detail();
+            case Outcome.Throttled throttled -> throttled.detail();
+            case Outcome.Unavailable unavailable -> unavailable.detail();
+        };
     }
 }

@@ -54,7 +54,7 @@ final class StartTimes extends Benchmark {
                 .target("<= 2 s", killed.seconds <= MAX_START_SECONDS);
         table.add("  once more", text(again)).target("<= 2 s", again.seconds <= MAX_START_SECONDS);
         double perSecond = logBytes / scan.seconds;
-        table.add("  heads files lost, a full scan", text(scan) + format(", %.1f GB of WAL a second", perSecond / 1e9))
+        table.add("  index files lost, a full scan", text(scan) + format(", %.1f GB of WAL a second", perSecond / 1e9))
                 .target(">= 2 GB/s", perSecond >= MIN_SCAN_BYTES_PER_SECOND);
         progress("every checksum of the backlog");
         long began = System.nanoTime();

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonParseException;
 import io.openwit.admin.AdminRoute;
 import io.openwit.admin.PageJson;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.net.Hosts;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.tls.ClientTls;
@@ -34,6 +35,7 @@ public final class AdminClient implements AutoCloseable {
     public static final String DEFAULT_URL = "http://127.0.0.1:9600";
 
     private static final int OK = 200;
+    private static final int UNAUTHORIZED = 401;
 
     /// Includes the TLS handshake, for which a new JVM needs many seconds if it gets only a small share of a core.
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(15);
@@ -138,12 +140,15 @@ public final class AdminClient implements AutoCloseable {
             if (certificate.isPresent()) {
                 throw CommandException.failed(
                         url + ": " + certificate.get()
-                                + "; --ca names the CA, --cert and --key this client's certificate",
+                                + "; --ca names the CA, --cert and --key this client's certificate"
+                                + "; see docs/security.md#tls",
                         e);
             }
             throw CommandException.failed(
-                    "no answer from " + url + " (" + words(e) + "): is a node running there? --url sets the address"
-                            + ("https".equals(url.getScheme()) ? "" : ", with https:// if the node uses TLS"),
+                    "no answer from " + url + " (" + FailureText.of(e)
+                            + "): is a node running there? --url sets the address"
+                            + ("https".equals(url.getScheme()) ? "" : ", with https:// if the node uses TLS")
+                            + "; see docs/troubleshooting.md",
                     e);
         }
         if (response.statusCode() == OK) {
@@ -183,15 +188,13 @@ public final class AdminClient implements AutoCloseable {
         } catch (IOException e) {
             return CommandException.failed(url + " answered " + response.statusCode(), e);
         }
-        return CommandException.failed(said);
+        return CommandException.failed(response.statusCode() == UNAUTHORIZED
+                ? said + "; --token or --config gives the token; see docs/security.md#tokens"
+                : said);
     }
 
     private CommandException broken(IOException e) {
-        return CommandException.failed("the answer from " + url + " broke off: " + words(e), e);
-    }
-
-    private static String words(IOException e) {
-        return e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
+        return CommandException.failed("the answer from " + url + " broke off: " + FailureText.of(e), e);
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.openwit.cli.demo;
 
 import static java.util.stream.Collectors.toMap;
 
+import io.openwit.base.model.FailureText;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.ServerSocket;
@@ -191,7 +192,7 @@ public class BrokerProcess implements AutoCloseable {
         try {
             return future.get();
         } catch (ExecutionException e) {
-            throw new IOException("the Kafka broker answered: " + e.getCause(), e);
+            throw new IOException("the Kafka broker answered: " + FailureText.of(e), e);
         }
     }
 

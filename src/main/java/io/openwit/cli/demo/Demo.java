@@ -286,7 +286,7 @@ public record Demo(
                     report.latency().p50Millis(),
                     report.latency().p99Millis());
             if (!report.firstRefusal().isEmpty()) {
-                say("refused: " + report.firstRefusal());
+                say("rejected: " + report.firstRefusal());
             }
         }
     }

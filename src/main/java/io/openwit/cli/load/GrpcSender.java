@@ -17,6 +17,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettySslContextChannelCredentials;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.GrpcMethod;
 import io.openwit.base.net.GrpcChannels;
 import io.openwit.base.net.Hosts;
@@ -87,7 +88,7 @@ final class GrpcSender implements Sender {
         try {
             return AnswerReader.exportResponse(response);
         } catch (IOException e) {
-            return Answer.Again.unanswered("OK with an undecodable response: " + e.getMessage());
+            return Answer.Again.unanswered("OK with an undecodable response: " + FailureText.of(e));
         }
     }
 
@@ -107,7 +108,7 @@ final class GrpcSender implements Sender {
             try {
                 delay = AnswerReader.status(details).retryDelayNanos();
             } catch (IOException e) {
-                why += " (with undecodable details: " + e.getMessage() + ")";
+                why += " (with undecodable details: " + FailureText.of(e) + ")";
             }
         }
         return switch (status.getCode()) {

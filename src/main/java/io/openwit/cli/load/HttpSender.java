@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.net.Hosts;
 import io.openwit.base.tls.TlsFailure;
 import java.io.ByteArrayOutputStream;
@@ -84,7 +85,7 @@ final class HttpSender implements Sender {
             throw e;
         } catch (ExecutionException e) {
             if (e.getCause() instanceof IOException cause) {
-                return Answer.Again.unanswered(TlsFailure.words(cause).orElseGet(cause::toString));
+                return Answer.Again.unanswered(TlsFailure.words(cause).orElseGet(() -> FailureText.of(cause)));
             }
             throw new IllegalStateException("cannot send to " + address, e.getCause());
         }
@@ -106,7 +107,7 @@ final class HttpSender implements Sender {
             try {
                 return AnswerReader.exportResponse(response.body());
             } catch (IOException e) {
-                return Answer.Again.unanswered(code + " with an undecodable response: " + e.getMessage());
+                return Answer.Again.unanswered(code + " with an undecodable response: " + FailureText.of(e));
             }
         }
         String why = code + reason(response);
@@ -145,7 +146,7 @@ final class HttpSender implements Sender {
             try {
                 text = AnswerReader.status(body).message();
             } catch (IOException e) {
-                text = "undecodable status: " + e.getMessage();
+                text = "undecodable status: " + FailureText.of(e);
             }
         }
         return ": " + text.substring(0, Math.min(text.length(), MAX_REASON_CHARS)).replaceAll("\\p{Cntrl}", " ");

@@ -2,6 +2,7 @@ package io.openwit.cli.load;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.TenantId;
 import java.net.URI;
 import java.time.Duration;
@@ -46,7 +47,7 @@ final class KafkaSender implements Sender {
         } catch (TimeoutException e) {
             return Answer.Again.unanswered(topic + ": no answer within " + timeoutNanos / 1_000_000 + " ms");
         } catch (ExecutionException e) {
-            String why = topic + ": " + e.getCause();
+            String why = topic + ": " + FailureText.of(e);
             return e.getCause() instanceof RetriableException ? Answer.Again.unanswered(why) : new Answer.Refused(why);
         }
     }

@@ -3,6 +3,7 @@ package io.openwit.config.rules;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.NodeId;
 import io.openwit.wal.Wal;
 import java.io.IOException;
@@ -41,7 +42,7 @@ public final class StoredNodeId {
         try {
             new FileDisk().replace(file, ByteBuffer.wrap((node.value() + "\n").getBytes(ISO_8859_1)));
         } catch (IOException e) {
-            LOG.warning("the node's name cannot be stored: file=" + file + " reason=" + e);
+            LOG.warning("the node's name cannot be stored: file=" + file + " reason=" + FailureText.of(e));
         }
     }
 
@@ -53,7 +54,7 @@ public final class StoredNodeId {
         try {
             return Optional.of(new NodeId(Files.readString(file, ISO_8859_1).strip()));
         } catch (IOException | IllegalArgumentException e) {
-            LOG.warning("the stored name of the node is ignored: file=" + file + " reason=" + e.getMessage());
+            LOG.warning("the stored name of the node is ignored: file=" + file + " reason=" + FailureText.of(e));
             return Optional.empty();
         }
     }

@@ -46,7 +46,7 @@ public final class HandoffSettings {
     public static final TlsKeys FLIGHT_TLS = new TlsKeys(
             TlsKeys.usesTls(SECTION, "handoff.flight.tls",
                     "whether the Flight servers use TLS, as with grpc+tls://host:9401"),
-            TlsKeys.clientCertificate(SECTION, "handoff.flight.cert_path", "delivery to storage"),
+            TlsKeys.clientCertificate(SECTION, "handoff.flight.cert_path", "this node"),
             TlsKeys.clientKey(SECTION, "handoff.flight.key_path", "handoff.flight.cert_path"),
             TlsKeys.authorities(SECTION, "handoff.flight.ca_path", "the Flight servers"));
     public static final ConfigKey<Acknowledge> FLIGHT_ACKNOWLEDGE = SECTION.key(

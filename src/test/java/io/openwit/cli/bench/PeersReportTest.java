@@ -45,7 +45,7 @@ class PeersReportTest {
                 "| | `tiny` | 60.0 | 6.00 | 30.0 | 2.00 |",
                 "| | `tenants` | 20.0 | 2.00 | | |",
                 "| rows/s | `large` | 123,000 | | 123,000 | 1.00 |",
-                "| from the command to open doors, s | | 1.50 | | 0.15 | 10.00 |");
+                "| from the command to open ports, s | | 1.50 | | 0.15 | 10.00 |");
     }
 
     @Test

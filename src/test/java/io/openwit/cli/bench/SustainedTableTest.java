@@ -78,7 +78,7 @@ class SustainedTableTest {
                 .containsPattern("storage writes per byte of OTLP +0.40 bytes +0.6 +reached")
                 .containsPattern("CPU of node and load +5.00 µs per row")
                 .containsPattern("Parquet files, at most +24\\n")
-                .containsPattern("time from a landing file to Parquet, at most +3.0 s")
+                .containsPattern("time from a staging file to Parquet, at most +3.0 s")
                 .doesNotContain("refused");
     }
 
@@ -86,7 +86,7 @@ class SustainedTableTest {
     void aSlowStorageIsShownByABacklogThatGrows() {
         assertThat(table(ROWS_PER_SECOND, readings(50_000), "503: the WAL is full"))
                 .containsPattern("backlog.* \\+15.,... rows/s +flat +MISSED")
-                .containsPattern("requests that the node refused +7\\n")
+                .containsPattern("requests that the node did not accept +7\\n")
                 .containsPattern("the reason +503: the WAL is full");
     }
 

@@ -314,7 +314,7 @@ class OutputsTest {
 
         assertThat(mistakes("handoff.enabled: false")).singleElement().asString().contains(":1: ", "go nowhere");
         assertThat(mistakes("handoff: {enabled: false, flight.endpoints: [a]}", output))
-                .singleElement().asString().contains("handoff.flight names an endpoint");
+                .singleElement().asString().contains("handoff.flight names a server");
         assertThat(mistakes(ingest, output)).singleElement().asString().contains("set handoff.enabled: false");
         assertThat(Outputs.of(read(ingest + "handoff.enabled: false", output))).hasSize(1);
         assertThat(FlightEndpoints.isStorageInside(read("", output))).isTrue();
@@ -387,7 +387,7 @@ class OutputsTest {
         assertThat(ConfigRules.warnings(config, Instant.now())).satisfiesExactly(
                 warning -> assertThat(warning).contains(":4: outputs[x]: ", "port 4317, which usually takes gRPC"),
                 warning -> assertThat(warning).contains("max_lag_bytes has no effect"),
-                warning -> assertThat(warning).contains("outputs[y]: ", "the rows of a gap are lost"),
+                warning -> assertThat(warning).contains("outputs[y]: ", "skipped rows are lost"),
                 warning -> assertThat(warning).contains(":6: outputs[y]: ", "drops a"),
                 warning -> assertThat(warning).contains("hashes b"),
                 warning -> assertThat(warning).contains("write http.response.status_code"),

@@ -245,7 +245,7 @@ class WalReplayTest {
                 dir, "wal", "replay", copy().toString(), "--endpoint", "grpc://127.0.0.1:" + storage.port());
 
         assertThat(ended.code()).isEqualTo(1);
-        assertThat(ended.errors()).contains("bad rows", "that storage has refused", "that the output has refused");
+        assertThat(ended.errors()).contains("bad rows", "that storage has rejected", "that the output has rejected");
     }
 
     @Test

@@ -370,7 +370,7 @@ class OutputRestoreTest {
         assertThat(Ended.openwit(dir, "archive", "restore", data.toString(), "--output", "typo").errors())
                 .contains("has no output typo");
         Files.delete(directory().path());
-        assertThat(restore(2, "--gaps").errors()).contains("no gaps are known");
+        assertThat(restore(2, "--gaps").errors()).contains("no skipped rows are known");
         assertThat(backend.requests()).isEmpty();
     }
 

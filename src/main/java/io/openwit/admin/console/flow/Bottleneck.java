@@ -56,7 +56,7 @@ final class Bottleneck {
     private static final Set<String> CLIENT_MISTAKES = Set.of(
             "unauthenticated", "forbidden", "malformed", "too_large", "unsupported", "not_found", "origin");
 
-    private static final String RETRY = "clients are told to retry";
+    private static final String RETRY = "clients are throttled";
 
     private final FlowFigures flow;
 

@@ -37,7 +37,7 @@ final class TenantVerdicts {
                 : Optional.of(new FlowVerdict(
                         Grade.BAD,
                         "refused",
-                        "The node cannot take all rows of tenant " + tenant.name() + ", so clients are told to retry.",
+                        "The node cannot take all rows of tenant " + tenant.name() + ", so clients are throttled.",
                         null));
     }
 
@@ -46,7 +46,7 @@ final class TenantVerdicts {
         return commonest(tenant.quotaRefusals()).map(quota -> new FlowVerdict(
                 Grade.WARN,
                 "quota " + tenant.name(),
-                "Tenant " + tenant.name() + " has reached its quota `" + quota + "`, so its clients are told to retry.",
+                "Tenant " + tenant.name() + " has reached its quota `" + quota + "`, so its clients are throttled.",
                 "gateway"));
     }
 

@@ -167,12 +167,12 @@ class BottleneckTest {
                         "BAD handoff: Storage is unreachable, so 250,000 rows wait in the WAL, which will be full in"
                                 + " 12 min."),
                 is(node().fails(HANDOFF, Alarm.STORAGE_UNREACHABLE).alarm(Alarm.WAL_FULL).refused("acme", 9, 9),
-                        "BAD handoff: Storage is unreachable, so 250,000 rows wait in the WAL; the WAL is short of room, and"
-                                + " clients are told to retry."),
+                        "BAD handoff: Storage is unreachable, so 250,000 rows wait in the WAL; the WAL is short of"
+                                + " room, and clients are throttled."),
                 is(node().fails(HANDOFF, Alarm.STORAGE_UNREACHABLE).alarm(Alarm.STORAGE_WRITE_FAILED),
                         "BAD storage: Storage cannot write, so 250,000 rows wait in the WAL."),
                 is(storageNode().alarm(Alarm.STORAGE_WRITE_FAILED),
-                        "BAD storage: Storage cannot write, so it refuses batches."),
+                        "BAD storage: Storage cannot write, so it accepts no batches."),
                 is(node().fails(OUTPUT, Alarm.OUTPUT_FAILING).fullIn(30_000),
                         "BAD output:loki: Output loki takes no rows, so 250,000 rows wait in the WAL, which will be"
                                 + " full in 8 h."),
@@ -186,13 +186,13 @@ class BottleneckTest {
                         "BAD output:loki: Output loki answers slowly, so 90,000 rows wait in the WAL, which will be"
                                 + " full in 100 s."),
                 is(node().lags(OUTPUT, BUSY, 30, -10 * 1024 * 1024),
-                        "WARN output:loki: The follower `output:loki` is 97 % busy, so 90,000 rows wait in the WAL; the"
-                                + " backlog will be gone in 30 s."),
+                        "WARN output:loki: The WAL reader `output:loki` is 97 % busy, so 90,000 rows wait in the WAL;"
+                                + " the backlog will be gone in 30 s."),
                 is(node().lags(HANDOFF, BLOCKED, 30, 0).refused("acme", 500, 20).with(node -> node.writer = BLOCKED),
-                        "BAD handoff: Storage answers slowly, so 90,000 rows wait in the WAL, and clients are told to"
-                                + " retry."),
+                        "BAD handoff: Storage answers slowly, so 90,000 rows wait in the WAL, and clients are"
+                                + " throttled."),
                 is(node().alarm(Alarm.WAL_FULL),
-                        "BAD wal: The WAL or its volume is full, so clients are told to retry."),
+                        "BAD wal: The WAL or its volume is full, so clients are throttled."),
                 is(node().with(node -> node.gateway = BUSY), "WARN gateway: The gateway is 97 % busy."),
                 is(node().with(node -> node.writer = BUSY), keepsUp),
                 is(node().with(node -> node.writer = BUSY).with(node -> node.queueBytes = 20 * MIB),
@@ -204,29 +204,29 @@ class BottleneckTest {
                                 + " busy."),
                 is(node().refused("noisy", 90_000, 120).with(node -> node.writer = BUSY),
                         "BAD wal: Tenant noisy floods the node with 90,000 rows a second: the WAL's writer is 97 %"
-                                + " busy, and its clients are told to retry."),
+                                + " busy, and its clients are throttled."),
                 is(node().refused("noisy", 90_000, 120),
                         "BAD gateway: Tenant noisy floods the node with 90,000 rows a second: the gateway has no room"
-                                + " for more requests, and its clients are told to retry."),
+                                + " for more requests, and its clients are throttled."),
                 is(node().sends(Metrics.OTHER_TENANTS, 400_000).with(node -> node.gateway = BUSY),
                         "WARN gateway: The gateway is 97 % busy."),
                 is(node().refused("acme", 900, 10).refused("other", 900, 10),
-                        "BAD gateway: The gateway has no room for more requests, so clients are told to retry."),
+                        "BAD gateway: The gateway has no room for more requests, so clients are throttled."),
                 is(gatewayNode().tenant("acme", new RowRates(9, 0, 0, 0, 9), Map.of(), Map.of("overload", 3.0),
                         Map.of()),
-                        "BAD gateway: The ingest nodes have no room, so clients are told to retry."),
+                        "BAD gateway: The ingest nodes have no room, so clients are throttled."),
                 is(gatewayNode().alarm(Alarm.INGEST_NODE_UNREACHABLE),
                         "WARN null: The ingest node at n2:4319 is unreachable."),
                 is(gatewayNode().alarm(Alarm.NO_FREE_INGEST_NODE), "BAD null: No ingest node is free to take rows."),
                 is(node().tenant("noisy", RowRates.ZERO, Map.of(), Map.of("quota", 4.0),
                         Map.of("rows_per_second", 4.0)),
-                        "WARN gateway: Tenant noisy has reached its quota `rows_per_second`, so its clients are told"
-                                + " to retry."),
+                        "WARN gateway: Tenant noisy has reached its quota `rows_per_second`, so its clients are"
+                                + " throttled."),
                 is(node().rejected("noisy", 2_000, 500),
                         "WARN gateway: The gateway rejects 25 % of the rows of tenant noisy as `attribute_missing`."),
                 is(node().rejected("acme", 12_437, 1), keepsUp),
                 is(node().sends("acme", 0).with(node -> node.refusals.put("unauthenticated", 2.0)),
-                        "WARN gateway: No rows arrive, because requests are refused as `unauthenticated`."),
+                        "WARN gateway: No rows arrive, because requests are rejected as `unauthenticated`."),
                 is(node().with(node -> node.refusals.put("unauthenticated", 2.0)), keepsUp),
                 is(storageNode().with(node -> node.landing = BLOCKED),
                         "WARN storage: Storage writes Parquet more slowly than rows arrive, so new batches wait."),
@@ -234,7 +234,7 @@ class BottleneckTest {
                 is(node().alarm(Alarm.TOKENS_FILE).alarm(Alarm.AUDIT_FILE).alarm(Alarm.NODE_ALONE),
                         "WARN null: 3 alarms need attention, among them `audit-file` and `node-alone`."),
                 is(node().lags(HANDOFF, CALM, 1, 0).with(node -> node.state = MemberState.DRAINING),
-                        "WARN null: The node is drained, and takes no new work until `openwit undrain`; its followers"
+                        "WARN null: The node is drained, and takes no new work until `openwit undrain`; its WAL readers"
                                 + " have 90,000 rows left."),
                 is(node().with(node -> node.state = MemberState.LEAVING), "WARN null: The node is stopping."));
     }

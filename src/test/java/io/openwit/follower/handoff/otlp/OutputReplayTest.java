@@ -68,7 +68,7 @@ class OutputReplayTest {
 
         assertThat(backend.takenBodies()).containsExactly("<owed>" + padding, "<unread>");
         assertThat(ended.out()).contains("rows: 2 taken");
-        assertThat(ended.errors()).doesNotContain("warning", "owed", "not delivered");
+        assertThat(ended.errors()).doesNotContain("warning", "not yet delivered", "not delivered");
         assertThat(contents()).isEqualTo(before);
     }
 
@@ -99,7 +99,7 @@ class OutputReplayTest {
         output.wal.wal().followers().begin("output:ahead", new WalPosition(output.wal.endBytes()));
         copy();
 
-        assertThat(replay(0).errors()).contains("also owed: storage", "--output behind")
+        assertThat(replay(0).errors()).contains("also not yet delivered: storage", "--output behind")
                 .doesNotContain("output out", "output ahead");
         try (FakeStorage storage = new FakeStorage(0)) {
             Ended ended = wal(0, "replay", "--endpoint", "grpc://127.0.0.1:" + storage.port());
@@ -135,7 +135,7 @@ class OutputReplayTest {
         OutputGap.leave(files, output.wal.wal().start(), List.of(new WalRange(0, output.wal.endBytes())));
         Files.createFile(Files.createDirectories(files.letters()).resolve("letter.arrows"));
 
-        assertThat(replay(1).errors()).contains("in 1 gaps", "1 batches that the output has refused");
+        assertThat(replay(1).errors()).contains("in 1 gaps", "1 batches that the output has rejected");
     }
 
     @Test

@@ -1,0 +1,59 @@
+package io.openwit.cli;
+
+import io.openwit.base.model.FailureText;
+import io.openwit.config.ConfigKeys;
+import java.util.List;
+import java.util.stream.Stream;
+import picocli.CommandLine.ParameterException;
+
+/// Words the error of a command for its user, and adds the page of the manual that helps with it.
+final class ErrorText {
+    /// @param subjects a regular expression for the beginning of a key, or of a command with the program's name
+    private record Page(String path, String subjects) {}
+
+    /// The first page that matches applies.
+    private static final List<Page> PAGES = List.of(
+            new Page("docs/kafka.md", "ingestion.kafka"),
+            new Page("docs/security.md#tls", "tls|.*\\.(tls|cert_path|key_path|ca_path)"),
+            new Page("docs/security.md#tokens", "security|.*\\.tokens_file|openwit token"),
+            new Page("docs/outputs.md", "outputs"),
+            new Page("docs/rules.md", "validation|normalisation|openwit normalize"),
+            new Page("docs/storage.md#retention", "storage_node.retention"),
+            new Page("docs/lake.md", "lake|object_store|openwit lake import"),
+            new Page("docs/flight.md", "handoff"),
+            new Page("docs/cluster.md", "networking|control_plane|gateway|ingest_node|openwit (un)?drain"),
+            new Page("docs/postgres.md", "metastore"),
+            new Page("docs/tuning.md#memory", "memory"),
+            new Page("docs/backup.md", "archive|processing.wal.copy|openwit backup"),
+            new Page("docs/recovery.md", "openwit (archive restore|wal replay|lake repair)"),
+            new Page("docs/dead-letters.md", "deadletter|openwit deadletter"),
+            new Page("docs/personal-data.md#erase-a-tenant", "openwit erase"),
+            new Page("docs/sql.md", "openwit query"),
+            new Page("docs/troubleshooting.md#the-node-does-not-start", "openwit run"),
+            new Page("docs/reference/configuration.md", "(?!openwit)"));
+
+    private ErrorText() {}
+
+    /// A mistake in the configuration, with the page of the first key that it names.
+    static String ofMistake(String mistake) {
+        List<String> keys = ConfigKeys.names().stream().map(name -> name.replaceFirst("<.*", "")).toList();
+        Stream<String> named = Stream.of(mistake.split(" ")).flatMap(word -> keys.stream().filter(word::startsWith));
+        return withPage(mistake, named.findFirst().orElse(""));
+    }
+
+    /// @param subject a key, or a command such as `openwit wal replay`
+    /// @return the message unchanged if it names a page already, or if the subject has none
+    static String withPage(String message, String subject) {
+        return message.contains("see docs/") ? message : PAGES.stream()
+                .filter(page -> subject.matches("(" + page.subjects() + ").*"))
+                .findFirst()
+                .map(page -> message.replaceFirst("(?<=\\w)\\.$", "") + "; see " + page.path())
+                .orElse(message);
+    }
+
+    /// Picocli names Java's types when it cannot convert a value.
+    static String ofUsage(ParameterException e) {
+        return FailureText.of(e).replaceFirst("is not (an int|a long)$", "is not a whole number, or is too large")
+                .replaceFirst("' to (interface java\\.nio\\.file\\.)?Path \\(", "' to a path (");
+    }
+}
