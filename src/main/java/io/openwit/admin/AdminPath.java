@@ -8,7 +8,7 @@ import java.util.Optional;
 public enum AdminPath {
     CONSOLE(
             "GET", "/",
-            "The page of the [console](../console.md).",
+            "The page of the [console](../monitoring.md#the-console).",
             Access.ANY,
             "",
             "200 with HTML."),

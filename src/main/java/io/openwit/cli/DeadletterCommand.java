@@ -111,7 +111,8 @@ final class DeadletterCommand extends CommandGroup {
     @Command(
             name = "redrive",
             description = "Sends batches to storage or their output again, and records and rows to the gateway, and"
-                    + " waits for the answers. Rows that were accepted before are not stored twice.")
+                    + " waits for the answers. Storage does not store accepted rows twice, but an OTLP output may get"
+                    + " them twice if an answer is lost or the node is killed.")
     static final class Redrive extends LetterCommand {
         @Parameters(paramLabel = "ID", arity = "0..*",
                 description = "Ids from `deadletter ls`, or batches for all their dead letters. Default: all.")

@@ -92,7 +92,7 @@ class LakeRecoveryTest {
 
         settings.keySet().removeIf(key -> key.startsWith("lake."));
         try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
-            assertThat(node.errors()).contains("has published rows in a lake, but lake.warehouse is not set");
+            assertThat(node.errors()).contains("has stored rows in a lake, but lake.warehouse is not set");
         }
     }
 

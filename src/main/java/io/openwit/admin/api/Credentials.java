@@ -158,7 +158,7 @@ public final class Credentials {
                 return text;
             }));
         } catch (MistakenFileException e) {
-            throw CommandException.usage(key.name() + ": " + e.getMessage(), e);
+            throw CommandException.usage(key.name() + ": " + e.getMessage() + "; see docs/security.md#tokens", e);
         }
     }
 
@@ -199,7 +199,7 @@ public final class Credentials {
             wiring.loops().start("tokens-" + files.size(), opened.watcher());
             return opened;
         } catch (MistakenFileException e) {
-            throw CommandException.usage(key.name() + ": " + e.getMessage(), e);
+            throw CommandException.usage(key.name() + ": " + e.getMessage() + "; see docs/security.md#tokens", e);
         }
     }
 }

@@ -329,8 +329,10 @@ public final class ConfigRules {
         if (host.isBlank()) {
             wrong(key, key.name() + " must be an address, such as 127.0.0.1");
         } else if (!asksForToken && !config.get(ALLOW_UNAUTHENTICATED) && !HostPort.isLoopback(host)) {
-            wrong(key, key.name() + " is " + host + ", which other machines can reach without a token: set"
-                    + " security.authentication.enabled: true, or security.allow_unauthenticated: true");
+            String remedy = key.equals(INGEST_BIND) ? INGEST_TOKENS.name()
+                    : key.equals(STORAGE_BIND) ? STORAGE_TOKENS.name() : "security.authentication.enabled: true";
+            wrong(key, key.name() + " is " + host + ", which other machines can reach without a token: set " + remedy
+                    + ", or security.allow_unauthenticated: true; see docs/security.md#tokens");
         }
     }
 

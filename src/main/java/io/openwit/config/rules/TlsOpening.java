@@ -40,7 +40,7 @@ public final class TlsOpening {
                     : Optional.empty();
             return new NodeTls(certificates, doors, toIngestNodes, toStorage);
         } catch (MistakenFileException e) {
-            throw CommandException.usage(String.valueOf(e.getMessage()), e);
+            throw CommandException.usage(e.getMessage() + "; see docs/security.md#tls", e);
         }
     }
 

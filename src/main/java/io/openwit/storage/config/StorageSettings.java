@@ -30,12 +30,14 @@ public final class StorageSettings {
             SECTION, "storage_node.tls", "the Flight port of storage", TlsKeys.AS_TOKEN);
     public static final ConfigKey<Integer> STORAGE_RETENTION_DAYS = SECTION.key(
             "storage_node.retention.days", integer(0, 36_500), 0,
-            "days for which storage keeps rows, by the time in the row; older rows are deleted, and rejected when"
-                    + " they arrive, so set it on gateways too; 0 keeps all rows until the volume is full");
+            "days for which storage keeps rows, by the time of the newest row in their batch; older rows are also"
+                    + " rejected when they arrive, so set it on gateways too; 0 keeps all rows until the volume is"
+                    + " full");
     public static final ConfigKey<Optional<Long>> STORAGE_MAX_BYTES = SECTION.key(
             "storage_node.retention.max_bytes", optional(size(MIB, 1024 * TIB)), Optional.empty(),
             "largest size of the Parquet files of storage; beyond it the tenants that hold more than an equal share"
-                    + " lose their oldest days, but never yesterday and today; by default there is no limit");
+                    + " lose their oldest days, but never yesterday and today; not allowed with a lake; by default"
+                    + " there is no limit");
     public static final ConfigKey<Integer> STORAGE_TENANT_DAYS = SECTION.key(
             "storage_node.retention.tenants.<tenant>.days", integer(0, 36_500), 0,
             "overrides storage_node.retention.days for single tenants, such as {acme: {days: 90, max_bytes: 50GiB}};"
@@ -43,7 +45,7 @@ public final class StorageSettings {
     public static final ConfigKey<Optional<Long>> STORAGE_TENANT_MAX_BYTES = SECTION.key(
             "storage_node.retention.tenants.<tenant>.max_bytes", optional(size(MIB, 1024 * TIB)), Optional.empty(),
             "largest size of a tenant's Parquet files, such as {acme: {max_bytes: 50GiB}}; beyond it the tenant loses"
-                    + " its oldest days, but never yesterday and today");
+                    + " its oldest days, but never yesterday and today; not allowed with a lake");
     public static final ConfigKey<Integer> STORAGE_FLUSH_SECONDS = SECTION.key(
             "storage_node.parquet.flush_seconds", integer(1, 86_400), 30,
             "seconds after which a staging file is closed and queued for conversion to Parquet, which takes longer"

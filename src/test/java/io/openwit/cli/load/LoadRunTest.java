@@ -215,7 +215,7 @@ final class LoadRunTest {
             assertThat(report.total().requestsRefused()).isEqualTo(1);
             assertThat(report.total().rowsRefused()).isEqualTo(ROWS);
             assertThat(report.total().rowsAcknowledged()).isEqualTo(2 * ROWS);
-            assertThat(report.firstRefusal()).contains("logs refused").contains("rows of no use");
+            assertThat(report.firstRefusal()).contains("logs rejected").contains("rows of no use");
             assertThat(script.received()).as("one refused, two acknowledged and sent twice").hasSize(5);
             assertBooksBalance(report);
         }

@@ -286,7 +286,7 @@ class WalReplayTest {
             assertThat(replay(copy, only).complete()).isTrue();
             assertThatIOException()
                     .isThrownBy(() -> replay(copy, Map.of("a", storage, "b", only), Optional.empty()))
-                    .withMessageContaining("name one endpoint");
+                    .withMessageContaining("name one server");
         }
     }
 

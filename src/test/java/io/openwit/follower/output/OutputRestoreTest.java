@@ -195,7 +195,7 @@ class OutputRestoreTest {
         Ended ended = restore(1, "--gaps");
 
         assertThat(ended.errors()).contains(
-                expired.file() + ": the archive begins later", holed.file() + ": the archive has a gap of its own");
+                expired.file() + ": the archive begins later", holed.file() + ": the archive has skipped this part too");
         assertThat(OutputGap.list(directory())).containsExactly(expired, holed);
     }
 
@@ -354,7 +354,7 @@ class OutputRestoreTest {
         Ended ended = Ended.openwit(dir, "archive", "restore", data.toString(), "--forward", url);
 
         assertThat(ended.code()).isEqualTo(1);
-        assertThat(ended.out() + ended.errors()).contains("output forward", "refuses 1 rows").doesNotContain("hunter2");
+        assertThat(ended.out() + ended.errors()).contains("output forward", "rejects 1 rows").doesNotContain("hunter2");
         assertThat(stateFiles()).singleElement()
                 .satisfies(file -> assertThat(file).content().doesNotContain("hunter2"));
     }
