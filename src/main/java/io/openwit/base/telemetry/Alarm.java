@@ -9,557 +9,451 @@ import java.util.Arrays;
 /// Every alarm that a node can raise, with its severity, its meaning and its remedy. `docs/reference/alarms.md` and the
 /// alert rules are generated from this list. The names are stable, because operators match them in their alerts.
 public enum Alarm {
-    ADMIN_TOKEN_FILE(
-            "admin-token-file", WARNING,
+    ADMIN_TOKEN_FILE("admin-token-file", WARNING,
             "The file of `admin.token_file` has become empty or unreadable. The previous token stays valid.",
             "Put a token into the file."),
-    ARCHIVE_BUCKET_FAILING(
-            "archive-bucket-failing", WARNING,
+    ARCHIVE_BUCKET_FAILING("archive-bucket-failing", WARNING,
             "The copy of the archive at `archive.url` cannot be written, is more than five minutes behind, or keeps"
                     + " expired days. Batches wait in the node's own archive, and clients are not affected.",
             "Bring back the bucket, or correct the rights of the node's keys. The node catches up by itself."),
-    ARCHIVE_CANNOT_READ(
-            "archive-cannot-read", WARNING,
+    ARCHIVE_CANNOT_READ("archive-cannot-read", WARNING,
             "A batch of the WAL cannot be opened, so it is archived with its duplicate rows.",
             "Run `./openwit archive verify DIR`, and check the disk."),
-    ARCHIVE_COMPACTION_FAILING(
-            "archive-compaction-failing", WARNING,
+    ARCHIVE_COMPACTION_FAILING("archive-compaction-failing", WARNING,
             "The small archive files of past days cannot be merged. They are kept, and the node tries again.",
             "Free space, or restore the damaged file that the alarm names."),
-    ARCHIVE_DAMAGED(
-            "archive-damaged", WARNING,
+    ARCHIVE_DAMAGED("archive-damaged", WARNING,
             "A stream or a catalogue of the archive is damaged or missing. Storage has its own copy of the rows.",
             "`./openwit archive verify DIR` lists the damage. Replace a stream by its copy from a backup. For a"
                     + " catalogue, restart the node, which rebuilds it."),
-    ARCHIVE_FAILING(
-            "archive-failing", WARNING,
+    ARCHIVE_FAILING("archive-failing", WARNING,
             "The archive cannot write. Batches wait in the WAL, and `archive.on_lag` applies beyond"
                     + " `archive.max_lag_bytes`.",
             "Free space in `DATA_DIR/archive`, or correct its permissions."),
-    ARCHIVE_FULL(
-            "archive-full", WARNING,
+    ARCHIVE_FULL("archive-full", WARNING,
             "The current day alone has reached `archive.retention.max_bytes`. The archive takes no more batches until"
                     + " the next UTC day, and `archive.on_lag` applies.",
             "Raise the key and restart the node."),
-    ARCHIVE_GAP(
-            "archive-gap", WARNING,
+    ARCHIVE_GAP("archive-gap", WARNING,
             "The archive has skipped a part of the WAL. Storage still gets these rows, but `archive restore` cannot"
                     + " send them.",
             "Find out why the archive fell behind. Then delete the files that record the skipped rows; the alarm names"
                     + " the last one, and ends within ten minutes."),
-    ARCHIVE_INDEX_BEHIND(
-            "archive-index-behind", WARNING,
+    ARCHIVE_INDEX_BEHIND("archive-index-behind", WARNING,
             "The list of archive files in Postgres is not up to date. The archive itself is complete.",
             "Repair Postgres. The node catches up by itself."),
-    ARCHIVE_NOT_SHIPPED(
-            "archive-not-shipped", WARNING,
+    ARCHIVE_NOT_SHIPPED("archive-not-shipped", WARNING,
             "Rows have left the node's archive before they reached `archive.url`. Storage has its own copy, but"
                     + " `archive restore` cannot send them.",
             "Find out why the bucket was behind, and raise `archive.retention.max_bytes` if that deleted the day. Then"
                     + " delete the file that the alarm names."),
-    ARCHIVE_RETENTION_FAILING(
-            "archive-retention-failing", WARNING,
+    ARCHIVE_RETENTION_FAILING("archive-retention-failing", WARNING,
             "An expired day of the archive cannot be deleted, so expired days fill the volume.",
             "Correct the permissions of the file that the alarm names."),
-    AUDIT_FILE(
-            "audit-file", WARNING,
+    AUDIT_FILE("audit-file", WARNING,
             "`DATA_DIR/audit.jsonl` cannot be written. Events wait, and those beyond 4,096 are dropped and counted.",
             "Free space, or correct the permissions of the file."),
-    BATCH_REFUSED(
-            "batch-refused", WARNING,
+    BATCH_REFUSED("batch-refused", WARNING,
             "Storage or an output rejects the batch that the alarm names, so the batch stays in the WAL. Other batches"
                     + " are delivered until the WAL is full.",
             "Repair storage, make room for dead letters, or run `./openwit deadletter set-aside ID`. See"
                     + " docs/dead-letters.md."),
-    CERTIFICATE_ENDING(
-            "certificate-ending", WARNING,
+    CERTIFICATE_ENDING("certificate-ending", WARNING,
             "A certificate expires within 14 days, or has expired. A short-lived certificate gets shorter notice.",
             "Replace the certificate that the alarm names, which may be that of a CA in the chain. The node reads the"
                     + " file without a restart. See docs/security.md#tls."),
-    CERTIFICATE_FILE(
-            "certificate-file", WARNING,
+    CERTIFICATE_FILE("certificate-file", WARNING,
             "A changed file with a certificate, a key or CAs has a mistake. The previous content stays in use.",
             "Correct the file that the alarm names."),
-    CERTIFICATE_USAGE(
-            "certificate-usage", WARNING,
+    CERTIFICATE_USAGE("certificate-usage", WARNING,
             "This node shows a certificate as a client, but the certificate is not meant for clients. Nodes that ask"
                     + " for a certificate reject it.",
             "Put a certificate with the usage `clientAuth` into the file that the alarm names."),
-    CLIENTS_THROTTLED(
-            "clients-throttled", WARNING,
+    CLIENTS_THROTTLED("clients-throttled", WARNING,
             "For 10 seconds or more, clients have been throttled because the gateway's buffer is full or the disk of"
                     + " the WAL is too slow. Nothing is lost while they retry.",
             "`./openwit top` names the stage and the tenant that floods it. Give that tenant a quota, check the disk,"
                     + " or add a node. See docs/troubleshooting.md#clients-are-throttled."),
-    CLOCK_JUMPED(
-            "clock-jumped", WARNING,
+    CLOCK_JUMPED("clock-jumped", WARNING,
             "The system clock has jumped by more than 5 minutes. Arrival times follow the monotonic clock instead,"
                     + " and a row's time is accepted if it fits either clock.",
             "Correct the clock. If it was wrong earlier and is right at present, run `touch"
                     + " DATA_DIR/wal/clock-is-right`. Then move directories of future days out of `DATA_DIR/archive`,"
                     + " because programs take the last day for the current one. Restart a node that has storage or no"
                     + " WAL."),
-    CLOCK_SUSPECT(
-            "clock-suspect", WARNING,
+    CLOCK_SUSPECT("clock-suspect", WARNING,
             "At the start, the clock was more than a day from the last arrival in the WAL. Nothing is deleted or"
                     + " rejected for its age while the alarm is active.",
             "Nothing if the node was merely stopped: the alarm ends after ten minutes with a steady clock, and"
                     + " without batches that seem more than a day old. Otherwise act as for `clock-jumped`."),
-    CONFIG_FILE(
-            "config-file", WARNING,
+    CONFIG_FILE("config-file", WARNING,
             "The configuration file has changed and has a mistake. The previous rules for rows stay in use.",
             "Correct the line that the alarm names, or restore the file if it is empty, cut off or missing."),
-    CONTROL_WITHOUT_POSTGRES(
-            "control-without-postgres", WARNING,
+    CONTROL_WITHOUT_POSTGRES("control-without-postgres", WARNING,
             "This control node cannot reach Postgres. Ingestion goes on, but no control node leads once the lease has"
                     + " ended, so overloaded nodes keep getting work.",
             "Start Postgres. Until then, drain each node at its own admin address."),
-    DEAD_LETTERS(
-            "dead-letters", WARNING,
+    DEAD_LETTERS("dead-letters", WARNING,
             "Storage or the output that the alarm names has rejected batches, or an operator has set them aside. They"
                     + " are kept as dead letters, and queries do not see their rows.",
             "Repair the cause that `./openwit deadletter ls` shows, then run `./openwit deadletter redrive`. See"
                     + " docs/dead-letters.md."),
-    DEAD_LETTERS_DAMAGED(
-            "dead-letters-damaged", WARNING,
+    DEAD_LETTERS_DAMAGED("dead-letters-damaged", WARNING,
             "The file of a dead letter is damaged, so its rows cannot be sent again.",
             "Send a batch again with `./openwit archive restore`, once for each storage node. Replace any other file by"
                     + " its copy from a backup."),
-    DEAD_LETTERS_FULL(
-            "dead-letters-full", WARNING,
+    DEAD_LETTERS_FULL("dead-letters-full", WARNING,
             "The dead letters for rejected rows have reached their share of `deadletter.max_bytes`, or cannot be"
                     + " written. Further rejected rows are counted but not kept.",
             "Run `./openwit deadletter redrive`, move the files elsewhere, or raise the key. See"
                     + " docs/dead-letters.md."),
-    DEAD_RECORDS(
-            "dead-records", WARNING,
+    DEAD_RECORDS("dead-records", WARNING,
             "Kafka records, or rows in them, were rejected and are kept as dead letters.",
             "Repair the cause that `./openwit deadletter ls` shows, then run `./openwit deadletter redrive`. See"
                     + " docs/dead-letters.md."),
-    DEDUP_KEY_DAMAGED(
-            "dedup-key-damaged", WARNING,
+    DEDUP_KEY_DAMAGED("dedup-key-damaged", WARNING,
             "The file with the key of the fingerprints was damaged and has been replaced. Duplicates of rows from"
                     + " before this start are stored again.",
             "Restart the gateways, and check the disk."),
-    DEDUP_WINDOW_FULL(
-            "dedup-window-full", WARNING,
+    DEDUP_WINDOW_FULL("dedup-window-full", WARNING,
             "A dedup window evicts fingerprints before their time, so a late duplicate may be stored again.",
             "Raise `processing.dedup.max_entries` or `processing.dedup.max_requests`."
                     + " `openwit_dedup_evicted_early_total` shows which window is full. Through a gateway or in a"
                     + " cluster, a request takes up to one fingerprint for each resource."),
-    EMBEDDED_POSTGRES(
-            "embedded-postgres", WARNING,
+    EMBEDDED_POSTGRES("embedded-postgres", WARNING,
             "The embedded Postgres did not start. Rows are still accepted, but batches cannot be looked up.",
             "Read `DATA_DIR/postgres/server.log`, repair the cause, and restart the node."),
-    ERASURE_UNFINISHED(
-            "erasure-unfinished", WARNING,
+    ERASURE_UNFINISHED("erasure-unfinished", WARNING,
             "The erasure of a tenant has run for more than a minute, still has to reach a bucket that is turned off, or"
                     + " has a damaged file.",
             "The alarm says what the erasure waits for: repair that. The node then finishes the erasure by itself. See"
                     + " docs/personal-data.md#erase-a-tenant."),
-    FINGERPRINT_KEY_CHANGED(
-            "fingerprint-key-changed", WARNING,
+    FINGERPRINT_KEY_CHANGED("fingerprint-key-changed", WARNING,
             "An ingest node has a new key for fingerprints, so it does not recognise the duplicates that this gateway"
                     + " sends.",
             "Restart this gateway."),
-    FOLLOWER_POSITION_DAMAGED(
-            "follower-position-damaged", WARNING,
+    FOLLOWER_POSITION_DAMAGED("follower-position-damaged", WARNING,
             "The position file of a WAL reader (storage, an output, the archive or Postgres) cannot be read. That"
                     + " reader starts again at the oldest segment.",
             "Check the disk. No row is lost: their batches are sent again with the same ids."),
-    GATEWAY_OF_ANOTHER_RELEASE(
-            "gateway-of-another-release", CRITICAL,
+    GATEWAY_OF_ANOTHER_RELEASE("gateway-of-another-release", CRITICAL,
             "A gateway sends batches in a version that this ingest node does not know. The node does not accept them.",
             "Upgrade the older of the two nodes."),
-    GOSSIP_CLOSED(
-            "gossip-closed", WARNING,
+    GOSSIP_CLOSED("gossip-closed", WARNING,
             "The gossip port did not open. The node does its work, but belongs to no cluster.",
             "Correct what the alarm names, and restart the node."),
-    GOSSIP_SECRET_FILE(
-            "gossip-secret-file", WARNING,
+    GOSSIP_SECRET_FILE("gossip-secret-file", WARNING,
             "The file of `networking.gossip.secret_file` has changed and holds no valid secret. The previous secret"
                     + " stays in use.",
             "Put a secret into the file."),
-    GRPC_CONNECTIONS_FULL(
-            "grpc-connections-full", WARNING,
+    GRPC_CONNECTIONS_FULL("grpc-connections-full", WARNING,
             "The OTLP/gRPC port has reached its limit of connections. Each new client evicts another one, which has to"
                     + " connect again.",
             "Raise `ingestion.grpc.max_connections`, put a Collector between the clients and the node, or start another"
                     + " gateway."),
-    HANDOFF_CANNOT_READ(
-            "handoff-cannot-read", CRITICAL,
+    HANDOFF_CANNOT_READ("handoff-cannot-read", CRITICAL,
             "The node cannot read the WAL or save how far it has delivered, so batches do not reach storage or an"
                     + " output.",
             "Repair the disk of the WAL before the WAL is full."),
-    HTTP_CONNECTIONS_FULL(
-            "http-connections-full", CRITICAL,
+    HTTP_CONNECTIONS_FULL("http-connections-full", CRITICAL,
             "The OTLP/HTTP port has reached its limit of connections. Further clients wait without an answer.",
             "Put a Collector between the clients and the node, or start another gateway."),
-    INGEST_NODE_UNREACHABLE(
-            "ingest-node-unreachable:", "HOST:PORT", WARNING,
+    INGEST_NODE_UNREACHABLE("ingest-node-unreachable:", "HOST:PORT", WARNING,
             "This gateway cannot reach the ingest node in the name, or gets no answer from it. In a cluster, other"
                     + " nodes take its share, and an orderly stop raises no alarm. With `gateway.ingest_nodes`, its"
                     + " share of the requests is throttled.",
             "Start that node, or find out why it does not answer."),
-    KAFKA_COMMITS_FAIL(
-            "kafka-commits-fail", WARNING,
+    KAFKA_COMMITS_FAIL("kafka-commits-fail", WARNING,
             "Kafka has confirmed no offset for a minute. Records are still read, but a restart reads them again.",
             "Repair the cause that the alarm names."),
-    KAFKA_DEAD_LETTERS_FULL(
-            "kafka-dead-letters-full", CRITICAL,
+    KAFKA_DEAD_LETTERS_FULL("kafka-dead-letters-full", CRITICAL,
             "A rejected Kafka record cannot be kept as a dead letter, so its partition waits.",
             "Run `./openwit deadletter redrive`, move the files elsewhere, or raise `deadletter.max_bytes`. See"
                     + " docs/dead-letters.md."),
-    KAFKA_PARTITION_STOPPED(
-            "kafka-partition-stopped", CRITICAL,
+    KAFKA_PARTITION_STOPPED("kafka-partition-stopped", CRITICAL,
             "A record cannot be read, and `on_error` of its topic is `stop`.",
             "Restart the node when the record can be read, or set `on_error` to `dead_letter` to skip it."),
-    KAFKA_PARTITION_UNPLACED(
-            "kafka-partition-unplaced", WARNING,
+    KAFKA_PARTITION_UNPLACED("kafka-partition-unplaced", WARNING,
             "The node cannot find out at which offset to start a partition. It tries again, and reads the other"
                     + " partitions.",
             "Check that the partition has a leader, and that the node may read the topic."),
-    KAFKA_PARTITION_UNREADABLE(
-            "kafka-partition-unreadable", CRITICAL,
+    KAFKA_PARTITION_UNREADABLE("kafka-partition-unreadable", CRITICAL,
             "A partition cannot be read at its current offset. The node tries again, and reads the other partitions.",
             "Repair the cause that the alarm names: no leader, no permission, or a batch that is damaged or cannot be"
                     + " decompressed."),
-    KAFKA_RECORDS_LOST(
-            "kafka-records-lost", CRITICAL,
+    KAFKA_RECORDS_LOST("kafka-records-lost", CRITICAL,
             "Kafka has deleted or damaged records before this node read them. The alarm names their offsets, and is"
                     + " active until the node restarts.",
             "Have the producers send the records again. Raise the retention of the topic if"
                     + " `openwit_kafka_lag_records` was high."),
-    KAFKA_TOPIC_MISSING(
-            "kafka-topic-missing", WARNING,
+    KAFKA_TOPIC_MISSING("kafka-topic-missing", WARNING,
             "No topic matches one of the patterns, or the node may not see it. The other topics are read.",
             "Create the topic, grant access to it, or correct `ingestion.kafka.topics`."),
-    KAFKA_UNREACHABLE(
-            "kafka-unreachable", CRITICAL,
+    KAFKA_UNREACHABLE("kafka-unreachable", CRITICAL,
             "The brokers cannot be reached, reject the node, or have no topic that matches. The OTLP ports stay open.",
             "Repair the cause that the alarm names. If another node has the same `group.instance.id`, give each its"
                     + " own and restart this node."),
-    LAKE_COMMIT_FAILED(
-            "lake-commit-failed", WARNING,
+    LAKE_COMMIT_FAILED("lake-commit-failed", WARNING,
             "Uploaded files cannot be committed to a table of the lake, and the node tries again. No row is lost, but"
                     + " other engines do not see the newest ones.",
             "Bring back Postgres, the bucket or the catalog, as the alarm says. If it names a damaged or missing"
                     + " object, put that back from a version or a copy of the bucket."),
-    LAKE_FILE_DAMAGED(
-            "lake-file-damaged", CRITICAL,
+    LAKE_FILE_DAMAGED("lake-file-damaged", CRITICAL,
             "A query or a merge has found a file of the lake missing or damaged. Queries that need it fail.",
             "Put the object back from a version or a copy of the bucket. The alarm of a query ends when a query has"
                     + " read it, or when queries have not needed it for a day. That of a merge ends with a restart, or"
                     + " when the file has left its table. See docs/recovery.md#the-lake."),
-    LAKE_MAINTENANCE_FAILED(
-            "lake-maintenance-failed", WARNING,
+    LAKE_MAINTENANCE_FAILED("lake-maintenance-failed", WARNING,
             "A task that merges or deletes files of the lake has failed twice, and the node tries again. No row is"
                     + " lost, but queries get slower and the bucket grows.",
             "Bring back Postgres, the bucket or the catalog, or free space in `DATA_DIR/storage`, as the alarm says. If"
                     + " it names a damaged or missing object, put that back from a version or a copy of the bucket."),
-    LAKE_IMPORT_NEEDED(
-            "lake-import-needed", WARNING,
+    LAKE_IMPORT_NEEDED("lake-import-needed", WARNING,
             "This node stores new rows in the lake, but its disk still has Parquet files. Queries do not see their"
                     + " rows.",
             "Run `./openwit lake import` against this node. See docs/lake.md#import-existing-storage."),
-    LAKE_PUBLISH_FAILED(
-            "lake-publish-failed", WARNING,
+    LAKE_PUBLISH_FAILED("lake-publish-failed", WARNING,
             "Storage cannot move rows from its staging files to the lake, and tries again. It accepts nothing more once"
                     + " a million rows wait, and the WAL keeps the rest.",
             "Bring back Postgres, the bucket or the catalog, or free space in `DATA_DIR/storage`, as the alarm says."),
-    LAKE_SET_BACK(
-            "lake-set-back", CRITICAL,
+    LAKE_SET_BACK("lake-set-back", CRITICAL,
             "Postgres or the catalog is older than the lake, because it was restored or because another installation"
                     + " writes to the same tables. No node changes the lake, and rows wait in the WAL.",
             "Run `./openwit lake repair`. If the alarm names another installation, stop one of the two, and give it"
                     + " another `lake.warehouse` or `lake.namespace`. See docs/recovery.md#the-lake."),
-    LAKE_TENANT_DAYS_FAILED(
-            "lake-tenant-days-failed", WARNING,
+    LAKE_TENANT_DAYS_FAILED("lake-tenant-days-failed", WARNING,
             "Days that single tenants have dropped cannot be removed from a table of the lake, and the node tries"
                     + " again each minute. Their rows stay meanwhile.",
             "Bring back Postgres, the bucket or the catalog, or run the statement that the alarm names."),
-    LOG_SET_BACK(
-            "log-set-back", WARNING,
+    LOG_SET_BACK("log-set-back", WARNING,
             "Postgres knows more of this node's WAL than the WAL has: the data directory was restored from an old"
                     + " copy.",
             "If storage lacks later batches, `wal-rows-lost` or `storage-rows-lost` counts their rows. A restart"
                     + " ends this alarm."),
-    LOOP(
-            "loop-", "THREAD", WARNING,
+    LOOP("loop-", "THREAD", WARNING,
             "A step of the thread in the name has failed unexpectedly, which is a bug in OpenWit. The node tries the"
                     + " step again.",
             "Report the stack trace in the log."),
-    METRICS_TOKEN_FILE(
-            "metrics-token-file", WARNING,
+    METRICS_TOKEN_FILE("metrics-token-file", WARNING,
             "The file of `observability.prometheus.token_file` has become empty or unreadable. The previous token"
                     + " stays valid.",
             "Put a token into the file."),
-    NO_FREE_INGEST_NODE(
-            "no-free-ingest-node", CRITICAL,
+    NO_FREE_INGEST_NODE("no-free-ingest-node", CRITICAL,
             "Every ingest node is full, draining, failing or lost, as the alarm says. Clients may be throttled.",
             "Repair an ingest node, or start another."),
-    NO_ROUTE_TO_MEMBER(
-            "no-route-to-member:", "NODE", WARNING,
+    NO_ROUTE_TO_MEMBER("no-route-to-member:", "NODE", WARNING,
             "This standalone node sends no rows to the ingest node in the name: its port is out of reach or rejects"
                     + " this node, or it has another fingerprint key. No row is lost, but a retry that reaches both is"
                     + " stored twice.",
             "Set the keys that the alarm names, and restart the node whose configuration has changed. See"
                     + " docs/cluster.md."),
-    NODE_ALONE(
-            "node-alone", WARNING,
+    NODE_ALONE("node-alone", WARNING,
             "The node has seen no other node for 10 seconds, although `networking.gossip.seeds` names other nodes. It"
                     + " works as a cluster of one, and goes on asking.",
             "Check what the alarm says about each seed: its name, that it runs, the secret, and UDP in both directions."
                     + " See docs/cluster.md."),
-    NODE_BUSY(
-            "node-busy", INFO,
+    NODE_BUSY("node-busy", INFO,
             "A node has reached `control_plane.monitoring.thresholds.queue_depth_warning`. It still gets work.",
             "If it happens often, start another ingest node."),
-    NODE_OVERLOADED(
-            "node-overloaded", WARNING,
+    NODE_OVERLOADED("node-overloaded", WARNING,
             "An ingest node has reached the critical queue depth or the memory percentage of"
                     + " `control_plane.monitoring.thresholds`. It gets no new work, unless half of the nodes are left"
                     + " out already.",
             "If it happens often, start another ingest node."),
-    NODE_REPLACED(
-            "node-replaced", CRITICAL,
+    NODE_REPLACED("node-replaced", CRITICAL,
             "Another process runs under the same `node.id`. This process accepts nothing more.",
             "Stop this process, and send the rows that only it has with `./openwit wal replay DIR`. The command names"
                     + " the outputs that need a replay of their own. See docs/recovery.md#a-lost-node."),
-    OUTPUT_FAILING(
-            "output-failing", WARNING,
+    OUTPUT_FAILING("output-failing", WARNING,
             "The backend of an output does not take rows. They stay in the WAL and are sent again, and the output's"
                     + " `on_lag` applies.",
             "The alarm has the backend's answer, and says what to check. If one batch is the cause, `./openwit"
                     + " deadletter set-aside ID --output NAME` moves it out of the way. See"
                     + " docs/troubleshooting.md#an-output-is-stuck."),
-    OUTPUT_GAP(
-            "output-gap", WARNING,
+    OUTPUT_GAP("output-gap", WARNING,
             "An output has skipped batches, found them damaged in the WAL, or was removed before it had sent them. The"
                     + " archive has them until their day expires.",
             "Send them with the `./openwit archive restore` that the alarm shows, or delete the files that record them."
                     + " The node fills damaged batches from a copy of the WAL by itself. See"
                     + " docs/recovery.md#rows-that-an-output-skipped."),
-    OUTPUT_HEADERS_FILE(
-            "output-headers-file", WARNING,
+    OUTPUT_HEADERS_FILE("output-headers-file", WARNING,
             "The `otlp.headers_file` of an output has changed and has a mistake. The previous headers stay in use.",
             "Correct what the alarm names. To add or remove `{tenant}`, restart the node."),
-    OUTPUT_PARTIAL_SUCCESS(
-            "output-partial-success", WARNING,
+    OUTPUT_PARTIAL_SUCCESS("output-partial-success", WARNING,
             "The backend of an output has taken a request, but has rejected some of its rows without naming them."
                     + " They are not sent again. The alarm ends ten minutes after the last such answer.",
             "Read the backend's reason in the alarm. The archive has the rows, unless they came from the copy of the"
                     + " WAL."),
-    OUTPUT_REMOVED(
-            "output-removed", WARNING,
+    OUTPUT_REMOVED("output-removed", WARNING,
             "An output is not configured any more, and still has dead letters.",
             "Configure the output again and run `./openwit deadletter redrive`, or delete the directory that the alarm"
                     + " names."),
-    OUTPUT_ROWS_LOST(
-            "output-rows-lost", CRITICAL,
+    OUTPUT_ROWS_LOST("output-rows-lost", CRITICAL,
             "Acknowledged rows never reached an output, because this ingest node started with an empty or older disk."
                     + " The alarm gives an upper bound of their number, with tenants and times of arrival, and survives"
                     + " restarts.",
             "If the earlier disk can be read, run the `wal replay` command that the alarm names. Then, or to accept the"
                     + " loss, delete the file in `DATA_DIR/losses/outputs` that it names. See"
                     + " docs/recovery.md#a-lost-disk."),
-    POSTGRES_INCOMPLETE(
-            "postgres-incomplete", WARNING,
+    POSTGRES_INCOMPLETE("postgres-incomplete", WARNING,
             "Postgres lacks batches that the WAL has already dropped, usually because Postgres was restored from an"
                     + " old copy. These batches cannot be looked up.",
             "No row is lost: storage and the archive do not depend on Postgres."),
-    POSTGRES_REFUSES_NODE(
-            "postgres-refuses-node", CRITICAL,
+    POSTGRES_REFUSES_NODE("postgres-refuses-node", CRITICAL,
             "Postgres knows a later start of this node, and rejects the writes of this process.",
             "Act as for `node-replaced`."),
-    POSTGRES_UNREACHABLE(
-            "postgres-unreachable", WARNING,
+    POSTGRES_UNREACHABLE("postgres-unreachable", WARNING,
             "Postgres cannot be reached, or rejects this node. Rows are still accepted, and their batches are added to"
                     + " Postgres later.",
             "Start Postgres, repair the network, or run the statements that the alarm names."),
-    STALE_SENDER(
-            "stale-sender", CRITICAL,
+    STALE_SENDER("stale-sender", CRITICAL,
             "Storage rejects this node's batches, because it knows a later start under the same `node.id`.",
             "Two processes run as the same node. Stop one of them. If this one also has `node-replaced`, act as that"
                     + " alarm says."),
-    STORAGE_BATCH_DAMAGED(
-            "storage-batch-damaged", CRITICAL,
+    STORAGE_BATCH_DAMAGED("storage-batch-damaged", CRITICAL,
             "A batch in a staging file of storage is damaged. Queries that need its rows fail.",
             "Run the `archive restore` command that the alarm names, and check the disk. See"
                     + " docs/recovery.md#damaged-storage."),
-    STORAGE_BATCH_QUARANTINED(
-            "storage-batch-quarantined", CRITICAL,
+    STORAGE_BATCH_QUARANTINED("storage-batch-quarantined", CRITICAL,
             "A batch cannot be converted to Parquet, and is kept in `DATA_DIR/storage/quarantine`. Queries answer"
                     + " without its rows, with a warning.",
             "To try again, move the files that the alarm names elsewhere, and send the rows with `./openwit archive"
                     + " restore`. See docs/recovery.md#damaged-storage."),
-    STORAGE_COMPACTION_FAILED(
-            "storage-compaction-failed", WARNING,
+    STORAGE_COMPACTION_FAILED("storage-compaction-failed", WARNING,
             "Parquet files cannot be merged, listed or deleted. Small files stay, and queries get slower.",
             "Free space, or restore the damaged file that the alarm names."),
-    STORAGE_DISK_FAILED(
-            "storage-disk-failed", CRITICAL,
+    STORAGE_DISK_FAILED("storage-disk-failed", CRITICAL,
             "Storage could not sync a staging file to disk. The process ends with exit code 3.",
             "Repair the disk, and start the node again."),
-    STORAGE_DISK_FILLING(
-            "storage-disk-filling", WARNING,
+    STORAGE_DISK_FILLING("storage-disk-filling", WARNING,
             "Storage holds 80 % of the room that its volume leaves it, or will fill the volume within seven days.",
             "Enlarge the volume. Without a lake, you may instead set or lower `days` or `max_bytes` in"
                     + " `storage_node.retention`. See docs/storage.md#retention."),
-    STORAGE_DROPPED_EARLY(
-            "storage-dropped-early", WARNING,
+    STORAGE_DROPPED_EARLY("storage-dropped-early", WARNING,
             "A size limit has dropped rows that their tenant's days would keep. The alarm ends on the third day after"
                     + " the last such drop.",
             "Raise `max_bytes` or lower `days` in `storage_node.retention`, or give the tenant that has grown a quota."
                     + " See docs/storage.md#retention."),
-    STORAGE_INDEX_DAMAGED(
-            "storage-index-damaged", WARNING,
+    STORAGE_INDEX_DAMAGED("storage-index-damaged", WARNING,
             "The index of known batches in `DATA_DIR/storage/known` is damaged. Storage rebuilds it by itself.",
             "Check the disk. No row is lost."),
-    STORAGE_LANDING_DAMAGED(
-            "storage-landing-damaged", CRITICAL,
+    STORAGE_LANDING_DAMAGED("storage-landing-damaged", CRITICAL,
             "A staging file of storage was found damaged at the start. If rows are missing, queries that need them"
                     + " fail.",
             "If the alarm names an `archive restore` command, run it. Check the disk. See"
                     + " docs/recovery.md#damaged-storage."),
-    STORAGE_OVER_LIMIT(
-            "storage-over-limit", WARNING,
+    STORAGE_OVER_LIMIT("storage-over-limit", WARNING,
             "Storage or a tenant holds more than its `max_bytes`. Either the limit is new and the oldest days are"
                     + " about to be dropped, or the rest is too recent to be dropped.",
             "If the limit is mistyped, correct it and restart at once. If the alarm lasts for more than two hours,"
                     + " raise the limit, or give the largest tenants a quota. See docs/storage.md#retention."),
-    STORAGE_PARQUET_DAMAGED(
-            "storage-parquet-damaged", CRITICAL,
+    STORAGE_PARQUET_DAMAGED("storage-parquet-damaged", CRITICAL,
             "A Parquet file is damaged or unreadable. Queries that need its rows fail.",
             "Run the `archive restore` command that the alarm names, and check the disk. See"
                     + " docs/recovery.md#damaged-storage."),
-    STORAGE_PARQUET_FAILED(
-            "storage-parquet-failed", WARNING,
+    STORAGE_PARQUET_FAILED("storage-parquet-failed", WARNING,
             "Storage cannot write Parquet files, and tries again. It accepts nothing more once a million rows wait.",
             "Free space in `DATA_DIR/storage`."),
-    STORAGE_RETENTION_FAILED(
-            "storage-retention-failed", WARNING,
+    STORAGE_RETENTION_FAILED("storage-retention-failed", WARNING,
             "Storage drops no old days, because it cannot list them or save the first day to keep.",
             "Correct the permissions of `DATA_DIR/storage`, or repair its disk."),
-    STORAGE_ROWS_LOST(
-            "storage-rows-lost", CRITICAL,
+    STORAGE_ROWS_LOST("storage-rows-lost", CRITICAL,
             "A storage node lacks rows that it had acknowledged to this ingest node, usually because it started with an"
                     + " empty or older disk, or without its `lake.warehouse`. The alarm gives their number, tenants and"
                     + " times of arrival, and survives restarts.",
             "Run the `archive restore` command that the alarm names. The alarm ends when the rows are back. To accept"
                     + " the loss, delete the file in `DATA_DIR/losses` that it names. See"
                     + " docs/recovery.md#a-lost-disk."),
-    STORAGE_SET_BACK(
-            "storage-set-back", CRITICAL,
+    STORAGE_SET_BACK("storage-set-back", CRITICAL,
             "Storage lacks batches that it has acknowledged, because it was restored from an older copy or started"
                     + " empty.",
             "Act as `storage-rows-lost` on each ingest node says. This alarm ends when the batches are back, and at a"
                     + " restart of storage."),
-    STORAGE_SLOW(
-            "storage-slow", WARNING,
+    STORAGE_SLOW("storage-slow", WARNING,
             "With `per_stream`, storage has not ended a stream for 5 minutes, although the connection is alive.",
             "Restart storage if it hangs."),
-    STORAGE_SQL_FAILED(
-            "storage-sql-failed", WARNING,
+    STORAGE_SQL_FAILED("storage-sql-failed", WARNING,
             "The SQL engine cannot be opened. Rows are stored, but queries fail.",
             "Repair the cause that the alarm names. Each query tries again, and a success ends the alarm."),
-    STORAGE_STATE_DAMAGED(
-            "storage-state-damaged", WARNING,
+    STORAGE_STATE_DAMAGED("storage-state-damaged", WARNING,
             "A small file in which storage keeps its state is damaged. The alarm says whether rows are missing.",
             "If the alarm names an `archive restore` command, run it. Check the disk. See"
                     + " docs/recovery.md#damaged-storage."),
-    STORAGE_UNREACHABLE(
-            "storage-unreachable", WARNING,
+    STORAGE_UNREACHABLE("storage-unreachable", WARNING,
             "The node cannot deliver batches to storage. The WAL keeps them up to `processing.wal.max_bytes`. If"
                     + " several tenants send, the largest is throttled when the WAL is about half full.",
             "Start storage, or repair the network."),
-    STORAGE_WORK_SET_ASIDE(
-            "storage-work-set-aside", WARNING,
+    STORAGE_WORK_SET_ASIDE("storage-work-set-aside", WARNING,
             "Processes have died during the conversion or merge that the alarm names. After two deaths the work gets"
                     + " a last attempt; after three it is left out.",
             "Give the node more memory, delete the file that the alarm names, and restart the node."),
-    STORAGE_WRITE_FAILED(
-            "storage-write-failed", WARNING,
+    STORAGE_WRITE_FAILED("storage-write-failed", WARNING,
             "Storage cannot write, and accepts no batches until it can. They wait in the WAL.",
             "Free space in `DATA_DIR/storage`, or correct its permissions. See"
                     + " docs/troubleshooting.md#the-disk-is-full."),
-    TOKENS_FILE(
-            "tokens-file", WARNING,
+    TOKENS_FILE("tokens-file", WARNING,
             "A tokens file has changed and has a mistake. The previous tokens and quotas stay valid.",
             "Correct the line that the alarm names. See docs/security.md#tokens."),
-    TRACING_TOKEN_FILE(
-            "tracing-token-file", WARNING,
+    TRACING_TOKEN_FILE("tracing-token-file", WARNING,
             "The file of `observability.tracing.token_file` has no usable token. Spans are sent with the previous one.",
             "Put a token into the file."),
-    WAL_COPY_DAMAGED(
-            "wal-copy-damaged", CRITICAL,
+    WAL_COPY_DAMAGED("wal-copy-damaged", CRITICAL,
             "An object in the copy of a lost WAL is damaged or missing. The node has sent all other batches, and keeps"
                     + " the objects of that start.",
             "The log names each place. If the earlier disk can still be read, send its batches with `./openwit wal"
                     + " replay DIR`. Then delete the directory that the alarm names. See docs/recovery.md."),
-    WAL_COPY_FAILING(
-            "wal-copy-failing", CRITICAL,
+    WAL_COPY_FAILING("wal-copy-failing", CRITICAL,
             "The store at `processing.wal.copy.url` has not taken an object for 2 seconds. The node acknowledges"
                     + " nothing, and clients are throttled.",
             "Bring back the bucket, or correct the rights of the node's keys. The node goes on by itself. To accept"
                     + " rows with one copy meanwhile, start the node without the key. See"
                     + " docs/backup.md#the-wal-copy."),
-    WAL_COPY_NOT_SWEPT(
-            "wal-copy-not-swept", WARNING,
+    WAL_COPY_NOT_SWEPT("wal-copy-not-swept", WARNING,
             "Objects at `processing.wal.copy.url` cannot be listed or deleted. They pile up, and the batches of a"
                     + " lost WAL may wait among them.",
             "Bring back the bucket, or give the node's keys the rights to list and delete."),
-    WAL_COPY_RECOVERY_FAILING(
-            "wal-copy-recovery-failing", CRITICAL,
+    WAL_COPY_RECOVERY_FAILING("wal-copy-recovery-failing", CRITICAL,
             "Acknowledged rows of an earlier start, or of a damaged part of the WAL, are only at"
                     + " `processing.wal.copy.url`, and cannot be read or sent. They stay there, and the node tries"
                     + " again.",
             "Bring back the bucket, the storage node or the output that the alarm names. To give the batches up, delete"
                     + " the directory or file that it names."),
-    WAL_COPY_SHARED(
-            "wal-copy-shared", CRITICAL,
+    WAL_COPY_SHARED("wal-copy-shared", CRITICAL,
             "Another running node has the same `node.id` and `processing.wal.copy.url`, or objects with undelivered"
                     + " rows have vanished. A lost disk may then lose rows.",
             "Give each node its own `node.id`, and let no other program delete below the URL. If the other node is"
                     + " gone, send its rows with the command in the alarm."),
-    WAL_DAMAGED(
-            "wal-damaged", CRITICAL,
+    WAL_DAMAGED("wal-damaged", CRITICAL,
             "A part of the WAL is damaged, and its batches are skipped. The rest is delivered.",
             "Read the files `damage-*.txt` that the alarm names, and run `./openwit wal verify DIR`. `./openwit archive"
                     + " restore`, once for each storage node, sends what the archive has. Then remove those files. With"
                     + " `processing.wal.copy.url`, the node sends the skipped batches from the copy by itself, and the"
                     + " alarm says whether it has filled them. See docs/recovery.md."),
-    WAL_END_MISSING(
-            "wal-end-missing", CRITICAL,
+    WAL_END_MISSING("wal-end-missing", CRITICAL,
             "The WAL ends before a position that one of its readers had reached: its last segment is missing or was"
                     + " never synced to disk.",
             "Run `./openwit wal verify DIR`. `./openwit archive restore`, once for each storage node, sends what the"
                     + " archive has. See docs/recovery.md."),
-    WAL_FULL(
-            "wal-full", CRITICAL,
+    WAL_FULL("wal-full", CRITICAL,
             "The WAL has no room for a batch, because of `processing.wal.max_bytes`, a full volume, or the share of one"
                     + " of several tenants. Clients are throttled; nothing is lost.",
             "Free space on the volume, or repair the WAL reader that the alarm names: usually storage or an output is"
                     + " unreachable or slow. `openwit_rows_refused_total` names the tenants. See"
                     + " docs/troubleshooting.md#the-disk-is-full."),
-    WAL_KEEPER_FAILING(
-            "wal-keeper-failing", CRITICAL,
+    WAL_KEEPER_FAILING("wal-keeper-failing", CRITICAL,
             "Segments of the WAL cannot be prepared or recycled.",
             "Repair the disk of the WAL before the WAL is full."),
-    WAL_POISONED(
-            "wal-poisoned", CRITICAL,
+    WAL_POISONED("wal-poisoned", CRITICAL,
             "A write or an fsync of the WAL has failed. The node acknowledges nothing more, and ends with exit code 3.",
             "Repair the disk, and start the node again."),
-    WAL_ROWS_LOST(
-            "wal-rows-lost", CRITICAL,
+    WAL_ROWS_LOST("wal-rows-lost", CRITICAL,
             "Acknowledged rows never reached storage, because this ingest node started with an empty or older disk. The"
                     + " alarm gives their number, tenants and times of arrival, and survives restarts. It says"
                     + " \"up to\" if storage has not confirmed the number.",
             "If the earlier disk can be read, run the `wal replay` command that the alarm names. The alarm ends when"
                     + " OpenWit's storage has the rows. To accept the loss, or with a third-party Flight server, delete"
                     + " `DATA_DIR/losses/wal.missing`. See docs/recovery.md#a-lost-disk."),
-    WAL_SEGMENT_MISSING(
-            "wal-segment-missing", CRITICAL,
+    WAL_SEGMENT_MISSING("wal-segment-missing", CRITICAL,
             "Another program has deleted a segment of the WAL.",
             "`./openwit wal verify DIR` shows which one. `./openwit archive restore`, once for each storage node, sends"
                     + " what the archive has. With `processing.wal.copy.url`, the node sends the skipped batches from"
