@@ -1,8 +1,7 @@
 package io.openwit.cli;
 
-import static java.util.Objects.requireNonNull;
-
 import io.openwit.base.keys.ConfigException;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.natives.LoadFailure;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
@@ -102,8 +101,11 @@ public final class Main implements Runnable {
         Main main = new Main();
         CommandLine line = new CommandLine(main);
         commands.forEach(line::addSubcommand);
-        line.addSubcommand(new CommandLine(GenerateCompletion.class));
-        requireNonNull(line.getSubcommands().get("generate-completion")).getCommandSpec().usageMessage().hidden(true);
+        CommandLine completion = new CommandLine(GenerateCompletion.class);
+        completion.getCommandSpec().usageMessage().description(
+                "Prints the shell completion for bash and zsh.",
+                "Load it with: source <(openwit generate-completion)");
+        line.addSubcommand(completion);
         line.setCaseInsensitiveEnumValuesAllowed(true);
         line.setExecutionStrategy(parsed -> {
             ProcessLog.begin(main.verbose ? Level.FINE : Level.INFO);
@@ -175,7 +177,7 @@ public final class Main implements Runnable {
             case ConfigException known -> say(line, ExitCode.USAGE, oneLine(known.getMessage()));
             case InterruptedException _ -> say(line, ExitCode.FAILED, "interrupted");
             default -> say(line, ExitCode.FAILED, LoadFailure.explain(e)
-                    .orElseGet(() -> oneLine(e.toString()) + (verbose ? "" : " (--verbose shows where)")));
+                    .orElseGet(() -> oneLine(FailureText.of(e)) + (verbose ? "" : " (--verbose shows where)")));
         };
     }
 

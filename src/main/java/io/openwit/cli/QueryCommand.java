@@ -19,6 +19,7 @@ final class QueryCommand extends AdminCommand {
     /// How the rows are printed.
     enum Format {
         TABLE,
+        VERTICAL,
         CSV,
         SPREADSHEET,
         JSON
@@ -26,9 +27,10 @@ final class QueryCommand extends AdminCommand {
 
     @Option(
             names = "--format",
-            paramLabel = "table|csv|spreadsheet|json",
+            paramLabel = "FORMAT",
             defaultValue = "table",
-            description = "json is one array of objects. spreadsheet is CSV in which no text is a formula."
+            description = "table (cuts values at 60 characters in a terminal), vertical (a line for each column),"
+                    + " csv, spreadsheet (CSV in which no text is a formula) or json (one array of objects)."
                     + " Default: ${DEFAULT-VALUE}")
     private Format format;
 
@@ -37,11 +39,11 @@ final class QueryCommand extends AdminCommand {
 
     @Override
     int run(AdminClient admin) throws CommandException, InterruptedException {
+        boolean isTerminal = StandardStream.OUTPUT.isTerminal();
         // CSV has no escapes, so a program gets it as it is.
-        boolean isExact = (format == Format.CSV || format == Format.SPREADSHEET) && !StandardStream.OUTPUT.isTerminal();
+        boolean isExact = (format == Format.CSV || format == Format.SPREADSHEET) && !isTerminal;
         OutputStream out = isExact ? System.out : TerminalText.filtered(System.out);
-        admin.query(sql, format.name().toLowerCase(Locale.ROOT), out)
-                .ifPresent(this::warn);
+        admin.query(sql, format.name().toLowerCase(Locale.ROOT), isTerminal, out).ifPresent(this::warn);
         return ExitCode.DONE;
     }
 }

@@ -40,7 +40,7 @@ class FlowTest {
 
             traffic.tick();
 
-            awaitTop(gateway, "door grpc", "gateway", "billing", "mobile", "shop");
+            awaitTop(gateway, "source grpc", "gateway", "billing", "mobile", "shop");
             awaitTop(ingest, "wal", "handoff", "archive", "metastore", "up to date");
             awaitTop(storage, "storage", " free");
             assertThat(gateway.admin("/api/tenants")).contains("\"limit\" : 2000");

@@ -13,6 +13,7 @@ import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryJson;
 import io.openwit.storage.sql.QuerySpreadsheet;
 import io.openwit.storage.sql.QueryTable;
+import io.openwit.storage.sql.QueryVertical;
 import io.openwit.storage.sql.RowSink;
 import io.openwit.storage.sql.SqlQuery;
 import io.openwit.storage.sql.Visible;
@@ -35,12 +36,14 @@ import org.jspecify.annotations.Nullable;
 public record SqlAnswers(SqlQuery store, Supplier<Optional<String>> otherStorage) implements AdminRoute {
     @Override
     public Streamed answer(Question question) {
+        boolean cuts = !question.given("cut").equals(Optional.of("false"));
         return switch (question.given("format").orElse("json")) {
             case "json" -> streamed(question, "application/json", QueryJson::new);
             case "csv" -> streamed(question, "text/csv; charset=utf-8", QueryCsv::new);
             case "spreadsheet" -> streamed(question, "text/csv; charset=utf-8", QuerySpreadsheet::new);
-            case "table" -> streamed(question, "text/plain; charset=utf-8", QueryTable::new);
-            default -> throw new IllegalArgumentException("format must be json, csv, spreadsheet or table");
+            case "table" -> streamed(question, "text/plain; charset=utf-8", out -> new QueryTable(out, cuts));
+            case "vertical" -> streamed(question, "text/plain; charset=utf-8", QueryVertical::new);
+            default -> throw new IllegalArgumentException("format must be json, csv, spreadsheet, table or vertical");
         };
     }
 
@@ -55,11 +58,7 @@ public record SqlAnswers(SqlQuery store, Supplier<Optional<String>> otherStorage
             } catch (QueryFailedException e) {
                 throw new RouteException(status(e), String.valueOf(e.getMessage()));
             }
-            if (rows instanceof QueryJson json) {
-                json.finish();
-            } else if (rows instanceof QueryTable table) {
-                table.finish();
-            }
+            rows.finish();
             text.flush();
         });
     }

@@ -109,10 +109,10 @@ public final class AdminClient implements AutoCloseable {
     /// Runs a query and copies its result to `out`.
     ///
     /// @return the node's warning about the result
-    public Optional<String> query(String sql, String format, OutputStream out)
+    public Optional<String> query(String sql, String format, boolean cutsCells, OutputStream out)
             throws CommandException, InterruptedException {
-        HttpResponse<InputStream> response =
-                send(HttpRequest.newBuilder().POST(BodyPublishers.ofString(sql, UTF_8)), "/api/query?format=" + format);
+        HttpResponse<InputStream> response = send(HttpRequest.newBuilder().POST(BodyPublishers.ofString(sql, UTF_8)),
+                "/api/query?format=" + format + "&cut=" + cutsCells);
         copy(response, out);
         return response.headers().firstValue(AdminRoute.WARNING_HEADER);
     }

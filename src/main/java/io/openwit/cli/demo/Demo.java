@@ -135,7 +135,7 @@ public record Demo(
             print(books, measured);
             for (String query : QUERIES) {
                 say("\n" + query.replace("\n", "\n  ") + ";");
-                admin.query(query, "table", System.out);
+                admin.query(query, "table", true, System.out);
             }
             Map<Signal, Long> stored = books.stream().collect(Collectors.toMap(Books::signal, Books::stored));
             return verdict(books, complete) && (lake.isEmpty() || lake.get().show(stored, out));
@@ -262,7 +262,7 @@ public record Demo(
     private static Counted row(AdminClient admin, String sql)
             throws CommandException, IOException, InterruptedException {
         ByteArrayOutputStream answer = new ByteArrayOutputStream();
-        admin.query(sql, "json", answer);
+        admin.query(sql, "json", false, answer);
         List<?> rows = PageJson.read(new ByteArrayInputStream(answer.toByteArray()), List.class);
         return PageJson.as(Counted.class, rows.getFirst());
     }

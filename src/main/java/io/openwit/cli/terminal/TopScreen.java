@@ -32,6 +32,7 @@ public final class TopScreen {
     static final int WIDTH = 80;
 
     private static final int MAX_ALARMS = 3;
+    private static final int MAX_ALARM_LINES = 8;
     private static final int MAX_TENANTS = 5;
     private static final int NAME_WIDTH = 18;
 
@@ -93,7 +94,10 @@ public final class TopScreen {
     }
 
     private void alarms(List<FlowView.Standing> alarms) {
-        alarms.stream().limit(MAX_ALARMS).forEach(alarm -> wrap("alarm: ", alarm.name() + ": " + alarm.detail(), 2));
+        for (FlowView.Standing alarm : alarms.subList(0, Math.min(alarms.size(), MAX_ALARMS))) {
+            wrap("alarm: ", alarm.name() + ": " + alarm.detail(), MAX_ALARM_LINES);
+            wrap("  fix: ", alarm.remedy(), MAX_ALARM_LINES);
+        }
         if (alarms.size() > MAX_ALARMS) {
             add("and " + (alarms.size() - MAX_ALARMS) + " more at /health/ready");
         }
@@ -102,7 +106,7 @@ public final class TopScreen {
     private void balance(@Nullable Balance rows, @Nullable RowRates rates) {
         if (rows != null) {
             lines.add("");
-            add(BALANCE.formatted("", "received", "accepted", "duplicate", "rejected", "refused", "in flight"));
+            add(BALANCE.formatted("", "received", "accepted", "duplicate", "rejected", "throttled", "in flight"));
             add(BALANCE.formatted("rows", fitted(rows.received()), fitted(rows.accepted()), fitted(rows.duplicate()),
                     fitted(rows.rejected()), fitted(rows.refused()), fitted(rows.inFlight())));
         }
@@ -119,7 +123,7 @@ public final class TopScreen {
         lines.add("");
         add(STAGE.formatted("", "stage", "rows/s", "busy", "blocked", ""));
         for (FlowView.DoorStage door : flow.doors()) {
-            stage("door " + door.name(), null, door.rowsPerSecond(), bytes(door.bytesPerSecond()) + "/s");
+            stage("source " + door.name(), null, door.rowsPerSecond(), bytes(door.bytesPerSecond()) + "/s");
         }
         if (flow.gateway() instanceof FlowView.GatewayStage gateway) {
             stage("gateway", gateway.load(), flow.rates() == null ? 0 : flow.rates().received(),
@@ -157,7 +161,7 @@ public final class TopScreen {
         }
         lines.add("");
         add(TENANT.formatted(tenants.size() > MAX_TENANTS ? "top " + MAX_TENANTS + " of " + tenants.size() : "tenant",
-                "rows/s", "bytes/s", "accepted", "rejected", "refused"));
+                "rows/s", "bytes/s", "accepted", "rejected", "throttled"));
         tenants.stream()
                 .sorted(Comparator.comparingDouble(Sent::rowsPerSecond).thenComparingLong(Sent::received).reversed())
                 .limit(MAX_TENANTS)

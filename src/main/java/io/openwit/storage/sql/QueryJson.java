@@ -36,7 +36,7 @@ public final class QueryJson implements RowSink {
         out.append(line.append('}'));
     }
 
-    /// Ends the array. Call this once, after a successful query.
+    @Override
     public void finish() throws IOException {
         out.append(first ? "[]\n" : "\n]\n");
     }

@@ -9,22 +9,32 @@ import org.jspecify.annotations.Nullable;
 /// rows.
 ///
 /// The first [#SAMPLE_ROWS] rows determine the column widths. A wider value in a later row shifts the rest of its line.
-/// Values longer than [#MAX_WIDTH] characters are truncated, and control characters are shown as dots.
+/// Control characters are shown as dots.
 public final class QueryTable implements RowSink {
     static final int SAMPLE_ROWS = 200;
-    static final int MAX_WIDTH = 60;
+    static final int CUT_WIDTH = 60;
+
+    /// The sample also ends at this size, because whole values can be large.
+    static final int SAMPLE_CHARS = 1 << 20;
+
+    /// No column is wider, so that one large value does not lengthen all lines.
+    static final int MAX_WIDTH = 200;
 
     private final Appendable out;
+    private final boolean cuts;
     private final List<List<String>> sample = new ArrayList<>();
     private List<Column> columns = List.of();
     private boolean[] right = {};
     private int[] widths = {};
     private boolean sampling = true;
+    private long sampleChars;
     private long rows;
 
     /// @param out not closed by this class
-    public QueryTable(Appendable out) {
+    /// @param cuts whether values are cut at [#CUT_WIDTH] characters
+    public QueryTable(Appendable out, boolean cuts) {
         this.out = out;
+        this.cuts = cuts;
     }
 
     @Override
@@ -50,24 +60,25 @@ public final class QueryTable implements RowSink {
             return;
         }
         sample.add(cells);
-        if (sample.size() == SAMPLE_ROWS) {
+        sampleChars += cells.stream().mapToLong(String::length).sum();
+        if (sample.size() == SAMPLE_ROWS || sampleChars >= SAMPLE_CHARS) {
             writeSample();
         }
     }
 
-    /// Writes the buffered rows and the last line. Call this once, after a successful query.
+    @Override
     public void finish() throws IOException {
         if (sampling) {
             writeSample();
         }
-        out.append("(" + rows + (rows == 1 ? " row)\n" : " rows)\n"));
+        out.append(QueryText.lastLine(rows));
     }
 
     private void writeSample() throws IOException {
         sampling = false;
         for (List<String> cells : sample) {
             for (int i = 0; i < widths.length; i++) {
-                widths[i] = Math.max(widths[i], cells.get(i).length());
+                widths[i] = Math.max(widths[i], Math.min(cells.get(i).length(), MAX_WIDTH));
             }
         }
         writeLine(columns.stream().map(Column::name).toList());
@@ -97,8 +108,8 @@ public final class QueryTable implements RowSink {
         out.append(line.toString().stripTrailing()).append('\n');
     }
 
-    private static String cell(@Nullable Object value) {
+    private String cell(@Nullable Object value) {
         String text = QueryText.plain(value).replaceAll("\\p{Cntrl}", ".");
-        return text.length() <= MAX_WIDTH ? text : text.substring(0, MAX_WIDTH - 1) + "…";
+        return cuts && text.length() > CUT_WIDTH ? text.substring(0, CUT_WIDTH - 1) + "…" : text;
     }
 }

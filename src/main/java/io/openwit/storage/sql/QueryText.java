@@ -32,6 +32,11 @@ final class QueryText {
         };
     }
 
+    /// The end of a result that people read.
+    static String lastLine(long rows) {
+        return "(" + rows + (rows == 1 ? " row)\n" : " rows)\n");
+    }
+
     static String json(@Nullable Object value) {
         StringBuilder out = new StringBuilder();
         appendJson(value, out);

@@ -26,6 +26,9 @@ public interface RowSink {
     /// @throws IOException the client has disconnected; the query is stopped
     void row(List<@Nullable Object> values) throws IOException;
 
+    /// Writes the end of the result. The caller of a successful query calls it once.
+    default void finish() throws IOException {}
+
     /// Name and type of a column in the result.
     ///
     /// @param type the SQL type, as the engine writes it

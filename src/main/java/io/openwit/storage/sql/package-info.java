@@ -8,7 +8,7 @@
 ///    [SqlComparisons].
 /// 4. [TimeFilters] finds the [NeededTimes]. [Snapshot] holds the files for those times, among them the [LandedCopies]
 ///    of rows that are not yet converted. [ParquetRows] writes the views over these files.
-/// 5. [ResultRows] passes the result to a [RowSink]: [QueryTable], [QueryJson] or [QueryCsv].
+/// 5. [ResultRows] passes the result to a [RowSink]: [QueryTable], [QueryVertical], [QueryJson] or [QueryCsv].
 @NullMarked
 package io.openwit.storage.sql;
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.openwit.admin.PageJson;
 import io.openwit.admin.console.flow.FlowView;
 import io.openwit.admin.console.flow.TenantsPage;
+import io.openwit.base.telemetry.Alarm;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -13,11 +14,25 @@ import org.junit.jupiter.api.Test;
 
 class TopScreenTest {
     @Test
+    void eachAlarmIsShownWithItsWholeRemedy() {
+        for (Alarm alarm : Alarm.values()) {
+            FlowView flow = PageJson.as(FlowView.class, Map.of(
+                    "time", "2026-12-27T05:45:00Z",
+                    "started", "2026-12-27T05:40:00Z",
+                    "verdict", Map.of("level", "bad", "sentence", "An alarm is active."),
+                    "alarms", List.of(Map.of("name", "name", "detail", "detail", "remedy", alarm.remedy()))));
+
+            assertThat(String.join("\n", TopScreen.of(flow, List.of())))
+                    .containsIgnoringWhitespaces("alarm: name: detail fix: " + alarm.remedy());
+        }
+    }
+
+    @Test
     void longAndHostileTextsFitAndCannotSteerTheTerminal() {
         String hostile = "\u001b[2J\u009b\r\n\t" + "長".repeat(90) + " word".repeat(60);
         Map<String, Object> huge = Map.of(
-                "name", hostile, "tenant", hostile, "detail", hostile, "received", 9e12, "accepted", 9e12,
-                "in_flight", 7, "lag_rows", 9e12, "age_seconds", 9e9, "rows_per_second", 9e6);
+                "name", hostile, "tenant", hostile, "detail", hostile, "remedy", hostile, "received", 9e12,
+                "accepted", 9e12, "in_flight", 7, "lag_rows", 9e12, "age_seconds", 9e9, "rows_per_second", 9e6);
         List<Object> many = Collections.nCopies(9, huge);
 
         List<String> lines = TopScreen.of(

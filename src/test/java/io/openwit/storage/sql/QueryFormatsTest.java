@@ -9,6 +9,7 @@ import io.openwit.storage.RunningStorage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -80,7 +81,7 @@ class QueryFormatsTest {
     @Test
     void aTableAlignsItsColumnsAndCountsItsRows() throws Exception {
         StringBuilder out = new StringBuilder();
-        QueryTable table = new QueryTable(out);
+        QueryTable table = new QueryTable(out, true);
         storage.node.sql().query(
                 "select * from (values ('a', 5), ('long\nname', 12345)) t(service_name, n)", Visible.ALL, table);
         table.finish();
@@ -97,11 +98,56 @@ class QueryFormatsTest {
     @Test
     void aTableOfManyRowsIsWrittenAsItComes() throws Exception {
         StringBuilder out = new StringBuilder();
-        QueryTable table = new QueryTable(out);
+        QueryTable table = new QueryTable(out, true);
         storage.node.sql().query("select * from range(1000)", Visible.ALL, table);
         table.finish();
 
         assertThat(out.toString().lines()).hasSize(1003).endsWith("  999", "(1000 rows)");
+    }
+
+    @Test
+    void aTableCutsLongValuesOnlyIfItIsAskedTo() throws Exception {
+        String sql = "select repeat('x', 70) as body";
+
+        assertThat(written(sql, out -> new QueryTable(out, true))).contains("\n" + "x".repeat(59) + "…\n");
+        assertThat(written(sql, out -> new QueryTable(out, false))).contains("\n" + "x".repeat(70) + "\n");
+    }
+
+    @Test
+    void aHugeValueIsNotHeldBackAndPadsNoOtherRow() throws Exception {
+        StringBuilder out = new StringBuilder();
+        QueryTable table = new QueryTable(out, false);
+        table.columns(List.of(new RowSink.Column("a", "VARCHAR"), new RowSink.Column("b", "VARCHAR")));
+
+        table.row(List.of("x".repeat(QueryTable.SAMPLE_CHARS), "1"));
+        table.row(List.of("", "2"));
+
+        assertThat(out.toString().lines().map(String::length))
+                .endsWith(QueryTable.SAMPLE_CHARS + 3, QueryTable.MAX_WIDTH + 3);
+    }
+
+    @Test
+    void theVerticalFormatHasALineForEachColumnAndIndentsTheLinesOfAValue() throws Exception {
+        String sql = "select * from (values (1, 'failed\nn    | 9' || chr(27)), (2, null)) t(n, body)";
+
+        assertThat(written(sql, QueryVertical::new)).isEqualTo("""
+                n    | 1
+                body | failed
+                     | n    | 9.
+
+                n    | 2
+                body |
+
+                (2 rows)
+                """);
+    }
+
+    private String written(String sql, Function<Appendable, RowSink> format) throws Exception {
+        StringBuilder out = new StringBuilder();
+        RowSink rows = format.apply(out);
+        storage.node.sql().query(sql, Visible.ALL, rows);
+        rows.finish();
+        return out.toString();
     }
 
     @Test
