@@ -37,7 +37,7 @@ lake:
   warehouse: ""
 
 objectStore:
-  # A Secret whose key `credentials` has the profile [default] in AWS's format, for the lake and for archive.url.
+  # A Secret whose key `credentials` has the profile [default] in AWS's format, for the lake, archive and WAL copy.
   secretName: ""
 
 # Keys of OpenWit for all pods, nested as in its configuration file. They replace those that the chart sets.

@@ -6,10 +6,11 @@
 {{- mergeOverwrite $keys $ofAll $ofRole | toYaml -}}
 {{- end }}
 
-{{/* Not empty if the role gets the keys of the bucket. An ingest node needs them only for archive.url. */}}
+{{/* Not empty if the role gets the keys of the bucket. An ingest node needs them only for its archive and WAL copy. */}}
 {{- define "openwit.hasBucketKeys" -}}
 {{- $archives := or ((.Values.config).archive).url ((.Values.roles.ingest.config).archive).url -}}
-{{- $needs := or (eq .role "standalone" "storage") (and (eq .role "ingest") $archives) -}}
+{{- $copies := or ((((.Values.config).processing).wal).copy).url ((((.Values.roles.ingest.config).processing).wal).copy).url -}}
+{{- $needs := or (eq .role "standalone" "storage") (and (eq .role "ingest") (or $archives $copies)) -}}
 {{- if and (.Values.objectStore).secretName $needs }}true{{ end -}}
 {{- end }}
 

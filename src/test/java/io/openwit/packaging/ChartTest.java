@@ -143,6 +143,8 @@ class ChartTest {
         assertThat(withKeysOfBucket(release)).containsExactly("openwit-storage");
         assertThat(withKeysOfBucket(Release.of(CLUSTER, LAKE, "config.archive.url=s3://telemetry/archive")))
                 .containsExactlyInAnyOrder("openwit-ingest", "openwit-storage");
+        assertThat(withKeysOfBucket(Release.of(CLUSTER, LAKE, "config.processing.wal.copy.url=s3://telemetry/wal")))
+                .containsExactlyInAnyOrder("openwit-ingest", "openwit-storage");
     }
 
     private static List<String> withKeysOfBucket(Release release) {
