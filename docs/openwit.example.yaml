@@ -104,8 +104,8 @@ ingestion:
     # MiB of the largest body, both as it arrives and after decompression; a larger one gets 413
     max_payload_size_mb: 64
     cors:
-      # origins of the web pages that may send telemetry from browsers, such as [https://shop.example]; "*" stands for
-      # any text, and alone for all origins
+      # origins of the web pages that may send telemetry from browsers, such as [https://shop.example]; "*" matches any
+      # text, and alone allows all origins
       allowed_origins: []
     tls:
       # whether the OTLP/HTTP port uses TLS; by default as tls.enabled
@@ -123,7 +123,7 @@ gateway:
   # role gateway: HOST:PORT of every ingest node, the same list in every gateway; a gateway in a cluster
   # (networking.gossip) needs none, and then uses all ingest nodes of the cluster
   ingest_nodes: []
-  # file with the token that a gateway or a standalone member shows to the other ingest nodes
+  # file with the token that a gateway or a standalone node shows to the other ingest nodes
   token_file: ""
   tls:
     # whether the gateway reaches the ingest nodes with TLS; by default as tls.enabled
@@ -137,11 +137,11 @@ gateway:
     ca_path: ""
 
 ingest_node:
-  # address to listen on for batches from gateways and standalone members
+  # address to listen on for batches from gateways and standalone nodes
   bind: 127.0.0.1
   # port for batches from gateways; 0 picks a free port
   port: 50051
-  # tokens file with the tokens of the gateways and standalone members; read again when it changes
+  # tokens file with the tokens of the gateways and standalone nodes; read again when it changes
   tokens_file: ""
   tls:
     # whether the port for gateways uses TLS; by default as tls.enabled
@@ -160,7 +160,7 @@ processing:
     max_size_messages: 16384
     # bytes of requests that are not answered yet, after decompression; further requests are throttled
     max_size_bytes: 128MiB
-  # whether repeated rows and requests are dropped
+  # whether duplicate rows and requests are dropped
   dedup_enabled: true
   # seconds for which a row's fingerprint is remembered; time while the node is stopped does not count
   dedup_window_seconds: 300
@@ -176,16 +176,16 @@ processing:
     # overrides processing.dedup_enabled for single tenants, such as {acme: {enabled: false}}
     tenants: {}
   wal:
-    # whether rows are forced to the disk before the answer; with false, a power cut loses acknowledged rows
+    # whether rows are synced to disk before the answer; with false, a power cut loses acknowledged rows
     sync_on_write: true
     copy:
       # s3://BUCKET/PATH or file:///PATH; with it, the node copies its WAL there, and each answer waits for that
       url: ""
       # how long the copy keeps a batch after storage and all outputs have answered it
       keep_seconds: 600
-    # bytes of one file of the short-term WAL; a multiple of 4096
+    # bytes of one file of the WAL; a multiple of 4096
     segment_bytes: 128MiB
-    # largest size of the short-term WAL; requests are throttled when it is full; by default half of the volume
+    # largest size of the WAL; requests are throttled when it is full; by default half of the volume
     max_bytes: ""
     # bytes of the volume that must stay free; requests are throttled when less is free; by default two segments and the
     # largest group of batches that is written at once
@@ -235,7 +235,7 @@ normalisation:
   keys: keep
 
 archive:
-  # whether the archive, which is the long-term WAL, is written
+  # whether the archive is written
   enabled: true
   # s3://BUCKET/PATH or file:///PATH; with it, the node also copies its archive there, within about a minute
   url: ""
@@ -247,7 +247,7 @@ archive:
   # bytes of the WAL that the archive may lag behind before archive.on_lag applies; by default half of
   # processing.wal.max_bytes
   max_lag_bytes: ""
-  # gap: the archive skips batches and records the gap; backpressure: the WAL keeps them, and requests are throttled
+  # gap: the archive skips batches and records which ones; backpressure: the WAL keeps them, and requests are throttled
   # when it is full
   on_lag: gap
 
@@ -302,14 +302,14 @@ outputs: []
 #     key_path: ""
 #     # PEM file with the CAs that sign the certificate of the backend; by default the JVM's trust store decides
 #     ca_path: ""
-#     # per_batch: the endpoint answers each batch with a PutResult that has the batch id; per_stream: the endpoint
-#     # sends no PutResult, and its final OK acknowledges the whole stream
+#     # per_batch: the Flight server answers each batch with a PutResult that has the batch id; per_stream: the Flight
+#     # server sends no PutResult, and its final OK acknowledges the whole stream
 #     acknowledge: per_batch
 #     # with per_stream: batches after which a stream is closed
 #     stream_batches: 256
 #     # bytes that are sent but not answered yet
 #     max_in_flight_bytes: 32MiB
-#     # lz4: Arrow's LZ4_FRAME; none: for endpoints without Arrow's codecs
+#     # lz4: Arrow's LZ4_FRAME; none: for servers without Arrow's codecs
 #     compression: lz4
 #   # the signals that the output gets
 #   signals: [logs, traces, metrics]
@@ -331,43 +331,43 @@ outputs: []
 #     # tracestate is neither read nor changed, so a backend cannot scale its counts by it
 #     sample: 1.0
 #   # backpressure: the WAL keeps what the output has not sent, and requests are throttled when it is full; gap: the
-#   # output skips batches and records the gap
+#   # output skips batches and records which
 #   on_lag: backpressure
 #   # with on_lag: gap, bytes of the WAL that the output may lag behind; by default a quarter of
 #   # processing.wal.max_bytes
 #   max_lag_bytes: ""
 
 handoff:
-  # whether batches go to storage; with false, the node has no storage inside and no endpoint of handoff.flight, and
-  # sends its rows to the outputs alone
+  # whether batches go to storage; with false, the node has no storage inside and no server of handoff.flight, and sends
+  # its rows to the outputs alone
   enabled: true
   flight:
-    # the Flight server that gets the batches, such as grpc://host:9401; a new endpoint also gets the batches that still
+    # the Flight server that gets the batches, such as grpc://host:9401; a new server also gets the batches that still
     # wait; by default the storage inside this process; required for role ingest, unless handoff.enabled is false
     endpoint: ""
-    # several endpoints instead of one, which share the tenants, such as [grpc://a:9401, name=grpc://b:9401]
+    # several Flight servers instead of one, which share the tenants, such as [grpc://a:9401, name=grpc://b:9401]
     endpoints: []
-    # file with the token that the endpoints ask for
+    # file with the token that the Flight servers ask for
     token_file: ""
-    # whether the endpoints use TLS, as with grpc+tls://host:9401; by default as tls.enabled
+    # whether the Flight servers use TLS, as with grpc+tls://host:9401; by default as tls.enabled
     tls: ""
-    # PEM file with the certificate that the handoff shows if it is asked for one; it can replace the token; without a
+    # PEM file with the certificate that this node shows if it is asked for one; it can replace the token; without a
     # token, by default tls.cert_path
     cert_path: ""
     # PEM file with the private key of handoff.flight.cert_path
     key_path: ""
-    # PEM file with the CAs that sign the certificates of the endpoints; by default tls.ca_path
+    # PEM file with the CAs that sign the certificates of the Flight servers; by default tls.ca_path
     ca_path: ""
-    # per_batch: the endpoint answers each batch with a PutResult that has the batch id; per_stream: the endpoint sends
-    # no PutResult, and its final OK acknowledges the whole stream
+    # per_batch: the Flight server answers each batch with a PutResult that has the batch id; per_stream: the Flight
+    # server sends no PutResult, and its final OK acknowledges the whole stream
     acknowledge: per_batch
     # with per_stream: batches after which a stream is closed
     stream_batches: 256
-    # bytes that are sent but not answered yet, for all endpoints together
+    # bytes that are sent but not answered yet, for all Flight servers together
     max_in_flight_bytes: 32MiB
-    # lz4: Arrow's LZ4_FRAME; none: for endpoints without Arrow's codecs
+    # lz4: Arrow's LZ4_FRAME; none: for servers without Arrow's codecs
     compression: lz4
-    # a refused batch is sent again for this long, with growing pauses; then it waits for `openwit deadletter redrive`
+    # a rejected batch is sent again for this long, with growing pauses; then it waits for `openwit deadletter redrive`
     give_up_after: 1d
 
 storage_node:
@@ -387,20 +387,20 @@ storage_node:
     # PEM file with the CAs of client certificates; read again when it changes; such a certificate counts as a token
     client_ca_path: ""
   retention:
-    # days for which storage keeps rows, by the time in the row; older rows are deleted, and rejected when they arrive,
-    # so set it on gateways too; 0 keeps all rows until the volume is full
+    # days for which storage keeps rows, by the time of the newest row in their batch; older rows are also rejected when
+    # they arrive, so set it on gateways too; 0 keeps all rows until the volume is full
     days: 0
     # largest size of the Parquet files of storage; beyond it the tenants that hold more than an equal share lose their
-    # oldest days, but never yesterday and today; by default there is no limit
+    # oldest days, but never yesterday and today; not allowed with a lake; by default there is no limit
     max_bytes: ""
     # overrides storage_node.retention.days for single tenants, such as {acme: {days: 90, max_bytes: 50GiB}}; 0 keeps
     # the tenant's rows at any age; set it on gateways too
     tenants: {}
   parquet:
-    # seconds after which a landing file is closed and queued for conversion to Parquet, which takes longer under load;
+    # seconds after which a staging file is closed and queued for conversion to Parquet, which takes longer under load;
     # SQL sees its rows before that
     flush_seconds: 30
-    # rows at which a landing file is closed earlier
+    # rows at which a staging file is closed earlier
     flush_rows: 250000
   sql:
     # memory for queries; what does not fit is spilled to the disk; by default a quarter of memory.max_memory_gb, 192 to
@@ -431,7 +431,7 @@ lake:
   namespace: openwit
   # seconds between two commits to a table; other engines see rows only after their commit
   commit_seconds: 60
-  # room on the disk of storage for the files of the lake that queries read; a query that needs more is refused
+  # room on the disk of storage for the files of the lake that queries read; a query that needs more fails
   query_cache_bytes: 4GiB
   # internal: the node that commits merges files, expires snapshots and deletes orphans; external: a catalog or another
   # engine does, and the node only drops old days
@@ -464,13 +464,13 @@ networking:
     # address on which this node talks to the others, over UDP; with seeds it is 127.0.0.1:7946 by default; without
     # seeds the node belongs to no cluster by default
     listen_addr: ""
-    # members that a new node asks for all others, such as [n1.example:7946, n2.example:7946]; all addresses of a name
-    # are asked
+    # nodes that a new node asks for all others, such as [n1.example:7946, n2.example:7946]; all addresses of a name are
+    # asked
     seeds: []
-    # file with the secret that all members share; read again when it changes; required unless
+    # file with the secret that all nodes share; read again when it changes; required unless
     # networking.gossip.listen_addr is on loopback or security.allow_unauthenticated is true
     secret_file: ""
-  # HOST or HOST:PORT at which the other members reach this one; required if networking.gossip.listen_addr is 0.0.0.0
+  # HOST or HOST:PORT at which the other nodes reach this one; required if networking.gossip.listen_addr is 0.0.0.0
   advertise_address: ""
 
 metastore:
@@ -568,8 +568,8 @@ shutdown:
   # milliseconds for which a stopping node says that it is not ready but still takes requests, so that load balancers
   # can remove it first
   delay_ms: 0
-  # milliseconds after shutdown.delay_ms in which a stop answers the requests in flight and lets the followers of the
-  # WAL catch up; closing the files may take 5 s more
+  # milliseconds after shutdown.delay_ms in which a stop answers the requests in flight and delivers the backlog of the
+  # WAL; closing the files may take 5 s more
   timeout_ms: 20000
   # a stop gives up on storage, an output, Postgres or an ingest node that makes no progress for this many milliseconds;
   # the next start continues from the WAL

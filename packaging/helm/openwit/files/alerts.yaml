@@ -28,7 +28,7 @@ groups:
             or openwit_alarm{alarm=~"kafka-dead-letters-full|kafka-partition-stopped|kafka-partition-unreadable"}
             or openwit_alarm{alarm=~"kafka-records-lost|kafka-unreachable|lake-file-damaged"}
             or openwit_alarm{alarm=~"lake-set-back|no-free-ingest-node|node-replaced"}
-            or openwit_alarm{alarm=~"output-rows-lost|postgres-throttles-node|stale-sender"}
+            or openwit_alarm{alarm=~"output-rows-lost|postgres-refuses-node|stale-sender"}
             or openwit_alarm{alarm=~"storage-batch-damaged|storage-batch-quarantined|storage-disk-failed"}
             or openwit_alarm{alarm=~"storage-landing-damaged|storage-parquet-damaged|storage-rows-lost"}
             or openwit_alarm{alarm=~"storage-set-back|wal-copy-damaged|wal-copy-failing"}

@@ -39,7 +39,7 @@ import picocli.CommandLine.Spec;
         synopsisSubcommandLabel = "COMMAND",
         footer = {
             "",
-            "Exit codes: 0 done, 1 failed, 2 bad usage or configuration, 3 the WAL's disk failed.",
+            "Exit codes: 0 done, 1 failed, 2 bad usage or configuration, 3 a disk or an internal check failed.",
             "openwit COMMAND --help lists the options of a command."
         })
 public final class Main implements Runnable {
@@ -165,7 +165,7 @@ public final class Main implements Runnable {
     private static int badUsage(ParameterException e, String[] arguments) {
         CommandLine line = e.getCommandLine();
         String name = line.getCommandSpec().qualifiedName();
-        return say(line, ExitCode.USAGE, oneLine(e.getMessage()) + " (" + name + " --help)");
+        return say(line, ExitCode.USAGE, oneLine(ErrorText.ofUsage(e)) + " (" + name + " --help)");
     }
 
     private int failed(Exception e, CommandLine line, ParseResult parsed) {
@@ -173,8 +173,9 @@ public final class Main implements Runnable {
             ProcessLog.printStackTrace(line.getErr(), e);
         }
         return switch (e) {
-            case CommandException known -> say(line, known.exitCode(), oneLine(known.getMessage()));
-            case ConfigException known -> say(line, ExitCode.USAGE, oneLine(known.getMessage()));
+            case CommandException known -> say(line, known.exitCode(),
+                    ErrorText.withPage(oneLine(known.getMessage()), line.getCommandSpec().qualifiedName()));
+            case ConfigException known -> say(line, ExitCode.USAGE, ErrorText.ofMistake(oneLine(known.getMessage())));
             case InterruptedException _ -> say(line, ExitCode.FAILED, "interrupted");
             default -> say(line, ExitCode.FAILED, LoadFailure.explain(e)
                     .orElseGet(() -> oneLine(FailureText.of(e)) + (verbose ? "" : " (--verbose shows where)")));

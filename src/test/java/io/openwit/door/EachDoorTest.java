@@ -76,7 +76,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Sends the same bad input to every door, and expects the same result behind each. Each case has the number of its
-/// line in `docs/bad-input.md`.
+/// line in `docs/reference/bad-input.md`.
 @TestInstance(Lifecycle.PER_CLASS)
 public class EachDoorTest {
     private static final String REFUSED = "refused";
@@ -106,7 +106,7 @@ public class EachDoorTest {
     private int letterDirectories;
     private ManagedChannel channel;
 
-    /// @param line number in `docs/bad-input.md`
+    /// @param line number in `docs/reference/bad-input.md`
     /// @param isJson whether the body is OTLP/JSON, which gRPC does not take
     /// @param expected [#REFUSED], [#REJECTED], [#STORED], [#NOTHING] if the request has no row, or the reason for
     ///     which the row is mended
@@ -129,7 +129,7 @@ public class EachDoorTest {
         return line >= FIRST_ROW;
     }
 
-    /// The lines of `docs/bad-input.md` that have a case here, and whether it is in JSON, which gRPC does not take.
+    /// The lines of `docs/reference/bad-input.md` that have a case here, and whether it is in JSON, which gRPC does not take.
     public static Map<Integer, Boolean> lines() throws IOException {
         Map<Integer, Boolean> lines = new TreeMap<>();
         cases().forEach(each -> lines.merge(each.line, each.isJson, Boolean::logicalAnd));

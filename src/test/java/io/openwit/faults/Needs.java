@@ -16,7 +16,7 @@ public final class Needs {
     private Needs() {}
 
     /// Root is needed to mount file systems, to cut the power, and to trace a process that the test did not start.
-    static void root() throws IOException, InterruptedException {
+    public static void root() throws IOException, InterruptedException {
         need(Command.of("id", "-u").run().equals("0"), "this test mounts file systems: run it as root");
     }
 

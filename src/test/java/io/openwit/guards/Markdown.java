@@ -45,6 +45,11 @@ final class Markdown {
         return anchors;
     }
 
+    /// The page without its code and the targets of its links.
+    static String sentences(String page) {
+        return LINK.matcher(CODE_MARK.matcher(prose(page)).replaceAll("code")).replaceAll("");
+    }
+
     private static String prose(String page) {
         return CODE_BLOCK.matcher(page).replaceAll("");
     }

@@ -40,13 +40,13 @@ class TidyTest {
     private static final Pattern TABLE = Pattern.compile("create table (?:if not exists )?(openwit_\\w+)");
     private static final Pattern METRIC_NAME = Pattern.compile("(openwit_[a-z_]+|wal_write_latency_ms)(\\{.*})?");
     private static final Pattern KEY_NAME = Pattern.compile("[a-z_]+(\\.[a-z_]+)+");
-    private static final Pattern COMMAND = Pattern.compile("\\./openwit ([a-z]+)( [a-z]+)?");
+    private static final Pattern COMMAND = Pattern.compile("\\./openwit ([a-z][a-z-]*)( [a-z]+)?");
 
     private static final Pattern TEST_METHOD = Pattern.compile("([A-Z]\\w*Test)\\.([a-z]\\w*)");
 
     private static final Pattern TEST_CLASS = Pattern.compile("\\b[A-Z]\\w*Test\\b");
 
-    /// A row of a table in `docs/bad-input.md`: the number of a case, and its input.
+    /// A row of a table in `docs/reference/bad-input.md`: the number of a case, and its input.
     private static final Pattern BAD_INPUT = Pattern.compile("(?m)^\\| (A?\\d+) \\| ([^|]+) \\|");
 
     /// A section of `docs/internals/bad-input-tests.md`: the number of a case, its input, and the list of its tests.
@@ -114,7 +114,7 @@ class TidyTest {
 
     @Test
     void everyBadInputHasATest() {
-        List<MatchResult> cases = BAD_INPUT.matcher(read(ROOT.resolve("docs/bad-input.md"))).results().toList();
+        List<MatchResult> cases = BAD_INPUT.matcher(read(ROOT.resolve("docs/reference/bad-input.md"))).results().toList();
         List<MatchResult> tested = badInputTests();
 
         assertThat(cases.stream().limit(BAD_INPUTS).map(row -> Integer.valueOf(row.group(1))))

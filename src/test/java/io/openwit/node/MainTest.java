@@ -54,6 +54,13 @@ class MainTest {
         }
     }
 
+    @Test
+    void theHelpNamesTheShellCompletion() {
+        assertThat(openwit("--help")).isZero();
+
+        assertThat(out.toString()).contains("generate-completion");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"/openwit/admin", "/openwit/admin/"})
     void aQueryKeepsThePathOfItsUrlAndPrintsTheWarningOfTheNode(String path) throws IOException {
@@ -68,7 +75,8 @@ class MainTest {
             String url = "http://127.0.0.1:" + proxy.getAddress().getPort() + path;
 
             assertThat(openwit("query", "--url", url, "select 1")).as(err.toString()).isZero();
-            assertThat(err.toString()).isEqualTo("openwit: warning: asked for /openwit/admin/api/query?format=table\n");
+            assertThat(err.toString())
+                    .isEqualTo("openwit: warning: asked for /openwit/admin/api/query?format=table&cut=false\n");
         } finally {
             proxy.stop(0);
         }

@@ -2,6 +2,7 @@ package io.openwit.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.faults.Needs;
 import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
@@ -25,9 +27,7 @@ class PackageTest {
     @Test
     void aPackageRunsWhereItIsUnpacked() throws Exception {
         Path place = Files.createDirectory(directory.resolve("a path with blanks"));
-        Ended unpacked = run(place, "tar", "-xzf", newestArchive().toString());
-        assertThat(unpacked.code()).as(unpacked.errors()).isZero();
-        Path home = files(place).getFirst();
+        Path home = unpack(place);
         assertThat(files(home).stream().map(file -> file.getFileName().toString()))
                 .containsExactly(
                         "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "bin", "docs",
@@ -45,6 +45,39 @@ class PackageTest {
         assertThat(demo.code()).as(demo.out() + demo.errors()).isZero();
         assertThat(demo.out()).contains("kafka: ").doesNotContain("[aot]");
         assertThat(demo.errors()).doesNotContain("cannot be made");
+    }
+
+    /// The first line starts a node, and the others run when it is ready. The next block is the query's result.
+    /// Namespaces keep the default ports free, and end the node with the script.
+    @Test
+    void theFirstBlockOfTheReadmeRunsAsItIsWritten() throws Exception {
+        Needs.root();
+        Needs.tool("ip", "iproute2");
+        Needs.tool("curl", "curl");
+        List<String> blocks = Pattern.compile("(?ms)^```\\w*\n(.*?)^```")
+                .matcher(Files.readString(Path.of("README.md"))).results().map(block -> block.group(1)).toList();
+        String[] terminals = blocks.getFirst().split("\n", 2);
+        Path home = unpack(Files.createDirectory(directory.resolve("package")));
+
+        Ended ended = run(home.resolve("bin"), "unshare", "--net", "--ipc", "--pid", "--kill-child", "--mount-proc",
+                "bash", "-ec", """
+                        ip link set lo up
+                        bash -c "$0" >node.out &
+                        until grep -qs ^ready node.out; do kill -0 $!; sleep 0.1; done
+                        bash -ec "$1" >result
+                        # On a busy machine, the query can overtake the row on its way to storage.
+                        while grep -q '(0 rows)' result; do bash -ec "$2" >result; done
+                        cat result
+                        """, terminals[0], terminals[1], terminals[1].lines().toList().getLast());
+
+        assertThat(ended.code()).as(ended.out() + ended.errors()).isZero();
+        assertThat(ended.out()).endsWith(blocks.get(1));
+    }
+
+    private Path unpack(Path place) throws Exception {
+        Ended unpacked = run(place, "tar", "-xzf", newestArchive().toString());
+        assertThat(unpacked.code()).as(unpacked.errors()).isZero();
+        return files(place).getFirst();
     }
 
     private static List<String> nativeLibraries(Path lib) throws IOException {

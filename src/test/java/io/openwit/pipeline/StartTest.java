@@ -51,6 +51,7 @@ class StartTest {
         assertThat(check.errors()).contains("openwit.yaml:5").contains("sync_on_wirte").contains("sync_on_write");
         assertThat(run.code()).isEqualTo(BAD_USAGE);
         assertThat(run.errorLines()).hasSize(1);
+        assertThat(run.errors()).contains("; see docs/reference/configuration.md");
     }
 
     @Test

@@ -57,6 +57,10 @@ class TailCommandTest {
             String sql = "select body, -1 as n, '-2' as t, ' @x' as a, null as z from logs where body like '=%'";
             assertThat(Ended.openwit(directory, "query", "--url", url, "--format", "json", sql).out())
                     .contains(HOSTILE);
+            assertThat(Ended.openwit(directory, "query", "--url", url, "--format", "vertical", sql).out())
+                    .startsWith("body | =1+1 .[2J \\u009b ");
+            assertThat(Ended.openwit(directory, "query", "--url", url, "select '" + "x".repeat(99) + "' as x").out())
+                    .contains("x".repeat(99));
             assertThat(Ended.openwit(directory, "query", "--url", url, "--format", "csv", sql).out())
                     .contains("\n\"=1+1 \u001b[2J \u009b ");
             assertThat(Ended.openwit(directory, "query", "--url", url, "--format", "spreadsheet", sql).out())

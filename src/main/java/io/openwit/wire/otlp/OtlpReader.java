@@ -21,7 +21,7 @@ import io.openwit.wire.otlp.wire.Wire;
 /// Reads OTLP export requests from protobuf bytes directly into columns, without an object for each message or row.
 ///
 /// A request is refused as a whole only if its bytes are not valid OTLP. Otherwise each row is judged separately
-/// (docs/bad-input.md): it is stored as received, mended and counted, or rejected with a reason. The same pass computes
+/// (docs/reference/bad-input.md): it is stored as received, mended and counted, or rejected with a reason. The same pass computes
 /// the fingerprint of each row over its tenant, signal, resource, scope and content as received.
 /// Reused; not thread-safe.
 ///

@@ -25,7 +25,7 @@ import java.util.function.Consumer;
 /// The link from a gateway to one ingest node, in place of `BulkClient` and `BulkServer`. A cut link loses its messages
 /// without notice. A paused node gets them when it resumes, even if the gateway has given up by then.
 final class BulkLink implements ClusterRoutes.Connection, BatchConsumer {
-    /// The gateway gives up a stream after this time without an answer. Source: docs/cluster.md, "What happens when".
+    /// The gateway gives up a stream after this time without an answer. Source: docs/reference/cluster.md, "What happens when".
     private static final Duration HANGS_AFTER = Duration.ofSeconds(3);
 
     private static final Outcome NO_ANSWER = new Outcome.Unavailable("the ingest node does not answer");

@@ -107,7 +107,7 @@ class QueryFormatsTest {
 
     @Test
     void aTableCutsLongValuesOnlyIfItIsAskedTo() throws Exception {
-        String sql = "select repeat('x', 70) as body";
+        String sql = "select '" + "x".repeat(70) + "' as body";
 
         assertThat(written(sql, out -> new QueryTable(out, true))).contains("\n" + "x".repeat(59) + "…\n");
         assertThat(written(sql, out -> new QueryTable(out, false))).contains("\n" + "x".repeat(70) + "\n");
