@@ -27,10 +27,10 @@ import picocli.CommandLine.Option;
             "The two programs take turns, each in a process of its own on free ports of loopback. OpenWit runs with its"
                     + " defaults, its embedded Postgres and its AOT cache, which is made first if it is missing."
                     + " Without a peer, OpenWit is measured alone.",
-            "The CPU time counts until the process has come to rest, and includes Postgres; the memory does not. The"
+            "The CPU time counts until the process has come to rest. It includes Postgres, as the memory does. The"
                     + " rate counts until the last row has arrived. The command fails if an acknowledged row is"
                     + " missing. The load shares the machine with the program, and so limits its rate.",
-            "With a Collector it takes about 13 minutes, and up to 8 GiB of the disk."
+            "With a Collector it takes about 15 minutes, and up to 8 GiB of the disk."
         })
 final class BenchPeersCommand extends BenchCommand.DiskBench {
     @Option(names = "--collector", paramLabel = "PROGRAM",
@@ -57,7 +57,8 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
             description = "Any of: large (1,000 rows a request, 8 connections), cold (large in the first seconds of a"
                     + " process), gzip (large, compressed), sdk (50 rows, 64 connections), tiny (5 rows, 128"
                     + " connections), paced (large at 100,000 rows/s; latency counts from when a request was due),"
-                    + " tenants (10 rows, 1,000 tenants; only OpenWit, over HTTP). Default: all")
+                    + " tenants (10 rows, 1,000 tenants; only OpenWit, over HTTP), quiet (20 rows, 1,000 rows/s, in a"
+                    + " process of its own). Default: all")
     private List<LoadShape> shapes = List.of(LoadShape.values());
 
     @Option(names = "--protocol", paramLabel = "http|grpc", defaultValue = "http",

@@ -51,7 +51,8 @@ final class IngestLinks implements ClusterRoutes.Connector {
         } catch (IOException e) {
             throw new UncheckedIOException(
                     BulkSettings.GATEWAY_TOKEN_FILE.name() + ": " + file.get() + " cannot be read: "
-                            + FailureText.of(e), e);
+                            + FailureText.of(e),
+                    e);
         }
     }
 

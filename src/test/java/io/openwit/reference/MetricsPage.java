@@ -31,15 +31,16 @@ final class MetricsPage implements Page {
     @Override
     public String text() {
         return new PageText("Metrics", "Metrics.java, RejectReason.java and MendReason.java")
-                .paragraph("""
-                        `GET :9600/metrics` serves these metrics to Prometheus.
-                        A series with labels appears when it is first counted.
-                        A histogram has the series `_bucket`, `_sum` and `_count`.
-                        [Alarms](alarms.md) and [spans](spans.md) have pages of their own.
+                .paragraph(
+                        """
+                                `GET :9600/metrics` serves these metrics to Prometheus.
+                                A series with labels appears when it is first counted.
+                                A histogram has the series `_bucket`, `_sum` and `_count`.
+                                [Alarms](alarms.md) and [spans](spans.md) have pages of their own.
 
-                        In names and labels, `follower` is a WAL reader, `handoff` is delivery to storage, and `force` is fsync.
-                        `refused` means throttled if a retry can help, and otherwise rejected.
-                        """)
+                                In names and labels, `follower` is a WAL reader, `handoff` is delivery to storage, and `force` is fsync.
+                                `refused` means throttled if a retry can help, and otherwise rejected.
+                                """)
                 .table(
                         List.of("metric", "type", "unit", "meaning", "labels"),
                         metrics.stream().sorted(Comparator.comparing(Metrics.Definition::name)).map(this::row))

@@ -117,9 +117,10 @@ final class ContenderProcess implements AutoCloseable {
         return new CpuTime(ownNanos + postgresNanos, postgresNanos);
     }
 
-    /// The most memory that the process and its children have occupied since the start, without Postgres.
+    /// The most memory that the process and its children have occupied since the start, and what Postgres has now.
     long peakResidentBytes() {
-        return family(process.toHandle()).mapToLong(LinuxProcess::peakResidentBytes).sum();
+        return family(process.toHandle()).mapToLong(LinuxProcess::peakResidentBytes).sum()
+                + postgres().stream().mapToLong(LinuxProcess::proportionalBytes).sum();
     }
 
     private static Stream<ProcessHandle> family(ProcessHandle parent) {

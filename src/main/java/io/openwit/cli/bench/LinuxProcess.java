@@ -44,6 +44,11 @@ final class LinuxProcess {
         return number(directoryOf(process).resolve("status"), "VmHWM:") << 10;
     }
 
+    /// The memory that a process occupies, with each shared page divided among the processes that use it.
+    static long proportionalBytes(ProcessHandle process) {
+        return number(directoryOf(process).resolve("smaps_rollup"), "Pss:") << 10;
+    }
+
     private static Path directoryOf(ProcessHandle process) {
         return Path.of("/proc", Long.toString(process.pid()));
     }

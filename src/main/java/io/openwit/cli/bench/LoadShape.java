@@ -15,9 +15,12 @@ public enum LoadShape {
     TINY(5, 128, "5 rows a request"),
     PACED(1_000, 8, "100,000 rows/s"),
     /// Only OpenWit gets this shape, because the peers ignore its header for the tenant.
-    TENANTS(10, 128, "1,000 tenants");
+    TENANTS(10, 128, "1,000 tenants"),
+    /// Gets a process of its own, because the other shapes leave compiled code and used memory behind.
+    QUIET(20, 16, "1,000 rows/s");
 
     private static final int PACED_ROWS_PER_SECOND = 100_000;
+    private static final int QUIET_ROWS_PER_SECOND = 1_000;
     private static final int TENANT_COUNT = 1_000;
 
     private final int rowsPerRequest;
@@ -45,6 +48,7 @@ public enum LoadShape {
             case COLD, LARGE, SDK, TINY -> options;
             case GZIP -> options.gzip(true);
             case PACED -> options.rowsPerSecond(PACED_ROWS_PER_SECOND);
+            case QUIET -> options.rowsPerSecond(QUIET_ROWS_PER_SECOND);
             case TENANTS ->
                 options.tenants(IntStream.range(0, TENANT_COUNT).mapToObj(i -> new TenantId("t" + i)).toList());
         };

@@ -60,7 +60,9 @@ public final class PeersBench extends Benchmark {
             for (int round = 1; round <= plan.rounds(); round++) {
                 for (Entry entry : entries) {
                     progress("round " + round + " of " + plan.rounds() + ": " + entry.contender().name());
-                    measure(entry.contender(), sink, entry.figures());
+                    for (List<LoadShape> shapes : plan.processesOf(entry.contender())) {
+                        measure(entry.contender(), shapes, sink, entry.figures());
+                    }
                 }
             }
         }
@@ -78,12 +80,12 @@ public final class PeersBench extends Benchmark {
         }
     }
 
-    private void measure(Contender contender, AnsweringEndpoint sink, PeerFigures figures)
+    private void measure(Contender contender, List<LoadShape> shapes, AnsweringEndpoint sink, PeerFigures figures)
             throws CommandException, IOException, InterruptedException {
         try (ContenderProcess process = start(contender, sink)) {
             figures.addStart(process.awaitDoor(plan.protocol()));
             ShapeMeter meter = new ShapeMeter(process, plan, sink::rows, STALL_LIMIT);
-            for (LoadShape shape : plan.shapesOf(contender)) {
+            for (LoadShape shape : shapes) {
                 if (shape != LoadShape.COLD && !plan.warm().isZero()) {
                     meter.measure(shape, plan.warm());
                 }

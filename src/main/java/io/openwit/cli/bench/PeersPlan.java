@@ -5,8 +5,11 @@ import static com.google.common.base.Preconditions.checkArgument;
 import io.openwit.base.model.Signal;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /// What `bench peers` measures.
 ///
@@ -51,10 +54,17 @@ public record PeersPlan(
         return peer.filter(Contender.VictoriaLogs.class::isInstance).isPresent();
     }
 
-    List<LoadShape> shapesOf(Contender contender) {
+    private List<LoadShape> shapesOf(Contender contender) {
         return shapes.stream()
                 .filter(shape -> shape != LoadShape.TENANTS || contender instanceof Contender.OpenWit)
                 .toList();
+    }
+
+    /// The shapes for each process of a round.
+    Collection<List<LoadShape>> processesOf(Contender contender) {
+        return shapesOf(contender).stream()
+                .collect(Collectors.groupingBy(LoadShape.QUIET::equals, TreeMap::new, Collectors.toList()))
+                .values();
     }
 
     Protocol protocolOf(LoadShape shape) {

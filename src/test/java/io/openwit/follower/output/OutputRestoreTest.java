@@ -195,7 +195,8 @@ class OutputRestoreTest {
         Ended ended = restore(1, "--gaps");
 
         assertThat(ended.errors()).contains(
-                expired.file() + ": the archive begins later", holed.file() + ": the archive has skipped this part too");
+                expired.file() + ": the archive begins later",
+                holed.file() + ": the archive has skipped this part too");
         assertThat(OutputGap.list(directory())).containsExactly(expired, holed);
     }
 
