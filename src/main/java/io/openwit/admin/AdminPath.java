@@ -42,8 +42,8 @@ public enum AdminPath {
             "POST", "/api/query",
             "Runs one SQL statement on the views `logs`, `traces` and `metrics`.",
             Access.OWNER,
-            "The body is the statement. `format`: `json` (the default, an array of objects), `csv`, `spreadsheet`"
-                    + " or `table`.",
+            "The body is the statement. `format`: `json` (the default, an array of objects), `csv`, `spreadsheet`,"
+                    + " `vertical` or `table`. A table cuts values at 60 characters, unless `cut=false`.",
             "200 with the rows; the header `X-OpenWit-Warning` has a warning about them, if there is one. 400 for"
                     + " invalid SQL. 403 for a statement that is not allowed. 404 on a node without storage. 413 if the"
                     + " statement or the answer is too large, or takes too long. 500 if storage fails or lacks rows."

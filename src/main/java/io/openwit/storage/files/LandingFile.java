@@ -30,7 +30,7 @@ import java.util.logging.Logger;
 ///   16  newest     i64  time of the newest row, ns since 1970
 ///   24  payload    u32  CRC32C of metadata and sealed rows
 ///   28  head       u32  CRC32C of the preceding 28 bytes and the metadata
-///   32  metadata   JSON, as it was sent (docs/flight.md)
+///   32  metadata   JSON, as it was sent (docs/reference/outputs.md)
 ///    ·  sealed     Arrow IPC messages: dictionaries, then one record batch; padded with zeros to 8 bytes
 /// ```
 ///

@@ -18,7 +18,7 @@ import java.io.IOException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The `app_metadata` of a record batch: UTF-8 JSON, as docs/flight.md describes it to Flight endpoints.
+/// The `app_metadata` of a record batch: UTF-8 JSON, as docs/reference/outputs.md describes it.
 ///
 /// @param rows the number of rows that are sent, without duplicates
 /// @param sender the node that sends the batch
