@@ -74,7 +74,7 @@ public final class KafkaRules {
                     format(fields.getOrDefault("format", PayloadFormat.OTLP_PROTO.label())),
                     signal == null ? null : Signal.ofLabel(signal),
                     tenant == null ? null : new TenantId(tenant),
-                    Boolean.parseBoolean(fields.get("from_header")),
+                    readsHeaders(fields.getOrDefault("from_header", "false")),
                     stops(fields.getOrDefault("on_error", "dead_letter"))));
         }
         return rules;
@@ -89,6 +89,15 @@ public final class KafkaRules {
                                 .map(PayloadFormat::label)
                                 .collect(Collectors.joining(", "))
                         + ", not " + label));
+    }
+
+    /// A word that is silently taken as false would give the rows to the wrong tenant.
+    private static boolean readsHeaders(String fromHeader) {
+        return switch (fromHeader.toLowerCase(Locale.ROOT)) {
+            case "true" -> true;
+            case "false", "no", "off", "0", "" -> false;
+            default -> throw new IllegalArgumentException("from_header must be true or false, not " + fromHeader);
+        };
     }
 
     private static boolean stops(String onError) {

@@ -332,6 +332,15 @@ class ConfigTest {
     }
 
     @Test
+    void aYesForFromHeaderIsNotTakenAsFalse() throws IOException {
+        assertThat(mistakes("""
+                ingestion:
+                  sources: {kafka: {enabled: true}}
+                  kafka: {brokers: "b:9092", topics: [{pattern: logs, signal: logs, from_header: yes}]}
+                """).toString()).contains("from_header must be true or false, not yes");
+    }
+
+    @Test
     void aPropertyOfTheKafkaClientThatOpenWitSetsIsNamedWithWhatToDoInstead() {
         assertThat(mistakesOfSets(
                 "ingestion.sources.kafka.enabled=true",
