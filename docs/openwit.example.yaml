@@ -23,8 +23,8 @@ node:
   data_dir: ./data
 
 tls:
-  # whether all ports except that of gossip use TLS, and the connections to ingest nodes and storage too; the keys of a
-  # single port or connection override this section
+  # whether all ports except those of gossip and probes use TLS, and the connections to ingest nodes and storage too;
+  # the keys of a single port or connection override this section
   enabled: false
   # PEM file with the node's certificate, and those that signed it; read again when it changes
   cert_path: ""

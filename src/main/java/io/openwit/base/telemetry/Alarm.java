@@ -426,7 +426,8 @@ public enum Alarm {
     WAL_DAMAGED("wal-damaged", CRITICAL,
             "A part of the WAL is damaged, and its batches are skipped. The rest is delivered.",
             "Read the files `damage-*.txt` that the alarm names, and run `./openwit wal verify DIR`. `./openwit archive"
-                    + " restore`, once for each storage node, sends what the archive has. Then remove those files. With"
+                    + " restore`, once for each storage node, sends what the archive has. Then remove those files,"
+                    + " and restart the node. With"
                     + " `processing.wal.copy.url`, the node sends the skipped batches from the copy by itself, and the"
                     + " alarm says whether it has filled them. See docs/recovery.md."),
     WAL_END_MISSING("wal-end-missing", CRITICAL,

@@ -15,8 +15,8 @@ public final class TlsSettings {
 
     public static final ConfigKey<Boolean> TLS_ENABLED = SECTION.key(
             "tls.enabled", BOOLEAN, false,
-            "whether all ports except that of gossip use TLS, and the connections to ingest nodes and storage too;"
-                    + " the keys of a single port or connection override this section");
+            "whether all ports except those of gossip and probes use TLS, and the connections to ingest nodes and"
+                    + " storage too; the keys of a single port or connection override this section");
     public static final ConfigKey<Optional<Path>> TLS_CERTIFICATE = SECTION.key(
             "tls.cert_path", optional(PATH), Optional.empty(),
             "PEM file with the node's certificate, and those that signed it; read again when it changes");
