@@ -112,6 +112,8 @@ public final class KafkaBroker extends BrokerProcess {
         properties.put("bootstrap.servers", address());
         properties.put("compression.type", compression);
         properties.put("linger.ms", "5");
+        // A new partition can refuse the first request and take the second. The first is then out of order for good.
+        properties.put("max.in.flight.requests.per.connection", "1");
         properties.put("max.request.size", 32 << 20); // applies before compression
         return new KafkaProducer<>(properties, new ByteArraySerializer(), new ByteArraySerializer());
     }
