@@ -105,7 +105,8 @@ final class OutputOptions {
             }
             boolean isUnused = CONFIGURATION.contains(given) && !hasBucket;
             if (!isOutput && (isUnused || List.of(forOutputs).contains(given))) {
-                throw CommandException.usage(given + " needs --output NAME");
+                throw CommandException.usage(given + " needs --output NAME"
+                        + (isUnused ? "; storage takes --endpoint, --token-file and --server-cert" : ""));
             }
         }
         if (!isOutput) {

@@ -152,8 +152,8 @@ public final class NodeBuckets {
     /// Call this before the doors open, because the directory may have later rows from then on.
     public void endRestore() throws IOException {
         if (Restore.isFirstStart(disk, data) && (buckets.notes().isEmpty() || !wiring.role().hasIngest())) {
-            LOG.warning("this backup may have tenants that were erased after it, and no bucket can tell: erase them"
-                    + " again; only --isolated keeps their rows from leaving the node meanwhile");
+            LOG.warning("this backup may have tenants that were erased after it, and no bucket records that: erase"
+                    + " them again; only --isolated keeps their rows from leaving the node meanwhile");
         }
         Restore.endFirstStart(disk, data);
     }

@@ -267,7 +267,7 @@ public enum Alarm {
     OUTPUT_FAILING("output-failing", WARNING,
             "The backend of an output does not take rows. They stay in the WAL and are sent again, and the output's"
                     + " `on_lag` applies.",
-            "The alarm has the backend's answer, and says what to check. If one batch is the cause, `./openwit"
+            "Check the backend, and the output's address and credentials. If one batch is the cause, `./openwit"
                     + " deadletter set-aside ID --output NAME` moves it out of the way. See"
                     + " docs/troubleshooting.md#an-output-is-stuck."),
     OUTPUT_GAP("output-gap", WARNING,

@@ -148,6 +148,7 @@ public final class AdminClient implements AutoCloseable {
                     "no answer from " + url + " (" + FailureText.of(e)
                             + "): is a node running there? --url sets the address"
                             + ("https".equals(url.getScheme()) ? "" : ", with https:// if the node uses TLS")
+                            + ", and --config takes it from the node's file"
                             + "; see docs/troubleshooting.md",
                     e);
         }

@@ -110,6 +110,10 @@ public final class QueryTable implements RowSink {
 
     private String cell(@Nullable Object value) {
         String text = QueryText.plain(value).replaceAll("\\p{Cntrl}", ".");
-        return cuts && text.length() > CUT_WIDTH ? text.substring(0, CUT_WIDTH - 1) + "…" : text;
+        if (!cuts || text.length() <= CUT_WIDTH) {
+            return text;
+        }
+        int end = CUT_WIDTH - 1;
+        return text.substring(0, Character.isLowSurrogate(text.charAt(end)) ? end - 1 : end) + "…";
     }
 }

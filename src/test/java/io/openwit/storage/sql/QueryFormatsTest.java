@@ -111,6 +111,7 @@ class QueryFormatsTest {
 
         assertThat(written(sql, out -> new QueryTable(out, true))).contains("\n" + "x".repeat(59) + "…\n");
         assertThat(written(sql, out -> new QueryTable(out, false))).contains("\n" + "x".repeat(70) + "\n");
+        assertThat(written(sql.replace("x", "🙂"), out -> new QueryTable(out, true))).contains("🙂…\n");
     }
 
     @Test
