@@ -72,7 +72,7 @@ class BatchLettersTest {
         ByteBuffer kept = after.rows(after.all().getFirst());
         assertThat(kept.slice(0, 10)).isEqualTo(rows(10));
         assertThat(kept.slice(10, 90_000)).isEqualTo(rows(90_000));
-        assertThat(telemetry.alarms().standing().get("dead-letters")).startsWith("2 batches were refused");
+        assertThat(telemetry.alarms().standing().get("dead-letters")).startsWith("2 batches were rejected");
     }
 
     @Test
