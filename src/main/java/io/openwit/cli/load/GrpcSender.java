@@ -6,9 +6,7 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
 import io.grpc.ClientInterceptors;
-import io.grpc.Drainable;
 import io.grpc.InsecureChannelCredentials;
-import io.grpc.KnownLength;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -21,12 +19,12 @@ import io.openwit.base.model.FailureText;
 import io.openwit.base.model.GrpcMethod;
 import io.openwit.base.net.GrpcChannels;
 import io.openwit.base.net.Hosts;
+import io.openwit.base.net.LentBytes;
 import io.openwit.base.net.Marshalling;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.base.tls.TlsFailure;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.OutputStream;
+import java.io.InputStream;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -45,7 +43,7 @@ final class GrpcSender implements Sender {
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
     private static final Metadata.Key<String> TENANT =
             Metadata.Key.of(Export.TENANT_HEADER, Metadata.ASCII_STRING_MARSHALLER);
-    private static final Marshalling<ByteBuffer> UNCHANGED = new Marshalling<>(BytesStream::new, response -> {
+    private static final Marshalling<ByteBuffer> UNCHANGED = new Marshalling<>(GrpcSender::streamOf, response -> {
         try (response) {
             return ByteBuffer.wrap(response.readAllBytes());
         }
@@ -131,15 +129,7 @@ final class GrpcSender implements Sender {
         channel.shutdownNow();
     }
 
-    /// Tells gRPC its length, and copies its bytes once.
-    private static final class BytesStream extends ByteArrayInputStream implements Drainable, KnownLength {
-        BytesStream(ByteBuffer bytes) {
-            super(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
-        }
-
-        @Override
-        public int drainTo(OutputStream target) throws IOException {
-            return (int) transferTo(target);
-        }
+    private static InputStream streamOf(ByteBuffer bytes) {
+        return new LentBytes(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
     }
 }
