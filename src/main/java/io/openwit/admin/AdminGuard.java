@@ -77,7 +77,8 @@ public final class AdminGuard {
         Viewer viewer = findViewer(request).orElseThrow(() -> refused(request, HttpStatus.UNAUTHORIZED_401,
                 (request.getHeaders().contains(HttpHeader.AUTHORIZATION)
                         ? "the token is unknown or has expired"
-                        : "a token is needed: Authorization: Bearer TOKEN") + aboutCertificate(certificateName(request))));
+                        : "a token is needed: Authorization: Bearer TOKEN")
+                        + aboutCertificate(certificateName(request))));
         if (viewer.tenant().isPresent() && !access.admitsTenant(Browsers.isBrowser(request.getHeaders()))) {
             throw new RouteException(HttpStatus.FORBIDDEN_403, "the token of a tenant cannot call "
                     + Request.getPathInContext(request) + ": use the one in admin.token_file"

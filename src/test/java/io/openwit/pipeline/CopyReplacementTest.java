@@ -91,7 +91,7 @@ class CopyReplacementTest {
             awaitAlarm(node, "wal-copy-recovery-failing", "endpoint");
             soon().until(() -> backend.takenRows() >= nodes.sentRows());
             node.stop();
-            node.startOnNewPorts();
+            node.startAgain();
             nodes.assertKept("n1", objects);
             nodes.toStorage.mend();
             awaitEachRowOnceAndNoObject();
@@ -99,7 +99,7 @@ class CopyReplacementTest {
             awaitNoAlarm(node, "wal-copy");
 
             node.stop();
-            node.startOnNewPorts();
+            node.startAgain();
             assertStays(() -> assertThat(node.errors()).doesNotContain("rows-lost", "wal-copy-damaged"));
         }
     }
@@ -114,7 +114,7 @@ class CopyReplacementTest {
             assertSucceeded(Ended.openwit(directory, "backup", backup.toString(), "--data-dir", directory + "/n1"));
             nodes.send(node, 2);
             node.stop();
-            node.startOnNewPorts();
+            node.startAgain();
             nodes.send(node, 2);
             awaitPassed(node, "metastore");
         }
@@ -141,11 +141,11 @@ class CopyReplacementTest {
             node.stop();
             nodes.toStorage.mend();
             backend.answerWith(_ -> Answer.ok());
-            node.startOnNewPorts();
+            node.startAgain();
             deliver(node, 1);
             node.stop();
             node.settings.put(KEEP_SECONDS, "1");
-            node.startOnNewPorts();
+            node.startAgain();
 
             awaitEachRowOnceAndNoObject();
 
@@ -165,7 +165,7 @@ class CopyReplacementTest {
             node.stop();
             nodes.toStorage.mend();
             backend.answerWith(_ -> Answer.ok());
-            node.startOnNewPorts();
+            node.startAgain();
             Path wal = directory.resolve("n1/wal");
             soon().untilAsserted(() -> {
                 nodes.send(node, 1); // the WAL ages only when it writes
@@ -176,7 +176,7 @@ class CopyReplacementTest {
             // With such short windows, the retry of a slow request is among these rows.
             int taken = backend.takenRows();
             node.settings.put(KEEP_SECONDS, "1");
-            node.startOnNewPorts();
+            node.startAgain();
 
             soon().until(() -> nodes.objects("n1").isEmpty());
 
@@ -220,10 +220,10 @@ class CopyReplacementTest {
         try (NodeInJvm node = nodes.start(settings)) {
             leaveBacklog(node, 2);
             node.stop();
-            node.startOnNewPorts();
+            node.startAgain();
             leaveBacklog(node, 2);
             node.stop();
-            node.startOnNewPorts();
+            node.startAgain();
             leaveBacklog(node, 1);
             node.stop();
             Path first = directory.resolve("n1/wal/000001.wal");
@@ -233,7 +233,7 @@ class CopyReplacementTest {
             Files.delete(directory.resolve("n1/wal/000002.wal"));
             nodes.toStorage.mend();
             backend.answerWith(_ -> Answer.ok());
-            node.startOnNewPorts();
+            node.startAgain();
 
             awaitEachRowOnceAndNoObject();
 

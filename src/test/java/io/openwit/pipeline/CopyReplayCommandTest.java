@@ -64,7 +64,7 @@ class CopyReplayCommandTest {
                     new FutureTask<>(() -> nodes.replay("n1", "--endpoint", "grpc://127.0.0.1:" + ofReplay.port()));
             Thread.ofPlatform().start(replay);
             nodes.toStorage.mend();
-            node.startOnNewPorts();
+            node.startAgain();
             nodes.send(node, 1);
             ofReplay.release();
 

@@ -75,7 +75,7 @@ class CopyUpkeepTest {
         try (NodeInJvm node = nodes.start(settings)) {
             nodes.send(node, 1, "X-OpenWit-Tenant", "leaving");
             node.stop();
-            node.startOnNewPorts();
+            node.startAgain();
             nodes.send(node, 1, "X-OpenWit-Tenant", "leaving");
             nodes.send(node, 1, "X-OpenWit-Tenant", "staying");
             assertThat(contents()).filteredOn(content -> content.contains("leaving")).hasSize(2);
@@ -124,7 +124,7 @@ class CopyUpkeepTest {
             nodes.awaitStoredOnce(ROWS);
             node.stop();
             node.settings.remove(URL);
-            node.startOnNewPorts();
+            node.startAgain();
             assertThat(node.errors()).contains("the WAL has no copy any more");
             nodes.send(node, 1);
             nodes.awaitStoredOnce(2 * ROWS);
@@ -133,7 +133,7 @@ class CopyUpkeepTest {
             node.stop();
 
             node.settings.put(URL, nodes.url.toString());
-            node.startOnNewPorts();
+            node.startAgain();
             nodes.send(node, 1);
 
             assertThat(node.errors()).doesNotContain("damaged", "from the copy of the WAL");

@@ -341,7 +341,7 @@ class EraseTest {
         new FileDisk().deleteTree(data.resolve("buckets"));
         node.settings.keySet().removeAll(on.keySet());
         node.settings.put("archive.url", "file://" + bucket + "/moved");
-        node.startOnNewPorts();
+        node.startAgain();
 
         Ended erased = erase(node, "--tenant", "acme", "--yes", "--wait", "120");
         send(node, "acme", "later", 2, 3);
@@ -352,7 +352,7 @@ class EraseTest {
 
         node.stop();
         node.settings.putAll(on);
-        node.startOnNewPorts();
+        node.startAgain();
         send(node, "acme", "later", 5, 1);
         await().atMost(LIMIT).until(() -> erase(node, "--tenant", "acme", "--status").code() == 0);
         assertThat(filesWith(bucket, MARKER)).isEmpty();
@@ -399,14 +399,14 @@ class EraseTest {
             assertThat(filesWith(bucket, "")).isEqualTo(shipped);
             assertThat(backend.takenBodies()).isEmpty();
             node.isIsolated = false;
-            assertThatThrownBy(node::startOnNewPorts).hasStackTraceContaining("tenant acme was erased at");
+            assertThatThrownBy(node::startAgain).hasStackTraceContaining("tenant acme was erased at");
 
             restore(node, backup, "restored", false);
             await().atMost(LIMIT).until(() -> erase(node, "--tenant", "acme", "--status").code() == 0);
             send(node, "acme", "later", 4, 1);
             node.stop();
             node.isIsolated = true;
-            node.startOnNewPorts();
+            node.startAgain();
             send(node, "other", "other", 5, 1);
             // An erasure makes the WAL drop each segment that no follower needs.
             erase(node, "--tenant", "nobody", "--yes", "--wait", "0");
@@ -414,7 +414,7 @@ class EraseTest {
                     .contains("wait for output:cloud"));
             node.stop();
             node.isIsolated = false;
-            node.startOnNewPorts();
+            node.startAgain();
 
             await().atMost(LIMIT).until(() -> backend.takenBodies().contains("row 5"));
             assertThat(backend.takenBodies()).containsExactlyInAnyOrder("row 1", "row 4", "row 5");
@@ -445,7 +445,7 @@ class EraseTest {
             backend.answerWith(_ -> Answer.ok());
 
             node.settings.put("node.data_dir", directory.resolve("empty").toString());
-            node.startOnNewPorts();
+            node.startAgain();
 
             await().atMost(LIMIT).until(() -> backend.takenBodies().containsAll(List.of("row 0", "row 2")));
             assertThat(Sql.of(node).linesByService()).isEqualTo(Map.of("other", 1, "later", 1));
@@ -457,7 +457,7 @@ class EraseTest {
         copy(backup, directory.resolve(name));
         node.settings.put("node.data_dir", directory.resolve(name).toString());
         node.isIsolated = isIsolated;
-        node.startOnNewPorts();
+        node.startAgain();
     }
 
     private RunningNode start(String role, Map<String, String> settings) throws IOException {

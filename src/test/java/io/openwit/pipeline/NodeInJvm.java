@@ -83,11 +83,6 @@ public final class NodeInJvm extends RunningNode {
         open();
     }
 
-    /// Starts again for clients that ask for the new addresses, because another connection may have taken an old port.
-    void startOnNewPorts() throws IOException {
-        open();
-    }
-
     @Override
     public void stop() {
         NodeRuntime stopping = runtime;

@@ -35,9 +35,15 @@ public abstract sealed class RunningNode implements AutoCloseable permits NodeIn
     final Path log;
     final Map<String, String> doors = new HashMap<>();
 
-    RunningNode(Map<String, String> settings, Path log) {
+    RunningNode(Map<String, String> settings, Path log) throws IOException {
         this.settings = new LinkedHashMap<>(settings);
         this.log = log;
+        for (String key : KEY_OF_DOOR.values()) {
+            String value = settings.getOrDefault(key, "");
+            if (value.equals("0") || value.endsWith(":0")) {
+                this.settings.put(key, value.substring(0, value.length() - 1) + ReservedPorts.next());
+            }
+        }
     }
 
     /// Stops the node in order, as SIGTERM does, and returns when it has ended.
