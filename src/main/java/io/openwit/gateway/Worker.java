@@ -148,6 +148,11 @@ final class Worker implements Stepper {
         return read > 0 || closeDue(false);
     }
 
+    @Override
+    public boolean polls() {
+        return false;
+    }
+
     private boolean closeDue(boolean grown) {
         sortArrived();
         return open.closeDue(waiting::holds, waiting.size() == 0, grown, hurry);

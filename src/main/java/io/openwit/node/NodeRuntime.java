@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
 public final class NodeRuntime {
     private static final Logger LOG = Logger.getLogger(NodeRuntime.class.getName());
     private static final Duration LOOP_PAUSE = Duration.ofSeconds(1);
-    private static final Duration DISK_LOOK = Duration.ofMillis(100);
+    private static final Duration DISK_LOOK = Duration.ofSeconds(1);
 
     private final Config config;
     private final Consumer<String> fatal;

@@ -121,6 +121,11 @@ public final class LetterQueue implements Stepper {
         return true;
     }
 
+    @Override
+    public boolean polls() {
+        return false;
+    }
+
     private BitSet keep(List<Waiting> taken) {
         boolean awaited = taken.stream().anyMatch(Waiting::awaited);
         try {

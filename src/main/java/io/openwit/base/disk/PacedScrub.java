@@ -65,6 +65,11 @@ public final class PacedScrub implements Stepper {
     }
 
     @Override
+    public boolean polls() {
+        return false;
+    }
+
+    @Override
     public void awaitWork(long maxNanos) {
         Stepper.super.awaitWork(Math.clamp(nextNanos - clocks.monotonicNanos(), 0, maxNanos));
     }

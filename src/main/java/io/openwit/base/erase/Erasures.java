@@ -365,6 +365,11 @@ public final class Erasures implements Erased, Stepper {
     }
 
     @Override
+    public boolean polls() {
+        return !runs.isEmpty();
+    }
+
+    @Override
     public void awaitWork(long maxNanos) {
         wakeup.await(maxNanos);
     }

@@ -151,6 +151,11 @@ public final class Job implements Stepper {
     }
 
     @Override
+    public boolean polls() {
+        return false;
+    }
+
+    @Override
     public void awaitWork(long maxNanos) {
         wakeup.await(Math.clamp(dueNanos - clocks.monotonicNanos(), 0, maxNanos));
     }

@@ -6,21 +6,31 @@ import java.util.concurrent.locks.LockSupport;
 /// Keeps the rounds of a follower apart, so that each round finds many batches. The first batch after a quiet time
 /// does not wait. Owned by one thread.
 ///
+/// While small rounds follow each other, the interval doubles up to a limit. A large round or a quiet time resets it.
+///
 /// Design note: a follower that wakes for each group of the WAL spends more on waking, on system calls and on cold
 /// caches than on the batches.
 public final class Pace {
-    private final long intervalNanos;
+    /// A round with this many bytes of the WAL is worth its cost.
+    static final long LARGE_ROUND_BYTES = 256 << 10;
+
+    private final long shortestNanos;
+    private final long longestNanos;
+    private long intervalNanos;
     private long nextRoundNanos;
     private boolean hasRested;
 
     /// @param nowNanos the monotonic clock
-    public Pace(Duration interval, long nowNanos) {
-        intervalNanos = interval.toNanos();
+    public Pace(Duration shortest, Duration longest, long nowNanos) {
+        shortestNanos = shortest.toNanos();
+        longestNanos = longest.toNanos();
         nextRoundNanos = nowNanos;
     }
 
     /// Notes a round that has found batches.
-    public void worked(long nowNanos) {
+    public void worked(long nowNanos, long bytes) {
+        boolean trickles = bytes < LARGE_ROUND_BYTES && nowNanos - nextRoundNanos < longestNanos;
+        intervalNanos = trickles ? Math.clamp(2 * intervalNanos, shortestNanos, longestNanos) : shortestNanos;
         nextRoundNanos = nowNanos + intervalNanos;
         hasRested = false;
     }

@@ -14,6 +14,12 @@ public interface Stepper {
     /// @return whether more work may be due at once; if not, the caller calls [#awaitWork] before the next step
     boolean step();
 
+    /// Whether work can appear without ending [#awaitWork]. If not, the thread sleeps ten times as long, because waking
+    /// is most of what an idle node costs.
+    default boolean polls() {
+        return true;
+    }
+
     /// Returns when there may be work, and after `maxNanos` at the latest.
     default void awaitWork(long maxNanos) {
         LockSupport.parkNanos(this, maxNanos);

@@ -26,8 +26,10 @@ import java.util.logging.Logger;
 /// If a step throws, that is a bug in OpenWit. It is logged once, the alarm `loop-NAME` is raised, and the loop goes on
 /// after a pause. A broken [Invariant], or any failure of a *critical* loop, ends the process instead.
 public final class Loops {
-    /// How long a loop without work waits at most before its next step.
-    static final long IDLE_NANOS = 100_000_000L;
+    /// How long a loop without work waits at most before its next step, if it polls and if it does not.
+    private static final long POLL_NANOS = 100_000_000L;
+
+    private static final long IDLE_NANOS = 1_000_000_000L;
 
     private static final Logger LOG = Logger.getLogger(Loops.class.getName());
 
@@ -160,7 +162,7 @@ public final class Loops {
                 times.enter(State.BUSY);
                 if (!stepper.step()) {
                     times.enter(State.IDLE);
-                    stepper.awaitWork(IDLE_NANOS);
+                    stepper.awaitWork(stepper.polls() ? POLL_NANOS : IDLE_NANOS);
                 }
                 if (isFailing) {
                     isFailing = false;

@@ -101,6 +101,16 @@ public final class ReloadedFiles<T> implements Stepper {
         return checks.step();
     }
 
+    @Override
+    public boolean polls() {
+        return false;
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        checks.awaitWork(maxNanos);
+    }
+
     private void check() {
         long requested = ReloadRequests.count();
         if (requested != requests) {

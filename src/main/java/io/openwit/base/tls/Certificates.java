@@ -184,6 +184,11 @@ public final class Certificates implements Stepper {
         return recheck.step();
     }
 
+    @Override
+    public boolean polls() {
+        return !reloads.isEmpty();
+    }
+
     private void watch(Shown each) {
         CertificateChain chain = each.chain().get();
         alarm(Alarm.CERTIFICATE_ENDING, each.file(), chain.ending(Instant.ofEpochSecond(0, clocks.wallNanos())));

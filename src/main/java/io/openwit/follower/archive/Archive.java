@@ -89,6 +89,8 @@ public final class Archive implements Stepper, AutoCloseable {
     /// Without a backlog, each round takes the batches of this time.
     private static final Duration GATHER = Duration.ofMillis(50);
 
+    private static final Duration LONGEST_GATHER = Duration.ofMillis(400);
+
     private final ArchiveConfig config;
     private final Follower follower;
     private final Disk disk;
@@ -161,7 +163,7 @@ public final class Archive implements Stepper, AutoCloseable {
         archivedBytes = readTo.bytes();
         commitAtNanos = clocks.monotonicNanos();
         nextCommitNanos = commitAtNanos;
-        pace = new Pace(GATHER, commitAtNanos);
+        pace = new Pace(GATHER, LONGEST_GATHER, commitAtNanos);
     }
 
     /// Records as a gap the part of the WAL that was recycled while the archive was disabled. Call this before the
@@ -231,7 +233,11 @@ public final class Archive implements Stepper, AutoCloseable {
         if (uncommittedBatches.isEmpty() && isRetentionDue()) {
             retain();
         }
-        int followed = stall.isFull() ? 0 : follow(now);
+        long bytesBefore = uncommittedBytes;
+        int followed = stall.isFull() || pace.isResting(now) ? 0 : follow(now);
+        if (followed > 0) {
+            pace.worked(now, uncommittedBytes - bytesBefore);
+        }
         if (!uncommittedBatches.isEmpty() && isCommitDue(now)) {
             commit();
             long done = clocks.monotonicNanos();
@@ -239,9 +245,6 @@ public final class Archive implements Stepper, AutoCloseable {
         }
         // Compaction runs only when the archive has no backlog.
         boolean compacted = followed < FRAMES_PER_STEP && compacting.step();
-        if (followed > 0) {
-            pace.worked(now);
-        }
         return followed == FRAMES_PER_STEP || compacted;
     }
 

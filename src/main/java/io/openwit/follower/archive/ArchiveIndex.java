@@ -95,6 +95,16 @@ public final class ArchiveIndex implements Stepper {
         return job.step();
     }
 
+    @Override
+    public boolean polls() {
+        return false;
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        job.awaitWork(maxNanos);
+    }
+
     /// The alarm ends only when all days are up to date.
     private boolean update() {
         try {

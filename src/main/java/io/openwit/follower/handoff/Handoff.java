@@ -44,6 +44,9 @@ public final class Handoff implements Stepper, AutoCloseable {
     /// Without a backlog, each round takes the batches and the answers of this time.
     private static final Duration GATHER = Duration.ofMillis(20);
 
+    /// The longest time for which light traffic gathers. Source: the Collector's default `flush_timeout`.
+    private static final Duration LONGEST_GATHER = Duration.ofMillis(200);
+
     /// A caught-up handoff counts as blocked when a batch of this age has no answer.
     private static final long BLOCKED_NANOS = 100_000_000L;
 
@@ -86,7 +89,7 @@ public final class Handoff implements Stepper, AutoCloseable {
         long now = backlog.clocks.monotonicNanos();
         readRetryAtNanos = now;
         nextCommitNanos = now;
-        pace = new Pace(GATHER, now);
+        pace = new Pace(GATHER, LONGEST_GATHER, now);
         storedBytes = reader.readTo().bytes();
         sentBytes = storedBytes;
     }
@@ -141,9 +144,10 @@ public final class Handoff implements Stepper, AutoCloseable {
         boolean mayRead = now - readRetryAtNanos >= 0;
         try {
             worked |= serveRequests();
-            if (mayRead && wire.send(now)) {
+            long readBefore = reader.readTo().bytes();
+            if (mayRead && !(isCaughtUp() && pace.isResting(now)) && wire.send(now)) {
                 worked = true;
-                pace.worked(now);
+                pace.worked(now, reader.readTo().bytes() - readBefore);
             }
             commit(now);
             if (mayRead && readFailures > 0) {
@@ -161,12 +165,18 @@ public final class Handoff implements Stepper, AutoCloseable {
     }
 
     @Override
+    public boolean polls() {
+        return !window.isEmpty();
+    }
+
+    @Override
     public void awaitWork(long maxNanos) {
         long now = backlog.clocks.monotonicNanos();
         if (isBlocked(now)) {
             telemetry.loopTimes().enter(State.BLOCKED);
         }
-        if (isCaughtUp() && pace.rest(now, maxNanos)) {
+        // Answers are heard during a long rest too, so that the rest does not count as the recipient's latency.
+        if (isCaughtUp() && pace.rest(now, window.isEmpty() ? maxNanos : Math.min(maxNanos, LOOK_NANOS))) {
             return;
         }
         if (wire.hasNews() || !requests.isEmpty() || backlog.letters.hasNews()) {

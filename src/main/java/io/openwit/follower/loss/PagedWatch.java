@@ -49,6 +49,11 @@ abstract class PagedWatch implements Stepper {
     }
 
     @Override
+    public boolean polls() {
+        return false;
+    }
+
+    @Override
     public void awaitWork(long maxNanos) {
         job.awaitWork(maxNanos);
     }

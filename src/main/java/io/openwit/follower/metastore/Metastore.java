@@ -159,7 +159,7 @@ public final class Metastore implements Stepper {
         nextCommitNanos = now;
         nextCareNanos = now;
         askedNanos = now;
-        pace = new Pace(GATHER, now);
+        pace = new Pace(GATHER, GATHER, now);
     }
 
     /// Why this process may not write to Postgres any more: another start of the node has replaced it. Empty if none
@@ -347,7 +347,7 @@ public final class Metastore implements Stepper {
         Known after = samples.isEmpty() ? before : writeGaps(before);
         boolean hasBatches = !pending.isEmpty();
         if (hasBatches) {
-            pace.worked(now);
+            pace.worked(now, 0);
         }
         if (hasBatches || !samples.isEmpty() || now - nextCheckNanos >= 0) {
             long position = complete();

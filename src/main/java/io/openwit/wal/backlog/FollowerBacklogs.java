@@ -91,6 +91,11 @@ public final class FollowerBacklogs implements Stepper {
         return !hasCountedAll;
     }
 
+    @Override
+    public boolean polls() {
+        return false;
+    }
+
     private synchronized void add(RowRuns runs, long first, long end, int rows, long arrivalNanos) {
         if (rows == 0) {
             return;
