@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.openwit.base.model.Chore;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.BufferedOutputStream;
@@ -24,7 +24,7 @@ import java.util.Set;
 
 /// Writes the audit events of this process to `audit.jsonl`, one JSON line each. A full file becomes `audit.1.jsonl`,
 /// after the newest lines of each kind from the one before. Owned by one thread.
-public final class AuditFile implements Stepper {
+public final class AuditFile implements Chore {
     static final String NAME = "audit.jsonl";
     static final String OLD_NAME = "audit.1.jsonl";
 
@@ -44,6 +44,8 @@ public final class AuditFile implements Stepper {
     /// Lines that could not be written yet.
     private final List<String> unwritten = new ArrayList<>();
 
+    private boolean hadLines;
+
     public AuditFile(Path directory, Telemetry telemetry, long maxBytes) {
         file = directory.resolve(NAME);
         old = directory.resolve(OLD_NAME);
@@ -58,7 +60,8 @@ public final class AuditFile implements Stepper {
         if (unwritten.isEmpty()) {
             unwritten.addAll(telemetry.audit().take());
         }
-        if (unwritten.isEmpty()) {
+        hadLines = !unwritten.isEmpty();
+        if (!hadLines) {
             return false;
         }
         try {
@@ -75,7 +78,13 @@ public final class AuditFile implements Stepper {
             telemetry.alarms().raise(Alarm.AUDIT_FILE,
                     file + " cannot be written: " + FailureText.of(e) + "; events wait, and are then dropped");
         }
-        return false; // the loop sleeps, so that a flood of events needs few writes
+        return false;
+    }
+
+    /// A write is followed by a pause, so that a flood of events needs few writes.
+    @Override
+    public Rest rest() {
+        return hadLines ? Rest.POLL : telemetry.audit().rest();
     }
 
     private void rotate() throws IOException {

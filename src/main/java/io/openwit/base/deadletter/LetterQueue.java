@@ -1,9 +1,9 @@
 package io.openwit.base.deadletter;
 
 import io.openwit.base.job.Job;
+import io.openwit.base.model.Chore;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
@@ -23,7 +23,7 @@ import java.util.function.BooleanSupplier;
 ///
 /// Letters without a waiting caller are dropped and counted if the queue or the disk has no room. Letters with a
 /// waiting caller need no limit of their own, because a request keeps its permits until it is answered.
-public final class LetterQueue implements Stepper {
+public final class LetterQueue implements Chore {
     /// Maximum size of one write, and of the queue for letters without a waiting caller.
     private static final long MAX_BYTES = 16 << 20;
 
@@ -122,8 +122,8 @@ public final class LetterQueue implements Stepper {
     }
 
     @Override
-    public boolean polls() {
-        return false;
+    public Rest rest() {
+        return new Rest(looking.rest().nanos(), wakeup);
     }
 
     private BitSet keep(List<Waiting> taken) {
@@ -156,10 +156,5 @@ public final class LetterQueue implements Stepper {
             telemetry.alarms().raise(Alarm.DEAD_LETTERS_FULL, letters.toString(),
                     letters + " cannot be read: " + FailureText.of(e));
         }
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        wakeup.await(maxNanos);
     }
 }

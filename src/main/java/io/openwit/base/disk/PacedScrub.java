@@ -1,8 +1,8 @@
 package io.openwit.base.disk;
 
+import io.openwit.base.model.Chore;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.model.Stepper;
 import java.io.IOException;
 import java.util.OptionalLong;
 import java.util.function.LongConsumer;
@@ -11,7 +11,7 @@ import java.util.logging.Logger;
 /// Lets a check go through files again and again, so slowly that it takes little from other users of the disk.
 ///
 /// Owned by the thread that steps it.
-public final class PacedScrub implements Stepper {
+public final class PacedScrub implements Chore {
     private static final Logger LOG = Logger.getLogger(PacedScrub.class.getName());
     private static final long SECOND_NANOS = 1_000_000_000L;
 
@@ -65,12 +65,7 @@ public final class PacedScrub implements Stepper {
     }
 
     @Override
-    public boolean polls() {
-        return false;
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        Stepper.super.awaitWork(Math.clamp(nextNanos - clocks.monotonicNanos(), 0, maxNanos));
+    public Rest rest() {
+        return new Rest(nextNanos - clocks.monotonicNanos());
     }
 }

@@ -4,11 +4,11 @@ import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Chore;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Erased;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Alarm;
@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 /// An order is also owed to each of the [UsedBuckets], until a start that has it turned on has erased it.
 ///
 /// The pause ends when the file notes all of [Place#WITH_PAUSE], and no command holds it for another node.
-public final class Erasures implements Erased, Stepper {
+public final class Erasures implements Erased, Chore {
     /// How long a pause lasts after the last call of [#hold], so that a command that is killed leaves none behind.
     public static final Duration HOLD = Duration.ofSeconds(30);
 
@@ -253,6 +253,7 @@ public final class Erasures implements Erased, Stepper {
             changes.incrementAndGet();
             runs.put(tenant, new Run(clocks.monotonicNanos()));
             telemetry.audit().erasure(false, tenant.value(), Erasure.RESTORE, original.ordered());
+            wakeup.wake();
             LOG.warning("erasure repeated, because the backup is older: tenant=" + tenant + " ordered="
                     + original.ordered());
         }
@@ -365,13 +366,8 @@ public final class Erasures implements Erased, Stepper {
     }
 
     @Override
-    public boolean polls() {
-        return !runs.isEmpty();
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        wakeup.await(maxNanos);
+    public Rest rest() {
+        return new Rest(runs.isEmpty() ? Long.MAX_VALUE : POLL_NANOS, wakeup);
     }
 
     /// @return whether the place has been finished

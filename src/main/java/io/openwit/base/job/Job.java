@@ -1,9 +1,9 @@
 package io.openwit.base.job;
 
 import io.openwit.base.model.Backoff;
+import io.openwit.base.model.Chore;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
@@ -25,7 +25,7 @@ import java.util.logging.Logger;
 ///
 /// An [IOException] is a failure of the job, and the first of a series is logged. Any other exception is a mistake in
 /// the code, which also leaves [#step]. Owned by the thread that steps it, except for [#runSoon].
-public final class Job implements Stepper {
+public final class Job implements Chore {
     private static final Logger LOG = Logger.getLogger(Job.class.getName());
 
     private final long periodNanos;
@@ -151,13 +151,8 @@ public final class Job implements Stepper {
     }
 
     @Override
-    public boolean polls() {
-        return false;
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        wakeup.await(Math.clamp(dueNanos - clocks.monotonicNanos(), 0, maxNanos));
+    public Rest rest() {
+        return new Rest(dueNanos - clocks.monotonicNanos(), wakeup);
     }
 
     /// @return the pause before the next try, in nanoseconds

@@ -8,10 +8,11 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /// Lets other threads use the state of a [Stepper]: their tasks run on its thread, between two of its steps. A task
-/// does not end the stepper's wait for work, so it can begin a tenth of a second late.
+/// ends the stepper's wait for work.
 public final class Errands implements Stepper {
     /// A task that has not begun after this time is withdrawn.
     private static final long MAX_WAIT_SECONDS = 5;
@@ -45,6 +46,7 @@ public final class Errands implements Stepper {
         }
         FutureTask<T> errand = new FutureTask<>(task::run);
         waiting.add(errand);
+        LockSupport.unpark(stepping);
         try {
             return await(errand);
         } catch (InterruptedException _) {
@@ -81,7 +83,15 @@ public final class Errands implements Stepper {
     }
 
     @Override
+    public boolean polls() {
+        return stepper.polls();
+    }
+
+    @Override
     public void awaitWork(long maxNanos) {
-        stepper.awaitWork(maxNanos);
+        // A lock within the step may have used up the permit that the task gave to this thread.
+        if (waiting.isEmpty()) {
+            stepper.awaitWork(maxNanos);
+        }
     }
 }

@@ -5,8 +5,11 @@ import java.util.concurrent.locks.LockSupport;
 /// A component that owns state and works in bounded steps.
 ///
 /// A named thread of `node` calls [#step] in a loop, and [#awaitWork] after each step that did nothing. A simulation
-/// calls [#step] in an order drawn from a seed. Only one thread calls these methods.
+/// calls [#step] in an order drawn from a seed. One thread at a time calls these methods.
 public interface Stepper {
+    /// The longest wait of a stepper that [#polls].
+    long POLL_NANOS = 100_000_000L;
+
     /// Does a bounded amount of work.
     ///
     /// The method handles expected failures (disk, network, Postgres) itself. An exception means a mistake in the code.

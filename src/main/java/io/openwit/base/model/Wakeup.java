@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 public final class Wakeup {
     private final AtomicBoolean pending = new AtomicBoolean();
     private volatile @Nullable Thread waiter;
+    private volatile Runnable listener = () -> {};
 
     /// Ends the current or the next [#await].
     public void wake() {
@@ -19,7 +20,22 @@ public final class Wakeup {
             if (thread != null) {
                 LockSupport.unpark(thread);
             }
+            listener.run();
         }
+    }
+
+    /// Takes the place of [#await] for an owner without a thread, which calls [#clear] before it looks for work.
+    ///
+    /// @param woken runs on the waking thread, or at once if a wake-up is pending
+    public void listen(Runnable woken) {
+        listener = woken;
+        if (pending.get()) {
+            woken.run();
+        }
+    }
+
+    public void clear() {
+        pending.set(false);
     }
 
     /// Waits for a wake-up, at most `maxNanos`. An interrupt also ends the wait; the thread stays interrupted.
@@ -29,6 +45,6 @@ public final class Wakeup {
             LockSupport.parkNanos(this, maxNanos);
         }
         waiter = null;
-        pending.set(false);
+        clear();
     }
 }

@@ -1,5 +1,7 @@
 package io.openwit.base.process;
 
+import io.openwit.base.model.Chore;
+import io.openwit.base.model.Chore.Rest;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Invariant;
 import io.openwit.base.model.Stepper;
@@ -13,22 +15,26 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 
-/// The threads that run the steppers of this process. Each [Stepper] has its own thread, named after what it does. No
-/// thread is ever interrupted, because an interrupt would close the file that the thread is writing. Thread-safe.
+/// The threads that run the steppers of this process. Each [Stepper] has its own thread, named after what it does. A
+/// [Chore] borrows one for its steps. No step is ever interrupted, because an interrupt would close the file that the
+/// step is writing. Thread-safe.
 ///
 /// If a step throws, that is a bug in OpenWit. It is logged once, the alarm `loop-NAME` is raised, and the loop goes on
 /// after a pause. A broken [Invariant], or any failure of a *critical* loop, ends the process instead.
 public final class Loops {
-    /// How long a loop without work waits at most before its next step, if it polls and if it does not.
-    private static final long POLL_NANOS = 100_000_000L;
-
+    /// How long a loop without work waits at most before its next step, unless it polls.
     private static final long IDLE_NANOS = 1_000_000_000L;
 
     private static final Logger LOG = Logger.getLogger(Loops.class.getName());
@@ -38,6 +44,7 @@ public final class Loops {
     private final Duration pause;
     private final Consumer<String> fatal;
     private final Map<String, Loop> running = new ConcurrentHashMap<>();
+    private final ChoreThreads shared = new ChoreThreads();
 
     /// @param pause after a step that has thrown
     /// @param fatal ends the process with this reason
@@ -48,9 +55,9 @@ public final class Loops {
         this.fatal = fatal;
     }
 
-    /// Starts a thread that no stop waits for. [#endRemaining] ends it.
+    /// Starts a loop that no stop waits for. [#endRemaining] ends it.
     public void start(String name, Stepper stepper) {
-        new Loop(name, stepper, false).start();
+        begin(name, stepper, false);
     }
 
     /// Makes an empty group.
@@ -62,7 +69,21 @@ public final class Loops {
 
     /// Lets every loop that still runs end after its current step, without waiting for that.
     public void endRemaining() {
-        running.values().forEach(loop -> loop.isStopping = true);
+        running.values().forEach(Loop::askToEnd);
+        shared.end();
+    }
+
+    private Loop begin(String name, Stepper stepper, boolean isCritical) {
+        Loop loop = new Loop(name, stepper, isCritical);
+        if (running.putIfAbsent(name, loop) != null) {
+            throw new IllegalArgumentException("a loop with this name exists already: " + name);
+        }
+        if (stepper instanceof Chore) {
+            loop.runAfter(0);
+        } else {
+            Thread.ofPlatform().name(name).daemon(true).start(loop::run);
+        }
+        return loop;
     }
 
     /// Loops that stop together, the last one first. Used by one thread at a time.
@@ -74,14 +95,14 @@ public final class Loops {
             this.limit = limit;
         }
 
-        /// Starts a thread with this name.
+        /// Starts a loop with this name.
         public void start(String name, Stepper stepper) {
-            members.addFirst(new Loop(name, stepper, false).start());
+            members.addFirst(begin(name, stepper, false));
         }
 
-        /// Starts a thread that ends the process when a step throws.
+        /// Starts a loop that ends the process when a step throws.
         public void startCritical(String name, Stepper stepper) {
-            members.addFirst(new Loop(name, stepper, true).start());
+            members.addFirst(begin(name, stepper, true));
         }
 
         /// Ends each loop after its current step, and waits for that.
@@ -98,38 +119,56 @@ public final class Loops {
         }
     }
 
-    /// The work of one thread.
+    /// The work of one stepper.
     private final class Loop {
         private final String name;
         private final Stepper stepper;
         private final boolean isCritical;
-        private final Thread thread;
+        private final CountDownLatch ended = new CountDownLatch(1);
         private volatile boolean isStopping;
         private boolean isFailing;
+
+        /// The last rest of a chore.
+        private Rest rest = Rest.POLL;
+
+        /// The thread that runs the loop; null while a chore rests. This object guards it, and [#nextRun].
+        private @Nullable Thread thread;
+
+        private Future<?> nextRun = new CompletableFuture<>();
 
         Loop(String name, Stepper stepper, boolean isCritical) {
             this.name = name;
             this.stepper = stepper;
             this.isCritical = isCritical;
-            thread = Thread.ofPlatform().name(name).daemon(true).unstarted(this::run);
         }
 
-        Loop start() {
-            if (running.putIfAbsent(name, this) != null) {
-                throw new IllegalArgumentException("a loop with this name exists already: " + name);
+        synchronized void runAfter(long nanos) {
+            if (thread == null && !isStopping) {
+                nextRun.cancel(false);
+                nextRun = shared.schedule(name, this::run, nanos);
             }
-            thread.start();
-            return this;
+        }
+
+        synchronized void askToEnd() {
+            isStopping = true;
+            nextRun.cancel(false);
+            if (thread != null) {
+                LockSupport.unpark(thread);
+            } else if (ended.getCount() > 0) {
+                times.end(name);
+                running.remove(name);
+                ended.countDown();
+            }
         }
 
         boolean stop(Duration limit) {
-            isStopping = true;
+            askToEnd();
             long end = System.nanoTime() + limit.toNanos();
             boolean interrupted = false;
-            while (thread.isAlive() && System.nanoTime() - end < 0) {
-                LockSupport.unpark(thread);
+            while (ended.getCount() > 0 && System.nanoTime() - end < 0) {
+                askToEnd();
                 try {
-                    thread.join(Duration.ofMillis(5));
+                    var _ = ended.await(5, TimeUnit.MILLISECONDS);
                 } catch (InterruptedException e) {
                     interrupted = true;
                 }
@@ -137,7 +176,7 @@ public final class Loops {
             if (interrupted) {
                 Thread.currentThread().interrupt();
             }
-            if (thread.isAlive()) {
+            if (ended.getCount() > 0) {
                 LOG.log(Level.WARNING, "loop did not end: loop={0} waited_ms={1}",
                         new Object[] {name, limit.toMillis()});
                 return false;
@@ -145,31 +184,67 @@ public final class Loops {
             return true;
         }
 
+        /// Steps until the loop ends, or until a chore rests.
         private void run() {
-            times.begin(name);
+            if (!takeThread()) {
+                return;
+            }
             try {
-                while (!isStopping) {
-                    step();
+                times.begin(name);
+                boolean rests = false;
+                while (!isStopping && !rests) {
+                    rests = step();
                 }
             } finally {
-                times.end();
-                running.remove(name);
+                releaseThread();
             }
         }
 
-        private void step() {
+        /// @return false if a stop or another run came first
+        private synchronized boolean takeThread() {
+            if (thread != null || isStopping) {
+                return false;
+            }
+            thread = Thread.currentThread();
+            if (rest.wakeup() != null) {
+                rest.wakeup().clear();
+            }
+            return true;
+        }
+
+        private synchronized void releaseThread() {
+            thread = null;
+            if (isStopping) {
+                askToEnd();
+                return;
+            }
+            runAfter(rest.nanos());
+            if (rest.wakeup() != null) {
+                rest.wakeup().listen(() -> runAfter(0));
+            }
+        }
+
+        /// @return whether a chore begins a rest
+        private boolean step() {
             try {
                 times.enter(State.BUSY);
-                if (!stepper.step()) {
+                boolean isIdle = !stepper.step();
+                if (isIdle) {
                     times.enter(State.IDLE);
-                    stepper.awaitWork(stepper.polls() ? POLL_NANOS : IDLE_NANOS);
+                    if (stepper instanceof Chore chore) {
+                        rest = chore.rest();
+                    } else {
+                        stepper.awaitWork(stepper.polls() ? Stepper.POLL_NANOS : IDLE_NANOS);
+                    }
                 }
                 if (isFailing) {
                     isFailing = false;
                     alarms.clear(Alarm.LOOP, name);
                 }
+                return isIdle && stepper instanceof Chore;
             } catch (Throwable e) {
                 failed(e);
+                return false;
             }
         }
 

@@ -1,6 +1,7 @@
 package io.openwit.base.reload;
 
 import io.openwit.base.job.Job;
+import io.openwit.base.model.Chore;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Stepper;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// [#current] is thread-safe. One thread calls the methods of [Stepper].
 ///
 /// @param <T> what is made from the files; immutable
-public final class ReloadedFiles<T> implements Stepper {
+public final class ReloadedFiles<T> implements Chore {
     /// Interval between two checks of the files.
     public static final long CHECK_NANOS = 1_000_000_000L;
 
@@ -102,13 +103,8 @@ public final class ReloadedFiles<T> implements Stepper {
     }
 
     @Override
-    public boolean polls() {
-        return false;
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        checks.awaitWork(maxNanos);
+    public Rest rest() {
+        return checks.rest();
     }
 
     private void check() {

@@ -1,6 +1,8 @@
 package io.openwit.base.telemetry;
 
+import io.openwit.base.model.Chore.Rest;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Wakeup;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -45,6 +47,7 @@ public final class Audit {
 
     private final Clocks clocks;
     private final Metrics metrics;
+    private final Wakeup wakeup = new Wakeup();
 
     /// Guarded by itself. A thread may lock [#waiting] while it holds this lock.
     private final Map<Place, RefusalWindow> windows = new LinkedHashMap<>();
@@ -131,6 +134,13 @@ public final class Audit {
         }
     }
 
+    /// The time until [#take] may have lines.
+    public Rest rest() {
+        synchronized (windows) {
+            return windows.isEmpty() ? new Rest(Long.MAX_VALUE, wakeup) : Rest.POLL;
+        }
+    }
+
     /// Adds the lines that count refusals at once, because the process stops.
     public void summarise() {
         endWindows(_ -> true);
@@ -211,6 +221,7 @@ public final class Audit {
     /// @return false if there is no room for it
     private boolean offer(int maxWaiting, StringBuilder line) {
         synchronized (waiting) {
+            wakeup.wake();
             return waiting.size() < maxWaiting && waiting.add(line.append('}').toString());
         }
     }

@@ -1,9 +1,9 @@
 package io.openwit.base.telemetry;
 
 import io.openwit.base.model.Clocks;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.Locale;
-import java.util.Set;
+import java.util.Map;
 
 /// Divides the time of each loop into busy, idle and blocked, for `openwit_loop_seconds_total`. Thread-safe.
 ///
@@ -17,7 +17,7 @@ public final class LoopTimes {
     private final ThreadLocal<Watch> ofThread = new ThreadLocal<>();
 
     /// Guarded by this object.
-    private final Set<Watch> running = new LinkedHashSet<>();
+    private final Map<String, Watch> running = new LinkedHashMap<>();
 
     /// What a loop does.
     public enum State {
@@ -38,11 +38,9 @@ public final class LoopTimes {
         metrics.sample(this::sample);
     }
 
-    /// Begins to measure the calling thread as the loop with this name. The loop is busy.
+    /// Begins to measure the calling thread as the loop with this name. A new loop is busy.
     public synchronized void begin(String loop) {
-        Watch watch = new Watch(loop);
-        running.add(watch);
-        ofThread.set(watch);
+        ofThread.set(running.computeIfAbsent(loop, Watch::new));
     }
 
     /// Says what the calling thread does from here on. Does nothing on a thread that runs no loop.
@@ -53,18 +51,16 @@ public final class LoopTimes {
         }
     }
 
-    /// Removes the series of the calling thread's loop, because loops for other nodes come and go.
-    public synchronized void end() {
-        Watch watch = ofThread.get();
-        ofThread.remove();
-        running.remove(watch);
+    /// Removes the series of a loop, because loops for other nodes come and go.
+    public synchronized void end(String loop) {
+        running.remove(loop);
         for (State state : STATES) {
-            metrics.loopSeconds.remove(watch.loop, state.label());
+            metrics.loopSeconds.remove(loop, state.label());
         }
     }
 
     private synchronized void sample() {
-        for (Watch watch : running) {
+        for (Watch watch : running.values()) {
             long[] nanos = watch.take();
             for (State state : STATES) {
                 metrics.loopSeconds.labelValues(watch.loop, state.label()).inc(nanos[state.ordinal()] / 1e9);

@@ -3,6 +3,7 @@ package io.openwit.base.tls;
 import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.grpc.util.AdvancedTlsX509TrustManager;
 import io.openwit.base.job.Job;
+import io.openwit.base.model.Chore;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Stepper;
@@ -34,7 +35,7 @@ import javax.net.ssl.X509TrustManager;
 /// removed, lose their sessions and their connections.
 ///
 /// Call [#server] and [#client] before the first step. One thread calls the methods of [Stepper].
-public final class Certificates implements Stepper {
+public final class Certificates implements Chore {
     /// Interval at which doors with CAs forget their sessions, and check the certificates of their open connections.
     private static final Duration RECHECK = Duration.ofSeconds(10);
 
@@ -44,7 +45,7 @@ public final class Certificates implements Stepper {
     private final Map<Path, Trusted> trusted = new HashMap<>();
     private final Set<Shown> shownAsClient = new HashSet<>();
     private final List<CheckingDoor> checkingDoors = new ArrayList<>();
-    private final List<Stepper> reloads = new ArrayList<>();
+    private final List<Chore> reloads = new ArrayList<>();
     private final Job recheck;
 
     /// A certificate with its key, and what shows it in handshakes.
@@ -185,8 +186,9 @@ public final class Certificates implements Stepper {
     }
 
     @Override
-    public boolean polls() {
-        return !reloads.isEmpty();
+    public Rest rest() {
+        return new Rest(reloads.stream().mapToLong(each -> each.rest().nanos())
+                .reduce(recheck.rest().nanos(), Math::min));
     }
 
     private void watch(Shown each) {

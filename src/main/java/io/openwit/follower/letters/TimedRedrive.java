@@ -3,8 +3,8 @@ package io.openwit.follower.letters;
 import io.openwit.base.deadletter.BatchLetter;
 import io.openwit.base.deadletter.BatchLetters;
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Chore;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Stepper;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.flight.FlightResender;
 import java.io.IOException;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// stored once.
 ///
 /// Owned by the thread that steps it, except for [#stop].
-public final class TimedRedrive implements Stepper {
+public final class TimedRedrive implements Chore {
     private static final Logger LOG = Logger.getLogger(TimedRedrive.class.getName());
 
     private static final long MINUTE_NANOS = 60_000_000_000L;
@@ -41,6 +41,9 @@ public final class TimedRedrive implements Stepper {
 
     /// The pause after the endpoint could not be reached.
     private static final long AWAY_PAUSE_NANOS = 10_000_000_000L;
+
+    /// How often the sender looks for a first letter, which is due only after a minute.
+    private static final long LOOK_NANOS = 5_000_000_000L;
 
     private final BatchLetters letters;
     private final LetterRoute.Flight route;
@@ -101,6 +104,11 @@ public final class TimedRedrive implements Stepper {
         restUntilNanos = now + Math.max(pause, PAUSES_PER_SENDING * (now - began));
         dueNanos.put(next.batch(), dueAfter(next, clocks.wallNanos()));
         return true;
+    }
+
+    @Override
+    public Rest rest() {
+        return known.isEmpty() ? new Rest(LOOK_NANOS) : Rest.POLL;
     }
 
     private void send(BatchLetter letter) throws IOException, InterruptedException {

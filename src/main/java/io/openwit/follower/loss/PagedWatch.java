@@ -1,6 +1,7 @@
 package io.openwit.follower.loss;
 
 import io.openwit.base.job.Job;
+import io.openwit.base.model.Chore;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Stepper;
 import java.time.Duration;
@@ -8,7 +9,7 @@ import java.util.function.BooleanSupplier;
 
 /// A watch that reads the node's batches in Postgres page by page. Nothing in the node waits for it. Owned by the
 /// thread that steps it, except for [#stop].
-abstract class PagedWatch implements Stepper {
+abstract class PagedWatch implements Chore {
     static final long ROUND_NANOS = 2_000_000_000L;
 
     final Clocks clocks;
@@ -49,13 +50,8 @@ abstract class PagedWatch implements Stepper {
     }
 
     @Override
-    public boolean polls() {
-        return false;
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        job.awaitWork(maxNanos);
+    public Rest rest() {
+        return job.rest();
     }
 
     /// Makes later steps do nothing, so that none waits for Postgres while the node stops.

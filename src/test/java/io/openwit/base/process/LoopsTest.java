@@ -5,14 +5,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.base.job.Job;
+import io.openwit.base.model.Errands;
 import io.openwit.base.model.Invariant;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.model.Wakeup;
 import io.openwit.base.telemetry.Telemetry;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -165,6 +170,66 @@ class LoopsTest {
 
         await().until(() -> !first.get().isAlive());
         assertThat(loops.stop()).isTrue();
+    }
+
+    @Test
+    void choresThatHangDelayNoOtherAndGiveTheirThreadsBack() {
+        CompletableFuture<Boolean> disk = new CompletableFuture<>();
+        List<Thread> threads = new CopyOnWriteArrayList<>();
+        for (int i = 0; i < 20; i++) {
+            loops.start("chore-" + i, hourly(() -> {
+                threads.add(Thread.currentThread());
+                disk.join();
+            }).after(Duration.ofMillis(50)));
+        }
+        await().until(() -> threads.size() == 20);
+        assertThat(threads).extracting(Thread::getName).contains("chore-0", "chore-19");
+
+        disk.complete(true);
+
+        await().until(() -> threads.stream().filter(Thread::isAlive).count() <= 3);
+        assertThat(loops.stop(Duration.ZERO)).isTrue();
+    }
+
+    @Test
+    void aChoreMissesNoWakeUpAndItsStopWaitsForItsStep() throws InterruptedException {
+        Semaphore begun = new Semaphore(0);
+        Semaphore mayEnd = new Semaphore(2_000);
+        Job job = hourly(() -> {
+            begun.release();
+            mayEnd.acquireUninterruptibly();
+        });
+        loops.start("chore", job);
+
+        for (int run = 0; run <= 2_000; run++) {
+            begun.acquire();
+            job.runSoon();
+        }
+
+        assertThat(loops.stop(Duration.ofMillis(50))).isFalse();
+        mayEnd.release();
+        assertThat(loops.stop()).isTrue();
+        assertThat(begun.availablePermits()).isZero();
+    }
+
+    @Test
+    void anErrandEndsTheWaitOfItsStepper() throws IOException {
+        Counting stepper = new Counting() {
+            @Override
+            public void awaitWork(long maxNanos) {
+                wakeup.await(TimeUnit.MINUTES.toNanos(1));
+            }
+        };
+        Errands errands = new Errands("the writer", stepper);
+        loops.start("writer", errands);
+        await().until(() -> stepper.steps.get() > 0);
+
+        assertThat(errands.call(() -> Thread.currentThread().getName())).isEqualTo("writer");
+        assertThat(loops.stop()).isTrue();
+    }
+
+    private static Job hourly(Job.Task task) {
+        return Job.every(Duration.ofHours(1), new SystemClocks(), task);
     }
 
     @Test

@@ -34,7 +34,7 @@ class LoopTimesTest {
         times.begin("handoff");
         seconds();
 
-        times.end();
+        times.end("handoff");
         times.enter(State.BLOCKED);
         telemetry.metrics().refresh();
 
