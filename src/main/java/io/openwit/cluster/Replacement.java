@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 /// stays to report that, and takes nothing more. Owned by the thread of [SuccessorWatch].
 public final class Replacement {
     /// The pause between two questions to an endpoint that takes this process for one that was replaced.
-    private static final long ASK_STORAGE_NANOS = 1_000_000_000L;
+    static final long ASK_STORAGE_NANOS = 1_000_000_000L;
 
     private final NodeId node;
     private final long epoch;

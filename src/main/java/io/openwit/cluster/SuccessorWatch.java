@@ -1,7 +1,7 @@
 package io.openwit.cluster;
 
+import io.openwit.base.model.Chore;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Stepper;
 import io.openwit.wal.ingest.Fencing;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -12,11 +12,15 @@ import java.util.function.Supplier;
 ///
 /// This process then accepts nothing more. What it still sends is refused by storage and Postgres, which know the
 /// epoch of its successor.
-public final class SuccessorWatch implements Stepper {
+public final class SuccessorWatch implements Chore {
     /// After a pause, batches are refused at most this long while Postgres does not answer.
     private static final long MAX_HOLD_NANOS = 5_000_000_000L;
 
+    /// The pause of a node without a cluster and with its own Postgres. Only storage can know its successor.
+    private static final Rest REST_ALONE = new Rest(Replacement.ASK_STORAGE_NANOS);
+
     private final Fencing fencing;
+    private final boolean isAlone;
     private final Supplier<Optional<String>> successor;
     private final LongSupplier askedNanos;
     private final Consumer<String> onReplaced;
@@ -31,11 +35,13 @@ public final class SuccessorWatch implements Stepper {
     /// @param onReplaced called once, with the words of `successor`
     public SuccessorWatch(
             Fencing fencing,
+            boolean isAlone,
             Supplier<Optional<String>> successor,
             LongSupplier askedNanos,
             Consumer<String> onReplaced,
             Clocks clocks) {
         this.fencing = fencing;
+        this.isAlone = isAlone;
         this.successor = successor;
         this.askedNanos = askedNanos;
         this.onReplaced = onReplaced;
@@ -72,5 +78,10 @@ public final class SuccessorWatch implements Stepper {
             fencing.confirm(now);
         }
         return false;
+    }
+
+    @Override
+    public Rest rest() {
+        return isAlone && !isHeld ? REST_ALONE : Rest.POLL;
     }
 }

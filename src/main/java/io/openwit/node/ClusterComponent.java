@@ -25,6 +25,7 @@ import io.openwit.config.rules.GossipRules;
 import io.openwit.follower.metastore.ArchiveTables;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -109,7 +110,7 @@ final class ClusterComponent {
             state.publishReadiness();
             announce();
         });
-        drain.follow(store, view);
+        drain.follow(store, members().orElse(() -> new ClusterView(List.of())));
         Loops.Group thread = wiring.threads();
         thread.start("drain", drain.job());
         return thread;

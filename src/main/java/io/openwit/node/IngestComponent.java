@@ -8,6 +8,7 @@ import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.Errands;
 import io.openwit.base.model.Stepper;
+import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Doors;
 import io.openwit.base.process.Loops;
@@ -123,8 +124,9 @@ final class IngestComponent {
                 wiring.clocks(),
                 wiring.telemetry().alarms());
         Loops.Group thread = wiring.threads();
+        boolean isAlone = members.isEmpty() && wiring.get(PostgresSettings.POSTGRES).isEmpty();
         thread.start("successor", new SuccessorWatch(
-                node.fencing(), replacement::findSuccessor, followers.askedNanos(), replacement::yieldTo,
+                node.fencing(), isAlone, replacement::findSuccessor, followers.askedNanos(), replacement::yieldTo,
                 wiring.clocks()));
         return thread;
     }

@@ -32,7 +32,7 @@ class SuccessorWatchTest {
     private final AtomicLong askedNanos = new AtomicLong(clocks.monotonicNanos());
     private final List<String> replaced = new ArrayList<>();
     private final SuccessorWatch watch =
-            new SuccessorWatch(fencing, successor::get, askedNanos::get, replaced::add, clocks);
+            new SuccessorWatch(fencing, false, successor::get, askedNanos::get, replaced::add, clocks);
 
     @Test
     void afterAPauseNothingIsAcceptedUntilPostgresWasAsked() {
@@ -49,6 +49,17 @@ class SuccessorWatchTest {
         askedNanos.set(clocks.monotonicNanos());
         watch.step();
         assertThat(fencing.whyNot()).isNull();
+    }
+
+    @Test
+    void onlyALoneNodeThatAcceptsBatchesLooksRarely() {
+        SuccessorWatch alone = new SuccessorWatch(fencing, true, successor::get, askedNanos::get, _ -> {}, clocks);
+        assertThat(alone.rest().nanos()).isGreaterThan(watch.rest().nanos());
+
+        clocks.passSeconds(30);
+        alone.step();
+
+        assertThat(alone.rest()).isEqualTo(watch.rest());
     }
 
     @Test

@@ -78,7 +78,11 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
             "listen_addresses=127.0.0.1",
             "unix_socket_directories=",
             "max_connections=20",
-            "shared_buffers=32MB",
+            "shared_buffers=16MB",
+            // Each commit writes its own WAL, so these two processes have next to nothing to do.
+            "bgwriter_delay=10s",
+            "wal_writer_delay=10s",
+            "max_logical_replication_workers=0",
             "max_wal_size=256MB",
             "autovacuum_max_workers=1",
             "max_worker_processes=2",

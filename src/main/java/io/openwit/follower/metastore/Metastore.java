@@ -66,7 +66,8 @@ public final class Metastore implements Stepper {
     /// The longest time between two writes, and so until a restored snapshot is detected.
     private static final long CHECK_NANOS = 5 * SECOND_NANOS;
 
-    /// Without a backlog, each transaction takes the batches of this time.
+    /// Without a backlog, each transaction takes the batches of this time. Under steady traffic, they wait for the
+    /// transaction of the next sample.
     private static final Duration GATHER = Duration.ofMillis(500);
 
     private final MetadataTables tables;
@@ -159,7 +160,7 @@ public final class Metastore implements Stepper {
         nextCommitNanos = now;
         nextCareNanos = now;
         askedNanos = now;
-        pace = new Pace(GATHER, GATHER, now);
+        pace = new Pace(GATHER, Duration.ofNanos(SAMPLE_NANOS), now);
     }
 
     /// Why this process may not write to Postgres any more: another start of the node has replaced it. Empty if none
@@ -226,6 +227,11 @@ public final class Metastore implements Stepper {
             askedNanos = now;
         }
         firstAttempt.countDown();
+        return false;
+    }
+
+    @Override
+    public boolean polls() {
         return false;
     }
 

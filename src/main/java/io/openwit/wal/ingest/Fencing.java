@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /// Whether this process may still accept batches for its node. Another process may have replaced it, for example while
 /// it was paused. Thread-safe.
 ///
-/// The process confirms many times a second that it has not been replaced. If it has not done so for
+/// The process confirms about once a second or more that it has not been replaced. If it has not done so for
 /// [#MAX_SILENCE], it was paused, and accepts nothing until it has asked again. Before the first [#confirm], no pause
 /// is detected.
 public final class Fencing {

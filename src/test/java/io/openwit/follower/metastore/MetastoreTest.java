@@ -143,6 +143,21 @@ class MetastoreTest {
     }
 
     @Test
+    void steadyTrafficIsWrittenOnceASecond() throws Exception {
+        StringBuilder written = new StringBuilder();
+
+        for (int half = 0; half < 7; half++) {
+            wal.append(TestBatches.logs(ACME, "row " + half));
+            metastore.step();
+            written.append(follower.lagBytes() == 0 ? 'w' : '-');
+            metastore.awaitWork(1);
+            clocks.advanceMillis(500);
+        }
+
+        assertThat(written).hasToString("www-w-w");
+    }
+
+    @Test
     void everyBatchGetsARowAndThePositionFollows() throws Exception {
         BatchId first = wal.append(TestBatches.logs(ACME, "a", "b"));
         BatchId second = wal.append(TestBatches.logs(ACME, "b", "c", "d"));
