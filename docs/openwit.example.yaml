@@ -183,7 +183,7 @@ processing:
       url: ""
       # how long the copy keeps a batch after storage and all outputs have answered it
       keep_seconds: 600
-    # bytes of one file of the WAL; a multiple of 4096
+    # bytes of one file of a busy WAL; a multiple of 4096
     segment_bytes: 128MiB
     # largest size of the WAL; requests are throttled when it is full; by default half of the volume
     max_bytes: ""

@@ -32,6 +32,7 @@ final class Keeper implements Stepper {
     private final Clocks clocks;
     private final Telemetry telemetry;
     private final Job checks;
+    private final SegmentDemand demand;
 
     /// After a failure the keeper does no jobs before this time.
     private long pausedUntilNanos;
@@ -50,6 +51,7 @@ final class Keeper implements Stepper {
             confirmClock();
         });
         pausedUntilNanos = clocks.monotonicNanos();
+        demand = new SegmentDemand(segments, room, spares.count() > 0 && !spares.isSmall(), pausedUntilNanos);
     }
 
     @Override
@@ -60,8 +62,9 @@ final class Keeper implements Stepper {
             return false;
         }
         try {
+            boolean isLight = demand.isLight(now);
             // Recycle first: it makes room, and a recycled file need not be written again.
-            boolean worked = recycle() || dropHeads() || writeHeads() || spares.prepare();
+            boolean worked = recycle() || dropHeads() || writeHeads() || spares.resize(isLight) || spares.prepare();
             telemetry.alarms().clear(Alarm.WAL_KEEPER_FAILING);
             return worked;
         } catch (WalFullException _) {

@@ -55,8 +55,7 @@ public final class Room {
 
     /// Bytes that groups can still take: in the open segment, in spares, and in segments that may be made.
     public long freeBytes() {
-        WalConfig config = segments.config();
-        return openBytes + spares.count() * config.segmentBytes() + bytesForNewFiles();
+        return openBytes + spares.count() * spares.spareBytes() + bytesForNewFiles();
     }
 
     /// The size that the WAL can reach: `processing.wal.max_bytes`, or less if its volume has no room for that.
@@ -75,7 +74,7 @@ public final class Room {
         WalConfig config = segments.config();
         long segment = config.segmentBytes();
         // Room for less than a whole segment is of no use.
-        long free = openBytes + (spares.count() + bytesForNewFiles() / segment) * segment;
+        long free = openBytes + spares.count() * spares.spareBytes() + bytesForNewFiles() / segment * segment;
         free += whyNone(0) == null ? yieldedBytes() : 0;
         // Without a backlog the WAL can still be full, if its segments cannot be recycled.
         double ofWal = 1 - (double) free / Math.max(backlogBytes + free, segment);
@@ -83,8 +82,13 @@ public final class Room {
         return Math.clamp(Math.max(ofWal, ofVolume), 0, 1);
     }
 
+    /// Whether several more segments can be made.
+    boolean isAmple() {
+        return bytesForNewFiles() >= AMPLE_SEGMENTS * segments.config().segmentBytes();
+    }
+
     private boolean canHaveSegment() {
-        return spares.count() > 0 || spares.mayMakeOne();
+        return spares.count() > 0 || spares.hasRoomFor(segments.config().segmentBytes());
     }
 
     /// The position that followers must pass to make room: the end of the oldest segment with rows.
@@ -110,7 +114,7 @@ public final class Room {
         long freed = 0;
         for (Segment segment : segments.oldestFirst()) {
             if (segment.closed() && segment.hasRows()) {
-                if (sparesToKeep > 0 && segment.roomBytes() == segments.config().segmentBytes()) {
+                if (sparesToKeep > 0 && segment.roomBytes() == spares.spareBytes()) {
                     sparesToKeep--;
                 } else {
                     freed += segment.roomBytes();

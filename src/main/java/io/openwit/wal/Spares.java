@@ -16,13 +16,15 @@ import org.jspecify.annotations.Nullable;
 /// Spare files that will become segments. They are recycled segments, or new files filled with zeros and forced, so
 /// that an append never grows a file. Also counts the bytes that segments and spares take.
 ///
+/// All spares have one size: that of `processing.wal.segment_bytes`, or [#SMALL_BYTES] while the load is light.
+///
 /// Thread-safe. While the keeper makes a spare, a writer that needs one waits for it.
 final class Spares {
     /// Spares to keep. If there are as many, a recycled segment is deleted.
     static final int MAX_SPARES = 2;
 
-    /// Size of the first segment of a start.
-    private static final long FIRST_BYTES = 8 << 20;
+    /// Size of the first segment of a start, and of all segments under light load.
+    static final long SMALL_BYTES = 8 << 20;
 
     private static final String PREFIX = "spare-";
     private static final Pattern FILE = Pattern.compile("spare-(\\d{6,18})\\.wal");
@@ -33,6 +35,8 @@ final class Spares {
     private final Telemetry telemetry;
     private final AtomicLong usedBytes = new AtomicLong();
     private final Queue<Spare> ready = new LinkedBlockingQueue<>();
+
+    private volatile long spareBytes;
 
     /// New files since the last segment was recycled.
     private int madeInRow;
@@ -50,15 +54,20 @@ final class Spares {
         this.disk = disk;
         this.config = config;
         this.telemetry = telemetry;
+        spareBytes = config.segmentBytes();
         disk.delete(config.directory().resolve(UNFINISHED));
         for (String name : disk.list(config.directory())) {
             Matcher file = FILE.matcher(name);
             if (file.matches()) {
                 Path path = config.directory().resolve(name);
-                if (ready.size() < MAX_SPARES && disk.size(path) == config.segmentBytes()) {
+                long bytes = disk.size(path);
+                if (ready.isEmpty() && bytes == SMALL_BYTES) {
+                    spareBytes = Math.min(spareBytes, bytes);
+                }
+                if (ready.size() < MAX_SPARES && bytes == spareBytes) {
                     nextNumber = Math.max(nextNumber, Long.parseLong(file.group(1)) + 1);
-                    ready.add(new Spare(path, true, config.segmentBytes()));
-                    usedBytes.addAndGet(config.segmentBytes());
+                    ready.add(new Spare(path, true, bytes));
+                    usedBytes.addAndGet(bytes);
                 } else {
                     disk.delete(path);
                 }
@@ -82,20 +91,53 @@ final class Spares {
         return ready.size();
     }
 
-    /// Whether one more file fits into `processing.wal.max_bytes` and leaves the reserve on the volume free.
-    boolean mayMakeOne() {
-        return usedBytes.get() + config.segmentBytes() <= config.maxBytes()
-                && disk.usableBytes(config.directory()) - config.segmentBytes() >= config.reserveBytes();
+    /// The size of each spare.
+    long spareBytes() {
+        return spareBytes;
+    }
+
+    boolean isSmall() {
+        return spareBytes < config.segmentBytes();
+    }
+
+    /// Whether new files of this size fit into `processing.wal.max_bytes` and leave the reserve on the volume free.
+    boolean hasRoomFor(long bytes) {
+        return usedBytes.get() + bytes <= config.maxBytes()
+                && disk.usableBytes(config.directory()) - bytes >= config.reserveBytes();
+    }
+
+    /// Changes the size of the spares. Small ones stay in use until a large one exists, so that a full volume does not
+    /// stop the recycling.
+    ///
+    /// @return whether the size has changed
+    synchronized boolean resize(boolean small) throws IOException {
+        long bytes = small ? Math.min(SMALL_BYTES, config.segmentBytes()) : config.segmentBytes();
+        if (bytes == spareBytes || !hasRoomFor(bytes)) {
+            return false;
+        }
+        List<Spare> replaced = List.copyOf(ready);
+        madeInRow = 0;
+        ready.add(make(bytes));
+        try {
+            for (Spare spare : replaced) {
+                delete(spare);
+            }
+        } finally {
+            // A spare of the other size must not be taken. If its file is left, the next start finds it.
+            ready.removeAll(replaced);
+            spareBytes = bytes;
+        }
+        return true;
     }
 
     /// Makes a spare if there is none and there is room for one.
     ///
     /// @return whether it made one
     synchronized boolean prepare() throws IOException {
-        if (!ready.isEmpty() || !mayMakeOne()) {
+        if (!ready.isEmpty() || !hasRoomFor(spareBytes)) {
             return false;
         }
-        ready.add(make(config.segmentBytes()));
+        ready.add(make(spareBytes));
         return true;
     }
 
@@ -124,7 +166,7 @@ final class Spares {
     /// file, and while nothing is recycled, every start takes such a file of the WAL's room.
     synchronized Spare takeAnyway(long bytes) throws IOException {
         try {
-            return make(Math.max(bytes, Math.min(FIRST_BYTES, config.segmentBytes())));
+            return make(Math.max(bytes, Math.min(SMALL_BYTES, config.segmentBytes())));
         } catch (WalFullException e) {
             Spare spare = takeReady(bytes);
             if (spare == null) {
@@ -136,7 +178,7 @@ final class Spares {
 
     /// Takes a spare that still exists: an operator may have deleted some to free room on the volume.
     private @Nullable Spare takeReady(long bytes) {
-        Spare spare = bytes <= config.segmentBytes() ? ready.poll() : null;
+        Spare spare = bytes <= spareBytes ? ready.poll() : null;
         while (spare != null && !disk.exists(spare.path())) {
             usedBytes.addAndGet(-spare.bytes());
             spare = ready.poll();
@@ -150,7 +192,8 @@ final class Spares {
             // Writing zeros pays off when files are recycled. While nothing is recycled, because storage is away, it
             // would take half of the disk's throughput for nothing, so the blocks are only allocated.
             boolean isBacklog = madeInRow >= MAX_SPARES;
-            if (isBacklog) {
+            // A small segment can fill up faster than a large file is written, and the writer would then wait.
+            if (isBacklog || isSmall() && bytes > spareBytes) {
                 disk.allocateZeros(made, bytes);
             } else {
                 disk.createZeros(made, bytes);
@@ -181,7 +224,7 @@ final class Spares {
         madeInRow = 0;
         Path file = segment.path();
         long bytes = disk.exists(file) ? disk.size(file) : 0;
-        if (ready.size() < MAX_SPARES && bytes == config.segmentBytes() && segment.number() >= firstReusable) {
+        if (ready.size() < MAX_SPARES && bytes == spareBytes && segment.number() >= firstReusable) {
             Path path = newPath();
             disk.rename(file, path);
             // Force the new name before the header is overwritten. Otherwise a crash could bring back the old name with
@@ -200,12 +243,16 @@ final class Spares {
         firstReusable = Long.MAX_VALUE;
         for (Spare spare : List.copyOf(ready)) {
             if (spare.reused()) {
-                disk.delete(spare.path());
-                ready.remove(spare);
-                usedBytes.addAndGet(-spare.bytes());
+                delete(spare);
             }
         }
         disk.syncDirectory(config.directory());
+    }
+
+    private void delete(Spare spare) throws IOException {
+        disk.delete(spare.path());
+        ready.remove(spare);
+        usedBytes.addAndGet(-spare.bytes());
     }
 
     /// Lets this segment and later ones become spares.

@@ -116,6 +116,83 @@ class WalTest {
         }
     }
 
+    // --- the size of segments
+
+    private Follower openLarge() throws IOException {
+        open(new WalConfig(dir, NODE, 32 << 20, 1 << 30, 0, true, Duration.ofSeconds(300), 0));
+        return wal.follower("handoff", true);
+    }
+
+    /// Appends batches of 1 MiB, which the given followers pass.
+    private void load(int batches, long millisApart, Follower... followers) throws IOException {
+        for (int i = 0; i < batches; i++) {
+            keepHouse();
+            clocks.pass(millisApart * 1_000_000);
+            append(TestBatches.of("x".repeat(1 << 20)));
+            for (Follower follower : followers) {
+                follower.advance(all(follower).getLast().end());
+                follower.commit();
+            }
+        }
+        keepHouse();
+    }
+
+    private List<Long> mebibytesOfFiles() throws IOException {
+        return disk.list(dir).stream().filter(name -> name.endsWith(".wal"))
+                .map(name -> dir.resolve(name).toFile().length() >> 20).toList();
+    }
+
+    @Test
+    void segmentsAreLargeOnlyAroundHeavyLoad() throws IOException {
+        Follower follower = openLarge();
+
+        load(30, 1_000, follower);
+        assertThat(mebibytesOfFiles()).containsExactly(8L, 8L);
+        assertThat(telemetry.metrics().walBytesPrewritten.get()).isEqualTo(16 << 20);
+
+        load(16, 10, follower);
+        load(2, 60_000, follower);
+        assertThat(mebibytesOfFiles()).containsOnly(32L);
+
+        load(32, 60_000, follower);
+        assertThat(mebibytesOfFiles()).containsOnly(8L);
+    }
+
+    @Test
+    void segmentsAreLargeForABacklog() throws IOException {
+        Follower follower = openLarge();
+
+        load(24, 1_000);
+
+        assertThat(mebibytesOfFiles()).containsExactly(8L, 8L, 8L, 32L, 32L);
+        assertThat(all(follower)).hasSize(24);
+    }
+
+    @Test
+    void segmentsAreLargeForAGroupThatNeedsIt() throws IOException {
+        Follower follower = openLarge();
+        keepHouse();
+
+        append(TestBatches.of("x".repeat(9 << 20)));
+
+        assertThat(mebibytesOfFiles()).containsExactly(8L, 32L, 8L);
+        assertThat(all(follower)).hasSize(1);
+    }
+
+    @Test
+    void segmentsAreRecycledSmallIfTheVolumeLosesItsRoom() throws IOException {
+        Follower follower = openLarge();
+        keepHouse();
+        disk.usableBytes(1 << 20);
+
+        load(24, 10, follower);
+        wal.close();
+        load(24, 10, openLarge());
+
+        assertThat(mebibytesOfFiles()).containsOnly(8L);
+        assertThat(wal.room().freeBytes()).isLessThan(25 << 20);
+    }
+
     // --- what is written is read
 
     @Test

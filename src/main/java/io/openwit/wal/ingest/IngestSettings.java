@@ -61,7 +61,7 @@ public final class IngestSettings {
             "how long the copy keeps a batch after storage and all outputs have answered it");
     public static final ConfigKey<Long> WAL_SEGMENT_BYTES = WAL.key(
             "processing.wal.segment_bytes", size(4 * MIB, GIB), 128 * MIB,
-            "bytes of one file of the WAL; a multiple of 4096");
+            "bytes of one file of a busy WAL; a multiple of 4096");
     public static final ConfigKey<Optional<Long>> WAL_MAX_BYTES = WAL.key(
             "processing.wal.max_bytes", optional(size(8 * MIB, 1024 * TIB)), Optional.empty(),
             "largest size of the WAL; requests are throttled when it is full; by default half of the volume");
