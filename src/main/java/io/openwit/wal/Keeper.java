@@ -79,11 +79,16 @@ final class Keeper implements Stepper {
     }
 
     @Override
+    public boolean polls() {
+        return false;
+    }
+
+    @Override
     public void awaitWork(long maxNanos) {
         if (clocks.monotonicNanos() - pausedUntilNanos < 0) {
             telemetry.loopTimes().enter(State.BLOCKED);
         }
-        segments.keeperWakeup.await(Math.min(maxNanos, SECOND_NANOS));
+        segments.keeperWakeup.await(Math.min(maxNanos, checks.rest().nanos()));
     }
 
     // --- once a second

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 /// What is known about one segment while the WAL is open. Thread-safe, except for the draft.
 final class Segment {
     private final Path directory;
+    private final Path path;
     private final SegmentHeader header;
     private volatile long end;
     private volatile boolean closed;
@@ -28,6 +29,7 @@ final class Segment {
         this.closed = closed;
         this.hasRows = hasRows;
         this.hasHeads = hasHeads;
+        path = directory.resolve(fileName(header.number()));
         summary = header.summary();
     }
 
@@ -52,7 +54,7 @@ final class Segment {
     }
 
     Path path() {
-        return directory.resolve(fileName(number()));
+        return path;
     }
 
     Path headsPath() {

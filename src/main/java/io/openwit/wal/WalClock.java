@@ -100,7 +100,7 @@ public final class WalClock {
         if (believed) {
             trust(); // last, so that a thread that reads `suspect` first and then the time gets the corrected time
         }
-        lastAge = Math.max(lastAge, ageAtOpening + (monotonic - openedNanos));
+        lastAge = ageAt(monotonic);
         return new Stamp(lastArrival, lastAge);
     }
 
@@ -136,6 +136,11 @@ public final class WalClock {
     /// Thread-safe.
     long nowNanos() {
         return clocks.monotonicNanos() + arrivalAhead;
+    }
+
+    /// The age that a stamp would have at this time of the monotonic clock.
+    public long ageAt(long monotonicNanos) {
+        return Math.max(lastAge, ageAtOpening + (monotonicNanos - openedNanos));
     }
 
     /// The age of the WAL when the last stamp was given. Thread-safe.

@@ -293,6 +293,11 @@ public final class Archive implements Stepper, AutoCloseable {
     }
 
     @Override
+    public boolean polls() {
+        return false;
+    }
+
+    @Override
     public void awaitWork(long maxNanos) {
         long now = clocks.monotonicNanos();
         long wait = maxNanos;

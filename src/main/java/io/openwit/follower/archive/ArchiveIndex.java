@@ -3,8 +3,8 @@ package io.openwit.follower.archive;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.job.Job;
+import io.openwit.base.model.Chore;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.postgres.MetastoreConfigException;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /// again.
 ///
 /// Owned by the thread that steps it.
-public final class ArchiveIndex implements Stepper {
+public final class ArchiveIndex implements Chore {
     private static final Duration LOOK = Duration.ofSeconds(5);
 
     private final Path dir;
@@ -96,13 +96,8 @@ public final class ArchiveIndex implements Stepper {
     }
 
     @Override
-    public boolean polls() {
-        return false;
-    }
-
-    @Override
-    public void awaitWork(long maxNanos) {
-        job.awaitWork(maxNanos);
+    public Rest rest() {
+        return job.rest();
     }
 
     /// The alarm ends only when all days are up to date.

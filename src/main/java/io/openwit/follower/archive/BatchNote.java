@@ -31,7 +31,6 @@ record BatchNote(
     static final String KEY = "openwit.batch";
 
     private static final int FIELDS = 8;
-    private static final int PIECE_BYTES = 1 << 20;
 
     /// The encoded note.
     ///
@@ -98,12 +97,15 @@ record BatchNote(
         /// Checks the batch's messages without holding them in memory.
         ///
         /// @param offset where this note begins in the stream
+        /// @param piece the memory through which they are read
         /// @throws MalformedBatchException the data differs from what was written
-        void check(ArchivedStream stream, long offset) throws IOException, MalformedBatchException {
+        void check(ArchivedStream stream, long offset, ByteBuffer piece) throws IOException, MalformedBatchException {
             CRC32C crc = new CRC32C();
             crc.update(note.text().getBytes(US_ASCII));
-            for (long at = 0; at < note.bytes; at += PIECE_BYTES) {
-                crc.update(stream.bytes(offset + noteBytes + at, (int) Math.min(PIECE_BYTES, note.bytes - at)));
+            for (long at = 0; at < note.bytes; at += piece.capacity()) {
+                piece.clear().limit((int) Math.min(piece.capacity(), note.bytes - at));
+                stream.file().read(piece, offset + noteBytes + at);
+                crc.update(piece.flip());
             }
             compare((int) crc.getValue());
         }

@@ -9,7 +9,7 @@ import java.util.function.ObjLongConsumer;
 
 /// Reads a day's catalogue up to its last valid entry, in pieces.
 final class CatalogueReader {
-    private static final int PIECE_BYTES = 1 << 20;
+    private static final int PIECE_BYTES = 128 << 10;
 
     private CatalogueReader() {}
 
@@ -37,7 +37,7 @@ final class CatalogueReader {
             at = magic.length;
         }
         long end = Math.min(limit, file.size());
-        ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
+        ByteBuffer piece = ByteBuffer.allocate(Math.clamp(end - at, 0, PIECE_BYTES));
         while (at < end) {
             piece.clear().limit((int) Math.min(PIECE_BYTES, end - at));
             file.read(piece, at);

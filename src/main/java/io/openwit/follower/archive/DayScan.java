@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by one thread. Use an object for one scan only.
 final class DayScan {
+    private final ByteBuffer piece = ByteBuffer.allocate(64 << 10);
     private final Disk disk;
     private final Path dir;
     private final Predicate<Key> wanted;
@@ -158,7 +159,7 @@ final class DayScan {
             }
             int length = found.noteBytes() + note.bytes();
             try {
-                found.check(stream, at);
+                found.check(stream, at, piece);
             } catch (MalformedBatchException e) {
                 ArchiveDamage damage = new ArchiveDamage(path, at, note.rows(), String.valueOf(e.getMessage()));
                 if (!marked && at + length == end) {

@@ -17,6 +17,7 @@ final class StreamCheck {
     /// A piece ends with the batch that reaches this size.
     private static final int PIECE_BYTES = 1 << 20;
 
+    private final ByteBuffer piece = ByteBuffer.allocate(64 << 10);
     private final Disk disk;
     private final Path path;
     private final Signal signal;
@@ -76,7 +77,7 @@ final class StreamCheck {
             throw new MalformedBatchException("batch " + found.note().id() + " cannot have " + bytes + " bytes");
         }
         // The length is not trusted before the checksum is, so the batch is not read as a whole.
-        found.check(stream, at);
+        found.check(stream, at, piece);
         expect(stream, found.message(signal), "the note of batch " + found.note().id());
         at += found.note().bytes();
     }

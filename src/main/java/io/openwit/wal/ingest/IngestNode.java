@@ -3,6 +3,7 @@ package io.openwit.wal.ingest;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.Chore;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.NodeId;
@@ -347,16 +348,24 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
         return writeLoop;
     }
 
-    /// For the thread `wal-watch`. It uses no disk, so that it can throttle waiting batches while a disk blocks the
+    /// For the loop `wal-watch`. It opens no file, so that it can throttle waiting batches while a disk blocks the
     /// writer.
     public Stepper queueWatch() {
-        return () -> {
-            if (queue.expire()) {
-                throttles.writerIsSlow();
+        return new Chore() {
+            @Override
+            public boolean step() {
+                if (queue.expire()) {
+                    throttles.writerIsSlow();
+                }
+                copy.expire();
+                throttles.look();
+                return false;
             }
-            copy.expire();
-            throttles.look();
-            return false;
+
+            @Override
+            public Rest rest() {
+                return isCopied ? Rest.POLL : new Rest(Duration.ofSeconds(1).toNanos());
+            }
         };
     }
 

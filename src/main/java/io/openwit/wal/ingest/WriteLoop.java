@@ -127,6 +127,8 @@ final class WriteLoop implements Stepper {
             answerQuestions();
             queue.take(group, wal.erased());
             if (group.isEmpty()) {
+                // This takes no stamp, because a stamp can end the suspicion of the clock without any evidence.
+                judge.moveTo(wal.clock().ageAt(clocks.monotonicNanos()));
                 judge.report();
                 return markEndIfIdle();
             }
@@ -137,6 +139,11 @@ final class WriteLoop implements Stepper {
             poison(e);
             return false;
         }
+    }
+
+    @Override
+    public boolean polls() {
+        return !wal.hasEndMark() || lackingBytes > 0;
     }
 
     @Override

@@ -509,6 +509,19 @@ class IngestNodeTest {
     }
 
     @Test
+    void anIdleWriterExpiresFingerprintsAndStopsPolling() throws IOException {
+        open();
+        consume(TestBatches.parts(List.of(new Part(true, false, "row"))));
+        assertThat(node.writeLoop().polls()).as("the end mark is due").isTrue();
+
+        clocks.passSeconds(400);
+        node.writeLoop().step();
+
+        assertThat(telemetry.metrics().dedupEntries.labelValues("rows").get()).isZero();
+        assertThat(node.writeLoop().polls()).isFalse();
+    }
+
+    @Test
     void dedupCanBeSwitchedOffForATenant() throws IOException {
         dedupOfTenant = Map.of(TestBatches.TENANT, false);
         open();
