@@ -23,6 +23,14 @@ import java.util.logging.Logger;
 final class Keeper implements Stepper {
     private static final Logger LOG = Logger.getLogger(Keeper.class.getName());
     private static final long SECOND_NANOS = 1_000_000_000L;
+    private static final long HEAVY_BYTES_PER_SECOND = Spares.SMALL_BYTES / 2;
+    private static final long BACKLOG_BYTES = 2 * Spares.SMALL_BYTES;
+
+    /// Limits the small heads files, which pile up while Postgres is away.
+    private static final int MAX_SMALL_SEGMENTS = 1_024;
+
+    /// Segments stay large for this long, so that repeated bursts find their files.
+    private static final long LARGE_NANOS = 600 * SECOND_NANOS;
 
     private final WalConfig config;
     private final Disk disk;
@@ -32,7 +40,11 @@ final class Keeper implements Stepper {
     private final Clocks clocks;
     private final Telemetry telemetry;
     private final Job checks;
-    private final SegmentDemand demand;
+    private long largeUntilNanos;
+
+    /// When the measured second began, and where the WAL ended then.
+    private long fromNanos;
+    private long fromPosition = Long.MAX_VALUE;
 
     /// After a failure the keeper does no jobs before this time.
     private long pausedUntilNanos;
@@ -51,7 +63,9 @@ final class Keeper implements Stepper {
             confirmClock();
         });
         pausedUntilNanos = clocks.monotonicNanos();
-        demand = new SegmentDemand(segments, room, spares.count() > 0 && !spares.isSmall(), pausedUntilNanos);
+        boolean wasLarge = spares.count() > 0 && !spares.isSmall();
+        largeUntilNanos = pausedUntilNanos + (wasLarge ? LARGE_NANOS : 0);
+        fromNanos = pausedUntilNanos - SECOND_NANOS;
     }
 
     @Override
@@ -62,7 +76,7 @@ final class Keeper implements Stepper {
             return false;
         }
         try {
-            boolean isLight = demand.isLight(now);
+            boolean isLight = isLight(now);
             // Recycle first: it makes room, and a recycled file need not be written again.
             boolean worked = recycle() || dropHeads() || writeHeads() || spares.resize(isLight) || spares.prepare();
             telemetry.alarms().clear(Alarm.WAL_KEEPER_FAILING);
@@ -89,6 +103,21 @@ final class Keeper implements Stepper {
             telemetry.loopTimes().enter(State.BLOCKED);
         }
         segments.keeperWakeup.await(Math.min(maxNanos, checks.rest().nanos()));
+    }
+
+    /// Whether small segments are enough. They are not under heavy load, with a backlog, or when room gets scarce: the
+    /// WAL then takes its large files while it can.
+    private boolean isLight(long nowNanos) {
+        long position = segments.durable();
+        if (position - fromPosition >= HEAVY_BYTES_PER_SECOND || room.neededBytes() > BACKLOG_BYTES
+                || segments.oldestFirst().size() > MAX_SMALL_SEGMENTS || !room.isAmple()) {
+            largeUntilNanos = nowNanos + LARGE_NANOS;
+        }
+        if (nowNanos - fromNanos >= SECOND_NANOS) {
+            fromNanos = nowNanos;
+            fromPosition = position;
+        }
+        return nowNanos - largeUntilNanos >= 0;
     }
 
     // --- once a second
