@@ -17,7 +17,6 @@ final class StreamCheck {
     /// A piece ends with the batch that reaches this size.
     private static final int PIECE_BYTES = 1 << 20;
 
-    private final ByteBuffer piece = ByteBuffer.allocate(64 << 10);
     private final Disk disk;
     private final Path path;
     private final Signal signal;
@@ -57,8 +56,9 @@ final class StreamCheck {
             if (at == 0) {
                 expect(stream, Schemas.schemaMessage(signal), "the schema");
             }
+            ByteBuffer buffer = ByteBuffer.allocate(64 << 10);
             while (at < end) {
-                checkBatch(stream);
+                checkBatch(stream, buffer);
             }
             isDone = at >= lastMarkAt;
             if (isDone && at < length) {
@@ -70,14 +70,14 @@ final class StreamCheck {
         }
     }
 
-    private void checkBatch(ArchivedStream stream) throws IOException, MalformedBatchException {
+    private void checkBatch(ArchivedStream stream, ByteBuffer buffer) throws IOException, MalformedBatchException {
         BatchNote.Found found = BatchNote.at(stream.bytes(at, NoteMessage.MAX_BYTES));
         long bytes = (long) found.noteBytes() + found.note().bytes();
         if (bytes > Math.min(length - at, ArchivedStream.MAX_BATCH_BYTES)) {
             throw new MalformedBatchException("batch " + found.note().id() + " cannot have " + bytes + " bytes");
         }
         // The length is not trusted before the checksum is, so the batch is not read as a whole.
-        found.check(stream, at, piece);
+        found.check(stream, at, buffer);
         expect(stream, found.message(signal), "the note of batch " + found.note().id());
         at += found.note().bytes();
     }
