@@ -18,21 +18,35 @@ public final class Pace {
     private final long longestNanos;
     private long intervalNanos;
     private long nextRoundNanos;
+    private long roundBytes;
     private boolean hasRested;
 
     /// @param nowNanos the monotonic clock
     public Pace(Duration shortest, Duration longest, long nowNanos) {
         shortestNanos = shortest.toNanos();
         longestNanos = longest.toNanos();
+        intervalNanos = shortestNanos;
         nextRoundNanos = nowNanos;
     }
 
-    /// Notes a round that has found batches.
+    /// Notes a step that has found batches. All steps between two rests are one round.
     public void worked(long nowNanos, long bytes) {
-        boolean trickles = bytes < LARGE_ROUND_BYTES && nowNanos - nextRoundNanos < longestNanos;
-        intervalNanos = trickles ? Math.clamp(2 * intervalNanos, shortestNanos, longestNanos) : shortestNanos;
+        boolean wasQuiet = nowNanos - nextRoundNanos >= longestNanos;
+        if (hasRested || wasQuiet) {
+            intervalNanos = Math.min(2 * intervalNanos, longestNanos);
+            roundBytes = 0;
+        }
+        roundBytes += bytes;
+        if (wasQuiet || roundBytes >= LARGE_ROUND_BYTES) {
+            intervalNanos = shortestNanos;
+        }
         nextRoundNanos = nowNanos + intervalNanos;
         hasRested = false;
+    }
+
+    /// The time for which batches gather at present.
+    public long intervalNanos() {
+        return intervalNanos;
     }
 
     /// Whether a [#rest] has ended before the next round is due. A follower whose rounds are further apart than its

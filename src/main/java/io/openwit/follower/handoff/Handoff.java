@@ -47,7 +47,7 @@ public final class Handoff implements Stepper, AutoCloseable {
     /// The longest time for which light traffic gathers. Source: the Collector's default `flush_timeout`.
     private static final Duration LONGEST_GATHER = Duration.ofMillis(200);
 
-    /// A caught-up handoff counts as blocked when a batch of this age has no answer.
+    /// A caught-up handoff counts as blocked when a batch has no answer this long after it has gathered.
     private static final long BLOCKED_NANOS = 100_000_000L;
 
     private final Backlog<?> backlog;
@@ -145,7 +145,7 @@ public final class Handoff implements Stepper, AutoCloseable {
         try {
             worked |= serveRequests();
             long readBefore = reader.readTo().bytes();
-            if (mayRead && !(isCaughtUp() && pace.isResting(now)) && wire.send(now)) {
+            if (mayRead && !isGathering(now) && wire.send(now)) {
                 worked = true;
                 pace.worked(now, reader.readTo().bytes() - readBefore);
             }
@@ -216,6 +216,11 @@ public final class Handoff implements Stepper, AutoCloseable {
         return reader.caughtUp() && !wire.isBusy() && requests.isEmpty();
     }
 
+    /// Whether new batches wait for the next round. A retry that is due does not wait for it.
+    private boolean isGathering(long now) {
+        return pace.isResting(now) && isCaughtUp() && wire.nanosUntilDue(now) > 0;
+    }
+
     /// Ends the delivery of the batches whose tenant was erased after they had entered the window.
     private void dropErased() {
         Erased erased = follower.erased();
@@ -234,9 +239,10 @@ public final class Handoff implements Stepper, AutoCloseable {
 
     /// Whether a wait is one for the recipient or for a retry, and not for new batches.
     private boolean isBlocked(long now) {
+        long usualNanos = pace.intervalNanos() + BLOCKED_NANOS;
         return !isCaughtUp()
                 || now - readRetryAtNanos < 0
-                || (!window.isEmpty() && follower.nowNanos() - window.oldest().arrivalNanos > BLOCKED_NANOS);
+                || (!window.isEmpty() && follower.nowNanos() - window.oldest().arrivalNanos > usualNanos);
     }
 
     private boolean serveRequests() throws IOException {

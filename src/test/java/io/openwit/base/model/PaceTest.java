@@ -28,6 +28,15 @@ class PaceTest {
         assertThat(millisOfRestAfter(1)).isEqualTo(20);
     }
 
+    @Test
+    void aLargeRoundMayConsistOfSmallSteps() {
+        for (int step = 0; step < 8; step++) {
+            pace.worked(now, Pace.LARGE_ROUND_BYTES / 8);
+        }
+
+        assertThat(millisOfRestAfter(0)).isEqualTo(20);
+    }
+
     private long millisOfRestAfter(long bytes) {
         long began = now;
         pace.worked(now, bytes);

@@ -248,7 +248,7 @@ final class OtlpSender implements AutoCloseable {
 
     /// A backend that hangs stands still long before the first timeout.
     private void noteOverdue(long now) {
-        Duration overdue = endpoint.timeout().dividedBy(OVERDUE_SHARE);
+        Duration overdue = Duration.ofNanos(endpoint.timeout().toNanos() / OVERDUE_SHARE);
         for (Request request : inFlight) {
             if (now - request.sentAtNanos > overdue.toNanos() && !troubles.containsKey(request.queue.key)) {
                 noteTrouble(request, "no answer within " + overdue.toMillis() + " ms so far; check the backend");
@@ -387,7 +387,12 @@ final class OtlpSender implements AutoCloseable {
 
     /// Whether rows wait that can leave as soon as there is room.
     boolean isBusy() {
-        return active.values().stream().anyMatch(queue -> !queue.isFailing() && queue.oldest() != null);
+        for (RowQueue queue : active.values()) {
+            if (!queue.isFailing() && queue.oldest() != null) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /// The queues that stand still, the latest failure last.

@@ -85,6 +85,42 @@ class OtlpWireTest {
     }
 
     @Test
+    void lightTrafficLeavesInOneRequestForEachRound() throws IOException {
+        output.start();
+        trickle("early", 25);
+        int before = output.requests;
+
+        trickle("late", 30);
+
+        assertThat(output.requests - before).isEqualTo(3);
+    }
+
+    @Test
+    void aRestDoesNotDelayARetry() throws IOException {
+        output.start();
+        trickle("r", 25);
+        output.append("last");
+        output.pass(200);
+        output.handoff.awaitWork(0);
+        output.reply(output.open.getFirst(), UNAVAILABLE);
+        output.pass(0);
+
+        output.pass(150);
+
+        assertThat(output.open).hasSize(1);
+    }
+
+    /// Appends a batch every 20 ms, and lets the output rest as its thread does.
+    private void trickle(String prefix, int batches) throws IOException {
+        for (int i = 0; i < batches; i++) {
+            output.append(prefix + i);
+            output.pass(20);
+            List.copyOf(output.open).forEach(call -> output.reply(call, TAKEN));
+            output.handoff.awaitWork(0);
+        }
+    }
+
+    @Test
     void noRequestExceedsItsLimitAndTheirSumIsBounded() throws IOException {
         output.maxRequestBytes = 1_000;
         output.maxInFlightBytes = 2_500;
