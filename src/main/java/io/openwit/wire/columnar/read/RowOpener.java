@@ -141,6 +141,9 @@ public final class RowOpener {
         OpenedColumn dictionary = texts(field, size, NO_BYTES, ends, readDictionary(from, field, TEXTS));
         byte[] indices = atLeast((long) count * Integer.BYTES, read(from, field, CONTENT), field);
         OpenedColumn column = OpenedColumn.indices(field.getName(), count, validity, indices, dictionary);
+        if (areBelow(size, indices, count)) {
+            return column;
+        }
         for (int at = 0; at < count; at++) {
             int index = LittleEndian.getInt(indices, at * Integer.BYTES);
             if (Integer.compareUnsigned(index, size) >= 0) {
@@ -148,6 +151,16 @@ public final class RowOpener {
             }
         }
         return column;
+    }
+
+    /// The loop has no branch, so that the compiler can use vector instructions.
+    private static boolean areBelow(int size, byte[] indices, int count) {
+        int signs = 0;
+        for (int at = 0; at < count; at++) {
+            int index = LittleEndian.getInt(indices, at * Integer.BYTES);
+            signs |= index | size - 1 - index;
+        }
+        return signs >= 0;
     }
 
     private OpenedColumn nested(SealedColumns from, Field field, Kind kind, int count, byte[] validity) {

@@ -20,8 +20,8 @@ public final class ByteSink {
 
     private static final int FIRST_BYTES = 1 << 12;
 
-    /// Up to this many bytes are copied word by word.
-    private static final int SHORT_BYTES = 48;
+    /// Up to this many bytes are copied as four words.
+    private static final int SHORT_BYTES = 32;
 
     private static final byte[] NOTHING = new byte[SLACK_BYTES];
 
@@ -110,16 +110,32 @@ public final class ByteSink {
 
     public void put(byte[] from, int offset, int count) throws MalformedRequestException {
         ensure(count);
-        if (count <= SHORT_BYTES && offset <= from.length - (count + 7 & -8)) {
-            // Copies word by word; the last word may end in the slack. Most texts are short, and a call to arraycopy
-            // would cost more.
-            for (int i = 0; i < count; i += 8) {
-                LittleEndian.putLong(bytes, length + i, LittleEndian.getLong(from, offset + i));
-            }
-        } else {
-            System.arraycopy(from, offset, bytes, length, count);
-        }
+        copy(from, offset, bytes, length, count);
         length += count;
+    }
+
+    /// Writes four bytes, such as tags and lengths, and then a [Slice] of `from`.
+    public void putWithHead(int head, byte[] from, long content) throws MalformedRequestException {
+        int count = Slice.length(content);
+        ensure(Integer.BYTES + count);
+        int at = length;
+        byte[] to = bytes;
+        length = at + Integer.BYTES + count;
+        LittleEndian.putInt(to, at, head);
+        copy(from, Slice.at(content), to, at + Integer.BYTES, count);
+    }
+
+    /// May overwrite the bytes after the copy. Most texts are short, and a loop or a call to arraycopy would branch on
+    /// lengths that the processor cannot predict.
+    private static void copy(byte[] from, int offset, byte[] to, int at, int count) {
+        if (count <= SHORT_BYTES && offset <= from.length - SHORT_BYTES && at <= to.length - SHORT_BYTES) {
+            LittleEndian.putLong(to, at, LittleEndian.getLong(from, offset));
+            LittleEndian.putLong(to, at + 8, LittleEndian.getLong(from, offset + 8));
+            LittleEndian.putLong(to, at + 16, LittleEndian.getLong(from, offset + 16));
+            LittleEndian.putLong(to, at + 24, LittleEndian.getLong(from, offset + 24));
+        } else {
+            System.arraycopy(from, offset, to, at, count);
+        }
     }
 
     /// @param tag at most 14 bits
@@ -213,6 +229,24 @@ public final class ByteSink {
         length = start - 1;
         putVarint(size);
         length += size;
+    }
+
+    /// Like [#openShort(int)], for content that usually has 128 bytes to 16 KiB. [#closeMedium] moves other content.
+    public int openMedium(int tag) throws MalformedRequestException {
+        openShort(tag);
+        return openShort();
+    }
+
+    public void closeMedium(int start) throws MalformedRequestException {
+        int size = length - start;
+        if (size >= 1 << 7 && size < 1 << 14) {
+            bytes[start - 2] = (byte) (size | 0x80);
+            bytes[start - 1] = (byte) (size >>> 7);
+        } else {
+            System.arraycopy(bytes, start, bytes, start - 1, size);
+            length--;
+            closeShort(start - 1);
+        }
     }
 
     /// How many bytes [#closeShort] adds to content of this size.

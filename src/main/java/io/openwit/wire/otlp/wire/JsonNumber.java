@@ -2,6 +2,7 @@ package io.openwit.wire.otlp.wire;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.openwit.wire.columnar.bytes.LittleEndian;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.stream.DoubleStream;
@@ -18,6 +19,9 @@ public final class JsonNumber {
 
     /// Any number with so many digits fits in 64 unsigned bits. A time in nanoseconds has 19 digits.
     private static final int SAFE_DIGITS = 19;
+
+    /// The character `0` in each byte.
+    private static final long ZEROS = 0x3030303030303030L;
 
     /// A double represents any integer up to this one exactly.
     private static final long MAX_EXACT = 1L << 53;
@@ -158,6 +162,49 @@ public final class JsonNumber {
             throw new ArithmeticException("a number is too large for a double");
         }
         return value;
+    }
+
+    /// Parses digits, a point and digits, faster than [#end] and [#decimal].
+    ///
+    /// @return NaN if the text has another form, or needs [#decimal]
+    public static double plainDecimal(byte[] in, int from, int to) {
+        int point = digitsEnd(in, from, to);
+        if (point == to || in[point] != '.' || to - from > SAFE_DIGITS) {
+            return Double.NaN;
+        }
+        long whole = digits(in, from, point);
+        long fraction = digits(in, point + 1, to);
+        int places = to - point - 1;
+        return (whole | fraction) < 0 ? Double.NaN : quotient(whole * (long) POWERS_OF_TEN[places] + fraction, places);
+    }
+
+    /// Parses 1 to 18 digits, eight at a time.
+    ///
+    /// @return negative for any other text, and if the array has less than 8 bytes from `from` on
+    public static long digits(byte[] in, int from, int to) {
+        if (to <= from || to - from >= SAFE_DIGITS || from > in.length - Long.BYTES) {
+            return -1;
+        }
+        int padding = -(to - from) & 7;
+        long value = eightDigits((LittleEndian.getLong(in, from) ^ ZEROS) << padding * Byte.SIZE);
+        for (int at = from + Long.BYTES - padding; at < to && value >= 0; at += Long.BYTES) {
+            long next = eightDigits(LittleEndian.getLong(in, at) ^ ZEROS);
+            value = next < 0 ? next : value * 100_000_000 + next;
+        }
+        return value;
+    }
+
+    /// Joins neighbours to numbers of two, four and eight digits.
+    ///
+    /// @param digits one in each byte, the first in the lowest
+    /// @return negative if a byte is above 9
+    private static long eightDigits(long digits) {
+        if (((digits | digits + 0x0606060606060606L) & 0xF0F0F0F0F0F0F0F0L) != 0) {
+            return -1;
+        }
+        long twos = (digits * 10 + (digits >>> 8)) & 0x00FF00FF00FF00FFL;
+        long fours = (twos * 100 + (twos >>> 16)) & 0x0000FFFF0000FFFFL;
+        return (fours * 10_000 + (fours >>> 32)) & 0xFFFFFFFFL;
     }
 
     /// The double that is nearest to `mantissa` / 10^`places`; NaN in the rare case that 64 bits cannot decide it.

@@ -55,16 +55,31 @@ final class AttributesWriter {
             throws MalformedRequestException {
         OpenedColumn keys = map.keys();
         OpenedColumn texts = map.mapValues();
+        byte[] keyBytes = keys.bytes();
+        byte[] textBytes = texts.bytes();
         for (int i = 0; i < Slice.length(letters); i++) {
             int at = first + i;
             byte type = types[Slice.at(letters) + i];
-            if (type != 's'
-                    || texts.isNull(at)
-                    || !out.shortText(number, keys.bytes(), keys.slice(at), texts.bytes(), texts.slice(at))) {
+            if (texts.isNull(at) || !shortEntry(number, type, keyBytes, keys.slice(at), textBytes, texts.slice(at))) {
                 boolean repeated = type >= 'A' && type <= 'Z';
                 entry(number, map, at, repeated ? (byte) (type - 'A' + 'a') : type, repeated);
             }
         }
+    }
+
+    /// @return whether the entry was written, as in [FieldWriter#shortText]
+    private boolean shortEntry(int number, byte type, byte[] keys, long key, byte[] texts, long text)
+            throws MalformedRequestException {
+        if (type == 's') {
+            return out.shortText(number, keys, key, texts, text);
+        }
+        int from = Slice.at(text);
+        int length = Slice.length(text);
+        if (type == 'i') {
+            return out.shortNumber(number, keys, key, ValueWriter.INT, ValueWriter.whole(texts, from, length));
+        }
+        return type == 'd'
+                && out.shortNumber(number, keys, key, ValueWriter.DOUBLE, ValueWriter.doubleBits(texts, from, length));
     }
 
     /// Whether a row has an attribute with this key.

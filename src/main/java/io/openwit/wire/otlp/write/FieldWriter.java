@@ -44,6 +44,15 @@ final class FieldWriter {
         out.closeShort(start);
     }
 
+    /// Like [#openMessage], and faster for a message of the size of a log record or a span. [#closeRow] ends it.
+    int openRow(int number) throws MalformedRequestException {
+        return out.openMedium(number << 3 | BYTES);
+    }
+
+    void closeRow(int start) throws MalformedRequestException {
+        out.closeMedium(start);
+    }
+
     void bytes(int number, byte[] from, int offset, int length) throws MalformedRequestException {
         out.putField(number << 3 | BYTES, from, Slice.of(offset, length));
     }
@@ -71,11 +80,35 @@ final class FieldWriter {
         if (entryBytes > MAX_SHORT_BYTES) {
             return false;
         }
-        out.putFixed32(shortHead(number, (int) entryBytes) | shortHead(1, keyBytes) << Short.SIZE);
-        out.put(keys, Slice.at(key), keyBytes);
-        out.putFixed32(shortHead(2, SHORT_HEAD_BYTES + textBytes) | shortHead(1, textBytes) << Short.SIZE);
-        out.put(texts, Slice.at(text), textBytes);
+        out.putWithHead(shortHead(number, (int) entryBytes) | shortHead(1, keyBytes) << Short.SIZE, keys, key);
+        int valueBytes = SHORT_HEAD_BYTES + textBytes;
+        out.putWithHead(shortHead(2, valueBytes) | shortHead(1, textBytes) << Short.SIZE, texts, text);
         return true;
+    }
+
+    /// Like [#shortText], for an integer or the bits of a double.
+    ///
+    /// @param member the number of the field in the AnyValue
+    boolean shortNumber(int number, byte[] keys, long key, int member, long value) throws MalformedRequestException {
+        boolean isFixed = member == ValueWriter.DOUBLE;
+        int valueBytes = 1 + (isFixed ? Long.BYTES : varintBytes(value));
+        int entryBytes = 2 * SHORT_HEAD_BYTES + Slice.length(key) + valueBytes;
+        if (entryBytes > MAX_SHORT_BYTES) {
+            return false;
+        }
+        out.putWithHead(shortHead(number, entryBytes) | shortHead(1, Slice.length(key)) << Short.SIZE, keys, key);
+        out.put(2 << 3 | BYTES);
+        out.put(valueBytes);
+        if (isFixed) {
+            fixed64(member, value);
+        } else {
+            varint(member, value);
+        }
+        return true;
+    }
+
+    private static int varintBytes(long value) {
+        return 1 + (Long.SIZE - 1 - Long.numberOfLeadingZeros(value | 1)) / 7;
     }
 
     /// The tag and the length of a field, a byte each, in little-endian order.

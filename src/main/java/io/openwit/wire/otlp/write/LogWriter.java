@@ -30,7 +30,7 @@ final class LogWriter extends MessageWriter implements RowWriter {
 
     @Override
     public void write(int row) throws MalformedRequestException {
-        int record = out.openMessage(2);
+        int record = out.openRow(2);
         out.fixed64(1, time, row);
         out.varint(2, severity, row);
         out.text(3, severityText, row);
@@ -42,7 +42,7 @@ final class LogWriter extends MessageWriter implements RowWriter {
         out.text(10, spanId, row);
         out.fixed64(11, observedTime, row);
         out.text(12, eventName, row);
-        out.closeMessage(record);
+        out.closeRow(record);
     }
 
     /// Writes the body. A row without a text and without a type has no body. A row with a type but no text has an empty

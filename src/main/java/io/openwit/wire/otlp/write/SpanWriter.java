@@ -33,7 +33,7 @@ final class SpanWriter extends MessageWriter implements RowWriter {
 
     @Override
     public void write(int row) throws MalformedRequestException {
-        int span = out.openMessage(2);
+        int span = out.openRow(2);
         out.text(1, traceId, row);
         out.text(2, spanId, row);
         out.text(3, traceState, row);
@@ -50,7 +50,7 @@ final class SpanWriter extends MessageWriter implements RowWriter {
         out.varint(14, droppedLinks, row);
         status(row);
         out.fixed32(16, flags, row);
-        out.closeMessage(span);
+        out.closeRow(span);
     }
 
     private void events(int row) throws MalformedRequestException {

@@ -15,9 +15,6 @@ final class ValueWriter {
     /// Deepest nesting of values. No reader accepts more.
     private static final int MAX_DEPTH = 256;
 
-    /// Any number with so many digits fits in a `long`.
-    private static final int SAFE_DIGITS = 18;
-
     /// The numbers of the fields of an AnyValue.
     static final int STRING = 1;
     static final int BOOL = 2;
@@ -60,13 +57,9 @@ final class ValueWriter {
         };
     }
 
-    private static long whole(byte[] text, int from, int length) throws MalformedRequestException {
-        long value = 0;
-        int digits = 0;
-        while (digits < length && text[from + digits] >= '0' && text[from + digits] <= '9') {
-            value = value * 10 + text[from + digits++] - '0';
-        }
-        if (digits == length && length > 0 && length <= SAFE_DIGITS) {
+    static long whole(byte[] text, int from, int length) throws MalformedRequestException {
+        long value = JsonNumber.digits(text, from, from + length);
+        if (value >= 0) {
             return value;
         }
         try {
@@ -76,9 +69,13 @@ final class ValueWriter {
         }
     }
 
-    private static long doubleBits(byte[] text, int from, int length) throws MalformedRequestException {
+    static long doubleBits(byte[] text, int from, int length) throws MalformedRequestException {
+        int to = from + length;
+        double plain = JsonNumber.plainDecimal(text, from, to);
+        if (!Double.isNaN(plain)) {
+            return Double.doubleToRawLongBits(plain);
+        }
         try {
-            int to = from + length;
             // NaN and the infinities are no numbers of JSON.
             return Double.doubleToRawLongBits(JsonNumber.end(text, from, to) == to
                     ? JsonNumber.decimal(text, from, to)

@@ -29,6 +29,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -104,6 +105,25 @@ class RequestWriterTest {
                 assertThat(appendToOneRow(rows, wanted, upToRow.size() - 1)).as("seed %d", seed).isEqualTo(endBefore);
                 endBefore = row + 1;
             }
+        }
+    }
+
+    @Test
+    void lengthsHaveTheirShortestFormOnBothSidesOfEachLimit() throws Exception {
+        for (int size : IntStream.concat(IntStream.range(1, 140), IntStream.range(15_980, 16_100)).toArray()) {
+            String key = "k".repeat(Math.min(size, 140));
+            ResourceLogs.Builder logs = resourceLogs("a", 1).toBuilder();
+            LogRecord.Builder row = logs.getScopeLogsBuilder(0).getLogRecordsBuilder(0);
+            row.getBodyBuilder().setStringValue("b".repeat(size));
+            row.addAttributesBuilder().setKey(key + "d").getValueBuilder().setDoubleValue(size / 7.0);
+            row.addAttributesBuilder().setKey(key + "i").getValueBuilder().setIntValue(1L << size % Long.SIZE);
+            ExportLogsServiceRequest request = ExportLogsServiceRequest.newBuilder().addResourceLogs(logs).build();
+            SealedRows rows = open(Signal.LOGS, request);
+
+            writer.begin();
+            writer.append(rows, all(rows), NO_LIMIT);
+
+            assertThat(ByteString.copyFrom(writer.request())).as("size %d", size).isEqualTo(request.toByteString());
         }
     }
 

@@ -35,7 +35,26 @@ class JsonNumberTest {
         }
     }
 
+    @Test
+    void digitsOfEachLengthAreParsedAndAnyOtherByteIsNoticed() {
+        String all = "908172635445362718";
+        for (int length = 1; length <= all.length(); length++) {
+            for (int at = 0; at < length; at++) {
+                byte[] text = all.getBytes(US_ASCII);
+                for (int each = 0; each < 256; each++) {
+                    text[at] = (byte) each;
+                    boolean isDigit = each >= '0' && each <= '9';
+
+                    assertThat(JsonNumber.digits(text, 0, length))
+                            .isEqualTo(isDigit ? Long.parseLong(new String(text, 0, length, US_ASCII)) : -1);
+                }
+            }
+        }
+    }
+
     private static void assertParsesAsInTheJdk(String text) {
+        double plain = JsonNumber.plainDecimal((" " + text + "77777777").getBytes(US_ASCII), 1, 1 + text.length());
+        assertThat(plain).as(text).isIn(Double.NaN, Double.parseDouble(text));
         double parsed = JsonNumber.decimal((" " + text + "7").getBytes(US_ASCII), 1, 1 + text.length());
 
         assertThat(Double.doubleToRawLongBits(parsed)).as(text)
