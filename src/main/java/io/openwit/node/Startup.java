@@ -132,7 +132,6 @@ final class Startup {
         replacePredecessor(cluster, ingest);
         startControl(cluster);
         watchForSuccessor(cluster, ingest, kafka);
-        storage.ifPresent(StorageComponent::openSqlInBackground);
         return cluster;
     }
 

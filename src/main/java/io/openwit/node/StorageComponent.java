@@ -92,17 +92,6 @@ final class StorageComponent {
         storage.openSql();
     }
 
-    /// Loads the SQL engine while the node takes rows. Queries wait for it.
-    void openSqlInBackground() {
-        Thread.ofPlatform().name("storage-sql-start").daemon(true).start(() -> {
-            try {
-                openSql();
-            } catch (IOException e) {
-                LOG.severe("rows are stored, but queries fail, and each of them tries again: " + e.getMessage());
-            }
-        });
-    }
-
     /// The connection of this process's own handoff to the storage.
     StorageInside inside() {
         return new StorageInside(storage::connectInside, origin -> isOwnOrigin.test(origin));

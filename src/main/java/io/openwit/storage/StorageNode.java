@@ -59,6 +59,8 @@ import org.apache.arrow.util.AutoCloseables;
 /// The storage endpoint. It receives batches over Arrow Flight, acknowledges them when they are on its disk, and
 /// answers SQL queries. [io.openwit.storage.files.Layout] shows its files.
 public final class StorageNode implements AutoCloseable {
+    private static final Duration ROOM_CHECK = Duration.ofSeconds(5);
+
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
     private final Lander lander;
     private final SqlStore sql;
@@ -163,15 +165,15 @@ public final class StorageNode implements AutoCloseable {
         Loops.Group others = wiring.threads();
         inLake.ifPresent(its -> others.start("lake-announce", its.announcer));
         lakeCache().ifPresent(cache -> others.start("lake-cache", cache));
-        others.start("storage-watch", () -> {
+        others.start("storage-watch", Job.every(Doors.ACCESS_CHECK, store.clocks, () -> {
             // Only a new start can tell which data is safe.
             if (poisoned()) {
                 wiring.fatal().accept("storage's disk failed, so nothing is stored: see the log, repair the disk and"
                         + " start again");
             }
-            return false;
-        });
-        others.start("storage-access", Job.every(Doors.ACCESS_CHECK, store.clocks, this::checkAccess));
+            checkAccess();
+        }));
+        others.start("storage-sql", Job.every(ROOM_CHECK, store.clocks, sql::openEngineIfDiskFills));
         startInside(streams);
         return () -> {
             stop(Duration.ofSeconds(1));

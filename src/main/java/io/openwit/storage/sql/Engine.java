@@ -2,8 +2,11 @@ package io.openwit.storage.sql;
 
 import static java.util.Objects.requireNonNull;
 
+import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.disk.MemoryFile;
 import io.openwit.base.model.Signal;
+import io.openwit.base.natives.CodeDirectory;
 import io.openwit.base.natives.UnpackedLibraries;
 import io.openwit.base.postgres.Sql;
 import io.openwit.storage.config.StorageConfig;
@@ -22,6 +25,7 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
@@ -41,6 +45,12 @@ final class Engine implements AutoCloseable {
     /// brackets.
     private static final int MAX_EXPRESSION_DEPTH = 100;
 
+    // The free space that the unpacked library and a Parquet file without rows need.
+    private static final long LIBRARY_BYTES = 80L << 20;
+    private static final long SHAPE_BYTES = 1L << 20;
+
+    private static volatile boolean isLibraryLoaded;
+
     private final DuckDBConnection root;
 
     /// The names and types of each view's columns, without those that the view adds.
@@ -57,8 +67,7 @@ final class Engine implements AutoCloseable {
         Properties settings = settings(memory, config.get(StorageSettings.STORAGE_SQL_THREADS));
         settings.setProperty("temp_directory", temporary.resolve("spill").toString());
         settings.setProperty("max_temp_directory_size", (memory >> 18) + "MiB");
-        DuckDBConnection root = (DuckDBConnection) DriverManager.getConnection("jdbc:duckdb:", settings);
-        new UnpackedLibraries(Path.of(System.getProperty("java.io.tmpdir"))).removeLoaded(Path.of("/proc/self/maps"));
+        DuckDBConnection root = newDatabase(settings);
         try {
             Engine engine = new Engine(root);
             Sql.execute(root, "set global TimeZone = 'UTC'");
@@ -86,7 +95,7 @@ final class Engine implements AutoCloseable {
     static DuckDBConnection apart(long memoryBytes, String allowance, String path) throws SQLException {
         Properties settings = settings(memoryBytes, 1);
         settings.setProperty("temp_directory", "");
-        DuckDBConnection engine = (DuckDBConnection) DriverManager.getConnection("jdbc:duckdb:", settings);
+        DuckDBConnection engine = newDatabase(settings);
         try {
             Sql.execute(engine, "set " + allowance + " = [" + text(path) + "]");
             Sql.execute(engine, "set enable_external_access = false");
@@ -95,6 +104,24 @@ final class Engine implements AutoCloseable {
             engine.close();
             throw e;
         }
+    }
+
+    /// Where the driver unpacks its library.
+    static Path libraryDirectory() {
+        return Path.of(System.getProperty("java.io.tmpdir"));
+    }
+
+    private static DuckDBConnection newDatabase(Properties settings) throws SQLException {
+        // The driver tries only once to unpack its library, so it must not try while that would fail.
+        Optional<String> problem =
+                isLibraryLoaded ? Optional.empty() : CodeDirectory.existing(libraryDirectory()).problem(LIBRARY_BYTES);
+        if (problem.isPresent()) {
+            throw new SQLException("the SQL engine's library cannot be unpacked: " + problem.get());
+        }
+        DuckDBConnection database = (DuckDBConnection) DriverManager.getConnection("jdbc:duckdb:", settings);
+        isLibraryLoaded = true;
+        new UnpackedLibraries(libraryDirectory()).removeLoaded(Path.of("/proc/self/maps"));
+        return database;
     }
 
     private static Properties settings(long memoryBytes, int threads) {
@@ -110,14 +137,18 @@ final class Engine implements AutoCloseable {
     ///
     /// @param empty for a Parquet file without rows
     private void createShape(Signal signal, Path empty) throws SQLException, IOException {
-        try (ParquetWriter out =
-                new ParquetWriter(new FileDisk(), empty, ParquetSchema.of(signal), new ParquetWriter.Memory())) {
-            out.finish(Map.of());
-        }
+        Disk disk = new FileDisk();
         Map<String, String> types = new LinkedHashMap<>();
-        Sql.of(root, "describe from read_parquet(" + text(empty.toString()) + ")").forEach(
-                row -> types.put(row.getString(1), row.getString(2).replace("TIMESTAMPTZ_NS", "TIMESTAMP_NS")));
-        Files.delete(empty);
+        boolean isFull = disk.usableBytes(requireNonNull(empty.getParent())) < SHAPE_BYTES;
+        try (MemoryFile _ = isFull ? MemoryFile.create(empty) : null) {
+            try (ParquetWriter out =
+                    new ParquetWriter(disk, empty, ParquetSchema.of(signal), new ParquetWriter.Memory())) {
+                out.finish(Map.of());
+            }
+            Sql.of(root, "describe from read_parquet(" + text(empty.toString()) + ")").forEach(
+                    row -> types.put(row.getString(1), row.getString(2).replace("TIMESTAMPTZ_NS", "TIMESTAMP_NS")));
+            Files.delete(empty);
+        }
         Sql.execute(root, "create table " + shape(signal) + " ("
                 + types.entrySet().stream()
                         .map(column -> '"' + column.getKey() + "\" " + column.getValue())

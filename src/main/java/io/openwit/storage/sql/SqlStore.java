@@ -55,6 +55,9 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     private static final Pattern READ_ERROR =
             Pattern.compile("^(Invalid Error|IO Error|INTERNAL Error|Serialization Error|Not implemented)|\\.parquet");
 
+    /// With less free space, the engine is opened before the first query.
+    private static final long SCARCE_BYTES = 1L << 30;
+
     // Values of the label `result`, besides the reasons of failures.
     private static final String OK = "ok";
     private static final String ABORTED = "aborted";
@@ -69,7 +72,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     private final Semaphore slots;
     private final QueryThreads threads;
 
-    /// Null until its first use, because it takes a second to load. Guarded by this object.
+    /// Null until its first use, because it takes a second to load, and much memory. Guarded by this object.
     private @Nullable Engine engine;
 
     private boolean closed;
@@ -113,6 +116,14 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         }
     }
 
+    /// Opens the engine while there is still room for its files, because queries must work on a full disk.
+    public void openEngineIfDiskFills() throws IOException {
+        if (Stream.of(Engine.libraryDirectory(), store.layout.temporary())
+                .anyMatch(directory -> store.layout.disk().usableBytes(directory) < SCARCE_BYTES)) {
+            openEngine();
+        }
+    }
+
     @Override
     public void query(String sql, Visible visible, RowSink sink) throws QueryFailedException, IOException {
         long began = clocks.monotonicNanos();
@@ -148,7 +159,10 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         metrics.queriesRunning.inc();
         try {
             threads.run(() -> {
-                run(current(), sql, visible, deadline, sink, false);
+                // The time in which the engine loads does not count.
+                long nanosLeft = deadline - clocks.monotonicNanos();
+                Engine current = current();
+                run(current, sql, visible, clocks.monotonicNanos() + nanosLeft, sink, false);
                 return true;
             });
         } finally {

@@ -8,6 +8,7 @@ import io.openwit.base.disk.FileDisk;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.files.Store;
+import io.openwit.wal.FaultDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +34,24 @@ class FailedEngineTest {
             Files.delete(obstacle);
             sql.openEngine();
             assertThat(telemetry.alarms().standing()).isEmpty();
+        }
+    }
+
+    @Test
+    void theEngineIsOpenedWithoutAQueryOnlyWhenTheDiskFills(@TempDir Path dir) throws Exception {
+        Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
+        FaultDisk disk = new FaultDisk();
+        try (Store store = Store.open(disk, RunningStorage.config(dir).read(), RunningStorage.CLOCKS, telemetry);
+                LandedCopies copies = new LandedCopies(store);
+                RootAllocator allocator = new RootAllocator();
+                SqlStore sql = new SqlStore(store, copies, Optional.empty(), allocator, Thread.ofPlatform())) {
+            Files.createDirectory(dir.resolve("tmp/shape.parquet"));
+
+            disk.usableBytes(1L << 30);
+            sql.openEngineIfDiskFills();
+
+            disk.usableBytes((1L << 30) - 1);
+            assertThatThrownBy(sql::openEngineIfDiskFills).hasMessageContaining("shape.parquet");
         }
     }
 }
