@@ -1,7 +1,6 @@
 package io.openwit.storage.files;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
@@ -22,14 +21,14 @@ import java.util.Optional;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// Writes batches of a landing file as a Parquet file. It reuses its memory. Not thread-safe.
+/// Writes batches of a landing file as a Parquet file. It keeps the memory of its largest column, so
+/// each landing file gets a new encoder. Not thread-safe.
 public final class BatchEncoder {
     private static final Logger LOG = Logger.getLogger(BatchEncoder.class.getName());
 
     /// After a batch with more bytes, which only other programs send, the memory is released and not used again.
     private static final long LARGE_BATCH_BYTES = 8L << 20;
 
-    private final LandedRows.Memory sealedRows = new LandedRows.Memory();
     private ParquetWriter.Memory columns = new ParquetWriter.Memory();
     private ExpandedSize.Meter meter = new ExpandedSize.Meter();
     private boolean hadLargeBatch;
@@ -53,13 +52,6 @@ public final class BatchEncoder {
     /// Takes a batch that cannot be written.
     public interface Refused {
         void take(LandedBatch batch, Exception cause) throws IOException;
-    }
-
-    /// Begins to read a landing file. Only one can be read at a time.
-    ///
-    /// @param in the open file, which the caller closes
-    public LandedRows rowsOf(Path landing, DiskFile in) {
-        return new LandedRows(landing, in, sealedRows);
     }
 
     /// Writes the batches that can be written, and reports the others. The caller must force the file.
@@ -100,7 +92,6 @@ public final class BatchEncoder {
         }
         Signal signal = schema.signal();
         BatchRanges ids = new BatchRanges();
-        landed.clear();
         try (ParquetWriter out = new ParquetWriter(disk, target.prepare(), schema, columns)) {
             RowGroups groups = new RowGroups(out, guard);
             for (LandedBatch batch : batches) {
@@ -108,9 +99,9 @@ public final class BatchEncoder {
                 add(signal, landed, batch, groups);
             }
             groups.write();
-            landed.clear();
             return Optional.of(new Encoded(out.finish(ParquetFile.metadata(signal, ids)), ids));
         } finally {
+            landed.clear();
             if (hadLargeBatch) {
                 columns = new ParquetWriter.Memory();
                 meter = new ExpandedSize.Meter();

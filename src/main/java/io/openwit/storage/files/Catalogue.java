@@ -31,9 +31,14 @@ public final class Catalogue {
     /// Partitions that wait for the keeper's next look. Further ones are merged after the next change or start.
     private static final int MAX_CHANGED = 65_536;
 
+    /// Woken when a landing file should be closed.
+    public final Wakeup landerWakeup = new Wakeup();
+
+    /// Woken when a landing file has been closed.
+    public final Wakeup converterWakeup = new Wakeup();
+
     private final Metrics metrics;
     private final Clocks clocks;
-    private final Wakeup closedWakeup = new Wakeup();
     private final AtomicLong numbers = new AtomicLong(1);
     private final Usage usage;
 
@@ -148,6 +153,7 @@ public final class Catalogue {
     /// Asks the lander to close a landing file before its time.
     public void requestClose(long number) {
         closeRequest = number;
+        landerWakeup.wake();
     }
 
     public boolean isCloseRequested(long number) {
@@ -157,16 +163,11 @@ public final class Catalogue {
     public synchronized void close(long number) {
         pending.computeIfPresent(number, (key, open) -> withOpenBatches(open, true));
         openBatches.clear();
-        closedWakeup.wake();
+        converterWakeup.wake();
     }
 
     private LandedFile withOpenBatches(LandedFile open, boolean closed) {
         return new LandedFile(open.number(), open.file(), List.copyOf(openBatches), open.openedNanos(), closed, false);
-    }
-
-    /// Waits until a landing file is closed, for at most `maxNanos`. Called only by the converter's thread.
-    public void awaitClosed(long maxNanos) {
-        closedWakeup.await(maxNanos);
     }
 
     /// The oldest closed landing file. Files are converted in this order because a batch can be in two of them after a

@@ -4,49 +4,33 @@ import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.DiskFile;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Reads the sealed rows of batches from a landing file, and checks them.
+/// Reads the sealed rows of batches from a landing file, and checks them. Owned by one thread.
 public final class LandedRows {
     private final Path file;
     private final DiskFile in;
-    private final Memory memory;
 
-    /// Memory for rows that are read. It is used again for the next file. Not thread-safe.
-    static final class Memory {
-        private static final int FIRST_BYTES = 1 << 20;
+    /// Has the rows that were read since the last [#clear]. A direct buffer would stay until a garbage collection.
+    private Arena memory = Arena.ofConfined();
 
-        private ByteBuffer bytes = ByteBuffer.allocateDirect(0);
-
-        /// The next `length` bytes. What was returned before stays valid until [#clear].
-        private ByteBuffer next(int length) {
-            if (bytes.remaining() < length) {
-                int room = Math.max(Math.max(FIRST_BYTES, length), bytes.capacity() * 2);
-                bytes = ByteBuffer.allocateDirect(room);
-            }
-            ByteBuffer part = bytes.slice(bytes.position(), length).order(ByteOrder.LITTLE_ENDIAN);
-            bytes.position(bytes.position() + length);
-            return part;
-        }
-    }
-
-    LandedRows(Path file, DiskFile in, Memory memory) {
+    /// @param in the open file, which the caller closes
+    public LandedRows(Path file, DiskFile in) {
         this.file = file;
-        this.memory = memory;
         this.in = in;
     }
 
-    /// Reads the sealed rows of one batch. They stay valid until [#clear].
+    /// Reads the sealed rows of one batch. They stay valid until [#clear], which the caller must call.
     ///
     /// @throws IOException the rows cannot be read, or their checksum is wrong
     public ByteBuffer read(LandedBatch batch) throws IOException {
-        ByteBuffer payload = memory.next(Math.addExact(batch.metadataBytes(), batch.sealedBytes()));
+        ByteBuffer payload = memory.allocate(Math.addExact(batch.metadataBytes(), batch.sealedBytes())).asByteBuffer();
         long at = batch.offset() + LandingFile.ENTRY_HEAD_BYTES;
         try {
             in.read(payload, at);
@@ -73,9 +57,11 @@ public final class LandedRows {
         return file + ": batch " + batch.id() + " of " + batch.tenant() + " at " + batch.offset();
     }
 
-    /// Gives up the memory of all rows that were read.
+    /// Frees the memory of all rows that were read.
+    @SuppressWarnings("MustBeClosedChecker") // The next call closes the arena, and an empty one holds nothing.
     public void clear() {
-        memory.bytes.clear();
+        memory.close();
+        memory = Arena.ofConfined();
     }
 
     /// Finds the batches that the disk has corrupted or cannot read.

@@ -5,11 +5,10 @@ import static java.util.stream.Collectors.toSet;
 import io.openwit.base.disk.Attempts.Advice;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.Chore;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.LoopTimes.State;
-import io.openwit.storage.files.BatchEncoder;
 import io.openwit.storage.files.LandedBatch;
 import io.openwit.storage.files.LandedFile;
 import io.openwit.storage.files.LandedRows;
@@ -19,6 +18,7 @@ import io.openwit.storage.files.OneLine;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.files.Store;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,14 +32,14 @@ import java.util.logging.Logger;
 ///
 /// A crash at any point is harmless, because the landing file is deleted only when its [Conversion] has stored all
 /// batches, and queries have switched. A batch that the disk has damaged becomes [MissingRows].
-public final class Converter implements Stepper {
+public final class Converter implements Chore {
     private static final Logger LOG = Logger.getLogger(Converter.class.getName());
+    private static final Duration LONGEST_REST = Duration.ofMinutes(1);
 
     private final Store store;
     private final Disk disk;
     private final Conversion conversion;
     private final Consumer<LandedFile> onConverted;
-    private final BatchEncoder encoder;
     private long notBefore;
 
     /// The alarm that the last failure has raised.
@@ -55,7 +55,6 @@ public final class Converter implements Stepper {
         this.conversion = conversion;
         this.onConverted = onConverted;
         disk = store.layout.disk();
-        encoder = new BatchEncoder(disk, store::checkGoingOn);
         notBefore = store.clocks.monotonicNanos();
     }
 
@@ -98,11 +97,12 @@ public final class Converter implements Stepper {
     }
 
     @Override
-    public void awaitWork(long maxNanos) {
-        if (store.catalogue.oldestClosed().isPresent()) {
+    public Rest rest() {
+        boolean isBlocked = store.catalogue.oldestClosed().isPresent();
+        if (isBlocked) {
             store.telemetry.loopTimes().enter(State.BLOCKED);
         }
-        store.catalogue.awaitClosed(maxNanos);
+        return new Rest(isBlocked ? POLL_NANOS : LONGEST_REST.toNanos(), store.catalogue.converterWakeup);
     }
 
     private boolean isPostponed(LandedFile landing) {
@@ -114,10 +114,10 @@ public final class Converter implements Stepper {
         List<ParquetFile> files = List.of();
         if (disk.exists(found.file())) {
             try (DiskFile in = disk.openForReading(found.file())) {
-                LandedRows landed = encoder.rowsOf(found.file(), in);
+                LandedRows landed = new LandedRows(found.file(), in);
                 damaged.putAll(landed.damaged(found.batches()));
                 landing = withoutDamaged(found);
-                files = conversion.write(landing, new LandedParts(store, encoder, landed));
+                files = conversion.write(landing, new LandedParts(store, landed));
             }
         } else {
             found.batches().forEach(batch -> damaged.put(batch, found.file() + " has disappeared"));

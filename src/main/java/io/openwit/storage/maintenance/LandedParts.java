@@ -20,9 +20,9 @@ public final class LandedParts {
     private final BatchEncoder encoder;
     private final LandedRows landed;
 
-    LandedParts(Store store, BatchEncoder encoder, LandedRows landed) {
+    LandedParts(Store store, LandedRows landed) {
         this.store = store;
-        this.encoder = encoder;
+        encoder = new BatchEncoder(store.layout.disk(), store::checkGoingOn);
         this.landed = landed;
     }
 
@@ -45,7 +45,10 @@ public final class LandedParts {
     }
 
     private void setAside(LandedBatch batch, String reason) throws IOException {
-        landed.clear();
-        store.quarantine.keep(batch, landed.read(batch), reason);
+        try {
+            store.quarantine.keep(batch, landed.read(batch), reason);
+        } finally {
+            landed.clear();
+        }
     }
 }

@@ -82,6 +82,13 @@ public final class ParquetKeeper implements Stepper {
         return !store.isStopping() && rounds.step();
     }
 
+    /// Survey and census pause between their steps, and the end of a query does not wake the keeper.
+    @Override
+    public boolean polls() {
+        return survey == null || survey.current().isPresent() || !census.isComplete()
+                || catalogue.hasLeaving(_ -> true);
+    }
+
     /// Deletes replaced files, drops old files, or merges small ones.
     private boolean round() throws IOException {
         long now = store.clocks.monotonicNanos();

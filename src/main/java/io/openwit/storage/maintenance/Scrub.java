@@ -3,8 +3,8 @@ package io.openwit.storage.maintenance;
 import io.openwit.base.disk.Attempts.Advice;
 import io.openwit.base.job.Job;
 import io.openwit.base.model.Backoff;
+import io.openwit.base.model.Chore;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.model.Stepper;
 import io.openwit.storage.files.BatchRanges.Range;
 import io.openwit.storage.files.Catalogue;
 import io.openwit.storage.files.DayPartition;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// Reads all Parquet files slowly, so that damage is found while the archive still has the rows. If the `BatchFilter`
 /// is incomplete, a quick pass over the metadata of all files rebuilds it first. Its steps run on the thread
 /// `storage-scrub`.
-public final class Scrub implements Stepper {
+public final class Scrub implements Chore {
     static final long BYTES_PER_SECOND = 8L << 20;
 
     private static final Logger LOG = Logger.getLogger(Scrub.class.getName());
@@ -40,6 +40,9 @@ public final class Scrub implements Stepper {
 
     /// The scrub makes up for this much of an idle wait. Otherwise it would check small files too slowly.
     private static final long MAX_CATCH_UP_NANOS = 100_000_000;
+
+    /// The scrub notices after this time at the latest that the filter has become incomplete.
+    private static final long MAX_REST_NANOS = 5_000_000_000L;
 
     private final Store store;
     private final StateFile progress;
@@ -76,6 +79,11 @@ public final class Scrub implements Stepper {
     @Override
     public boolean step() {
         return !store.isStopping() && ((!store.filter.isComplete() && rebuild.step()) || checks.step());
+    }
+
+    @Override
+    public Rest rest() {
+        return new Rest(Math.clamp(notBeforeNanos - store.clocks.monotonicNanos(), POLL_NANOS, MAX_REST_NANOS));
     }
 
     /// Checks one Parquet file or one page of the filter, if it is time to.

@@ -76,7 +76,7 @@ public final class Lander implements Stepper, AutoCloseable {
     private final Optional<LostInLake> lostInLake;
     private final Landings landings;
     private final Telemetry telemetry;
-    private final Wakeup wakeup = new Wakeup();
+    private final Wakeup wakeup;
     private final BlockingQueue<Told> told = new ArrayBlockingQueue<>(MAX_TOLD);
 
     /// Limited by [#bytesInFlight]. Any thread may add to the queue, but only one at a time may take from it.
@@ -124,6 +124,7 @@ public final class Lander implements Stepper, AutoCloseable {
         config = store.config;
         directory = store.layout.landing();
         catalogue = store.catalogue;
+        wakeup = catalogue.landerWakeup;
         known = store.known;
         retention = store.retention;
         telemetry = store.telemetry;
@@ -243,6 +244,12 @@ public final class Lander implements Stepper, AutoCloseable {
         }
         land(group);
         return true;
+    }
+
+    /// While a file waits for its conversion, streams can begin to wait too, which counts as blocked.
+    @Override
+    public boolean polls() {
+        return catalogue.oldestClosed().isPresent();
     }
 
     @Override

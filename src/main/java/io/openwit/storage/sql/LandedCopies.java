@@ -3,6 +3,7 @@ package io.openwit.storage.sql;
 import static io.openwit.storage.sql.QueryFailedException.Reason.BUSY;
 import static java.util.stream.Collectors.toSet;
 
+import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskError;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.FailureText;
@@ -52,16 +53,16 @@ public final class LandedCopies implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(LandedCopies.class.getName());
 
     private final Path temporary;
+    private final Disk disk;
     private final Catalogue catalogue;
     private final FileChecks checks;
     private final RiskyWork riskyWork;
     private final Telemetry telemetry;
     private final CopiesInMemory inMemory;
 
-    /// Guards the encoder and the number.
+    /// Lets one query at a time use memory for encoding. Guards the number.
     private final ReentrantLock encoding = new ReentrantLock(true);
 
-    private final BatchEncoder encoder;
     private long number;
 
     /// Guarded by this object, as are the counts in each copy. The lists are replaced, and never changed.
@@ -100,7 +101,7 @@ public final class LandedCopies implements AutoCloseable {
         telemetry = store.telemetry;
         temporary = layout.temporary();
         inMemory = new CopiesInMemory(layout.disk(), telemetry.metrics());
-        encoder = new BatchEncoder(layout.disk(), inMemory::checkLimit);
+        disk = layout.disk();
     }
 
     /// Copies what has landed since the last call, and returns all copies of a signal. The caller must call [#release]
@@ -125,7 +126,7 @@ public final class LandedCopies implements AutoCloseable {
                 drop(held);
             }
             if (held.isEmpty() || held.getLast().end < batches.size()) {
-                add(landing, encoder.rowsOf(landing.file(), in), batches, held);
+                add(landing, new LandedRows(landing.file(), in), batches, held);
                 publish(key, landing, held);
             }
             List<Copy> forCaller = List.copyOf(held);
@@ -252,8 +253,8 @@ public final class LandedCopies implements AutoCloseable {
     /// Leaves out batches that cannot be written. The converter does the same, and raises the alarm.
     private Optional<Encoded> encode(LandedRows landed, List<LandedBatch> batches, BatchEncoder.Target target)
             throws IOException {
-        return encoder.write(target, ParquetSchema.of(batches.getFirst().signal()), landed, batches,
-                (batch, cause) -> {});
+        return new BatchEncoder(disk, inMemory::checkLimit)
+                .write(target, ParquetSchema.of(batches.getFirst().signal()), landed, batches, (batch, cause) -> {});
     }
 
     /// Lets later queries use the copies. The list of batches of a damaged file can shrink, so its copies are not

@@ -74,7 +74,7 @@ class CopiesInMemoryTest {
 
         try (LandingFile file = LandingFile.create(new FileDisk(), dir.resolve("1.land"), 1);
                 DiskFile in = new FileDisk().openForReading(file.path())) {
-            LandedRows landed = encoder.rowsOf(file.path(), in);
+            LandedRows landed = new LandedRows(file.path(), in);
             encoder.write(() -> copies.create(copy), ParquetSchema.of(Signal.LOGS), landed, file.append(arrivals),
                     (batch, cause) -> {});
         }

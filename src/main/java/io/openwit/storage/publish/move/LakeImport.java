@@ -112,6 +112,11 @@ public final class LakeImport implements Stepper {
     }
 
     @Override
+    public boolean polls() {
+        return keeper.polls() || progress().isRunning();
+    }
+
+    @Override
     public void awaitWork(long maxNanos) {
         keeper.awaitWork(maxNanos);
     }
