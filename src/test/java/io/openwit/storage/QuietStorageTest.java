@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.Stepper;
+import io.openwit.follower.handoff.TestClocks;
 import io.openwit.storage.files.LandedFile;
 import io.openwit.storage.files.LandedRows;
 import java.io.IOException;
@@ -21,11 +22,12 @@ import org.junit.jupiter.api.io.TempDir;
 class QuietStorageTest {
     private static final SteppedStore.Rows ROWS = new SteppedStore.Rows(1, "acme", SealedLogs.MIDNIGHT, 3);
 
+    private final TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
     private SteppedStore storage;
 
     @BeforeEach
     void open(@TempDir Path dir) throws IOException {
-        storage = new SteppedStore(new FileDisk(), RunningStorage.config(dir), RunningStorage.CLOCKS, 1);
+        storage = new SteppedStore(new FileDisk(), RunningStorage.config(dir), clocks, 1);
     }
 
     @AfterEach
@@ -77,5 +79,18 @@ class QuietStorageTest {
 
             assertThatThrownBy(rows::get).isInstanceOf(IllegalStateException.class);
         }
+    }
+
+    @Test
+    void theConverterWakesOnceAfterAFileToGiveUpItsMemory() throws IOException {
+        storage.land(ROWS);
+        storage.lander.close();
+
+        SteppedStore.drain(storage.converter);
+        assertThat(Duration.ofNanos(storage.converter.rest().nanos())).hasSeconds(5);
+
+        clocks.advanceMillis(5_000);
+        storage.converter.step();
+        assertThat(Duration.ofNanos(storage.converter.rest().nanos())).hasMinutes(1);
     }
 }

@@ -22,7 +22,7 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /// Writes batches of a landing file as a Parquet file. It keeps the memory of its largest column, so
-/// each landing file gets a new encoder. Not thread-safe.
+/// an idle owner drops it. Not thread-safe.
 public final class BatchEncoder {
     private static final Logger LOG = Logger.getLogger(BatchEncoder.class.getName());
 

@@ -9,6 +9,7 @@ import io.openwit.base.model.Chore;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.LoopTimes.State;
+import io.openwit.storage.files.BatchEncoder;
 import io.openwit.storage.files.LandedBatch;
 import io.openwit.storage.files.LandedFile;
 import io.openwit.storage.files.LandedRows;
@@ -27,6 +28,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 
 /// Converts closed landing files to Parquet, oldest first. Its steps run on the thread `storage-parquet`.
 ///
@@ -36,10 +38,15 @@ public final class Converter implements Chore {
     private static final Logger LOG = Logger.getLogger(Converter.class.getName());
     private static final Duration LONGEST_REST = Duration.ofMinutes(1);
 
+    /// Files that follow each other within this time share an encoder, whose memory is costly to grow.
+    private static final Duration KEEP_ENCODER = Duration.ofSeconds(5);
+
     private final Store store;
     private final Disk disk;
     private final Conversion conversion;
     private final Consumer<LandedFile> onConverted;
+    private @Nullable BatchEncoder encoder;
+    private long convertedNanos;
     private long notBefore;
 
     /// The alarm that the last failure has raised.
@@ -61,6 +68,9 @@ public final class Converter implements Chore {
     /// Converts one landing file, if one is closed.
     @Override
     public boolean step() {
+        if (store.clocks.monotonicNanos() - convertedNanos >= KEEP_ENCODER.toNanos()) {
+            encoder = null;
+        }
         if (store.isStopping() || store.clocks.monotonicNanos() < notBefore) {
             return false;
         }
@@ -71,6 +81,7 @@ public final class Converter implements Chore {
         LandedFile landing = next.get();
         try {
             convert(landing);
+            convertedNanos = store.clocks.monotonicNanos();
             store.telemetry.alarms().clear(raised);
             return true;
         } catch (IOException e) {
@@ -102,7 +113,8 @@ public final class Converter implements Chore {
         if (isBlocked) {
             store.telemetry.loopTimes().enter(State.BLOCKED);
         }
-        return new Rest(isBlocked ? POLL_NANOS : LONGEST_REST.toNanos(), store.catalogue.converterWakeup);
+        Duration idle = encoder == null ? LONGEST_REST : KEEP_ENCODER;
+        return new Rest(isBlocked ? POLL_NANOS : idle.toNanos(), store.catalogue.converterWakeup);
     }
 
     private boolean isPostponed(LandedFile landing) {
@@ -117,7 +129,8 @@ public final class Converter implements Chore {
                 LandedRows landed = new LandedRows(found.file(), in);
                 damaged.putAll(landed.damaged(found.batches()));
                 landing = withoutDamaged(found);
-                files = conversion.write(landing, new LandedParts(store, landed));
+                encoder = encoder != null ? encoder : new BatchEncoder(disk, store::checkGoingOn);
+                files = conversion.write(landing, new LandedParts(store, encoder, landed));
             }
         } else {
             found.batches().forEach(batch -> damaged.put(batch, found.file() + " has disappeared"));

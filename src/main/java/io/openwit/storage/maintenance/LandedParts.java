@@ -20,9 +20,9 @@ public final class LandedParts {
     private final BatchEncoder encoder;
     private final LandedRows landed;
 
-    LandedParts(Store store, LandedRows landed) {
+    LandedParts(Store store, BatchEncoder encoder, LandedRows landed) {
         this.store = store;
-        encoder = new BatchEncoder(store.layout.disk(), store::checkGoingOn);
+        this.encoder = encoder;
         this.landed = landed;
     }
 
