@@ -12,8 +12,8 @@ import io.openwit.storage.parquet.RowGroups;
 import io.openwit.storage.parquet.RowGroups.Guard;
 import io.openwit.wire.columnar.read.IpcCheck;
 import io.openwit.wire.columnar.read.SealedColumns;
+import io.openwit.wire.columnar.read.SealedMessages;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -128,7 +128,7 @@ public final class BatchEncoder {
 
     private ParquetWriter.Batch read(Signal signal, LandedRows landed, LandedBatch batch)
             throws IOException, MalformedBatchException {
-        ByteBuffer sealed = landed.read(batch);
+        SealedMessages sealed = SealedMessages.of(landed.read(batch));
         long opened = IpcCheck.openedBytes(sealed);
         hadLargeBatch |= opened > LARGE_BATCH_BYTES;
         SealedColumns rows = columns(signal, batch, sealed);
@@ -136,9 +136,9 @@ public final class BatchEncoder {
                 batch.id(), LandedBatch.dayOf(batch.newestNanos()), rows, meter.measure(signal, rows, opened));
     }
 
-    private static SealedColumns columns(Signal signal, LandedBatch batch, ByteBuffer sealed)
+    private static SealedColumns columns(Signal signal, LandedBatch batch, SealedMessages sealed)
             throws MalformedBatchException {
-        SealedColumns columns = SealedColumns.of(signal, sealed);
+        SealedColumns columns = new SealedColumns(signal, sealed);
         if (columns.rows() != batch.rows()) {
             throw new MalformedBatchException("it has " + columns.rows() + " rows, expected " + batch.rows());
         }

@@ -147,9 +147,14 @@ public final class IpcCheck {
     ///
     /// @param sealed complete messages, each already checked by [#message]
     public static long openedBytes(ByteBuffer sealed) throws MalformedBatchException {
+        return openedBytes(SealedMessages.of(sealed));
+    }
+
+    /// As [#openedBytes(ByteBuffer)], for a caller that has found the messages.
+    public static long openedBytes(SealedMessages messages) throws MalformedBatchException {
         try {
             long opened = 0;
-            for (SealedMessages.Message message : SealedMessages.of(sealed)) {
+            for (SealedMessages.Message message : messages) {
                 opened += openedBytes(message);
             }
             return opened;
@@ -160,9 +165,10 @@ public final class IpcCheck {
 
     private static long openedBytes(SealedMessages.Message message) throws MalformedBatchException {
         RecordBatch batch = message.batch();
+        Buffer buffer = new Buffer();
         long opened = 0;
         for (int i = 0; i < batch.buffersLength(); i++) {
-            Buffer buffer = batch.buffers(i);
+            batch.buffers(buffer, i);
             if (message.codec() == SealedMessages.NO_CODEC || buffer.length() == 0) {
                 opened += buffer.length();
                 continue;

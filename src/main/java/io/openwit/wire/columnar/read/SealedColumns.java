@@ -54,7 +54,7 @@ public final class SealedColumns {
         return new SealedColumns(signal, SealedMessages.of(sealed));
     }
 
-    private SealedColumns(Signal signal, SealedMessages messages) {
+    public SealedColumns(Signal signal, SealedMessages messages) {
         this.signal = signal;
         places = requireNonNull(PLACES.get(signal));
         rows = messages.record();

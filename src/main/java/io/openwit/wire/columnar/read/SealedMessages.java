@@ -45,8 +45,7 @@ public final class SealedMessages implements Iterable<SealedMessages.Message> {
     /// @param rows number of rows in the record batch, or of entries in the dictionary
     /// @param batch locates the columns in the body
     /// @param codec a [CompressionType], or [SealedMessages#NO_CODEC]
-    /// @param encapsulated marker, length, metadata and body
-    /// @param metadata the flatbuffer with its padding, without marker and length
+    /// @param sealed all messages; this one begins at `start`
     /// @param body in little-endian order
     public record Message(
             Kind kind,
@@ -54,9 +53,19 @@ public final class SealedMessages implements Iterable<SealedMessages.Message> {
             long rows,
             RecordBatch batch,
             int codec,
-            ByteBuffer encapsulated,
-            ByteBuffer metadata,
+            ByteBuffer sealed,
+            int start,
             ByteBuffer body) {
+        /// Marker, length, metadata and body.
+        public ByteBuffer encapsulated() {
+            return sealed.slice(start, PREFIX_BYTES + batch.getByteBuffer().capacity() + body.capacity());
+        }
+
+        /// The flatbuffer with its padding, without marker and length.
+        public ByteBuffer metadata() {
+            return batch.getByteBuffer().duplicate().order(LITTLE_ENDIAN);
+        }
+
         /// Decompresses one buffer of the body.
         ///
         /// @param into is overwritten
@@ -139,8 +148,7 @@ public final class SealedMessages implements Iterable<SealedMessages.Message> {
         }
         ByteBuffer metadata = in.slice(start + PREFIX_BYTES, metadataBytes).order(LITTLE_ENDIAN);
         try {
-            org.apache.arrow.flatbuf.Message message =
-                    org.apache.arrow.flatbuf.Message.getRootAsMessage(metadata.duplicate().order(LITTLE_ENDIAN));
+            org.apache.arrow.flatbuf.Message message = org.apache.arrow.flatbuf.Message.getRootAsMessage(metadata);
             long bodyBytes = message.bodyLength();
             int bodyAt = start + PREFIX_BYTES + metadataBytes;
             if (bodyBytes < 0 || bodyBytes > in.limit() - bodyAt) {
@@ -148,14 +156,14 @@ public final class SealedMessages implements Iterable<SealedMessages.Message> {
             }
             int end = bodyAt + (int) bodyBytes;
             in.position(end);
-            return describe(message, in.slice(start, end - start), metadata, in.slice(bodyAt, end - bodyAt));
-        } catch (IndexOutOfBoundsException | AssertionError e) {
+            return describe(message, in, start, in.slice(bodyAt, end - bodyAt));
+        } catch (RuntimeException | AssertionError e) {
             throw new MalformedBatchException("message at " + start + " has metadata that cannot be read", e);
         }
     }
 
     private static Message describe(
-            org.apache.arrow.flatbuf.Message message, ByteBuffer encapsulated, ByteBuffer metadata, ByteBuffer body)
+            org.apache.arrow.flatbuf.Message message, ByteBuffer sealed, int start, ByteBuffer body)
             throws MalformedBatchException {
         RecordBatch batch = IpcCheck.recordBatch(message);
         if (batch == null) {
@@ -172,7 +180,7 @@ public final class SealedMessages implements Iterable<SealedMessages.Message> {
             }
         }
         int codec = batch.compression() instanceof BodyCompression compression ? compression.codec() : NO_CODEC;
-        return new Message(kind, id, batch.length(), batch, codec, encapsulated, metadata, body.order(LITTLE_ENDIAN));
+        return new Message(kind, id, batch.length(), batch, codec, sealed, start, body.order(LITTLE_ENDIAN));
     }
 
     @Override
