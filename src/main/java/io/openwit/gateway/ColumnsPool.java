@@ -44,6 +44,11 @@ final class ColumnsPool {
         return pooled.columns;
     }
 
+    void clear() {
+        idle.forEach(ArrayDeque::clear);
+        idleBytes = 0;
+    }
+
     void give(Columns columns) {
         Pooled pooled = new Pooled(columns, columns.heldBytes());
         if (idleBytes + pooled.bytes <= maxIdleBytes) {

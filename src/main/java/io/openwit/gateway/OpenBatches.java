@@ -214,6 +214,10 @@ final class OpenBatches {
         }
     }
 
+    void clearPool() {
+        pool.clear();
+    }
+
     /// Seals a batch and sends it.
     private void close(OpenBatch batch) {
         forget(batch);

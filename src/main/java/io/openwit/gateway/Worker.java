@@ -36,6 +36,7 @@ import io.openwit.wire.otlp.wire.LargeRequestException;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
 import io.openwit.wire.otlp.wire.NoRoomException;
 import io.openwit.wire.otlp.write.ArrowTranscoder;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -56,6 +57,9 @@ final class Worker implements Stepper {
     /// A step reads no further request after this many bytes, so that finished batches do not wait for many large
     /// requests.
     private static final int BYTES_PER_STEP = 256 << 10;
+
+    /// The pools are emptied this often, so that the memory of a burst is returned. To fill them takes milliseconds.
+    static final Duration POOL_LIFE = Duration.ofMinutes(1);
 
     private static final Logger LOG = Logger.getLogger(Worker.class.getName());
 
@@ -85,6 +89,7 @@ final class Worker implements Stepper {
     private final ArrowMemory arrowMemory;
     private final RowOrdinals ordinals = new RowOrdinals();
     private final OpenBatches open;
+    private long clearedNanos;
 
     Worker(GatewayParts shared, NodeDelivery delivery) {
         this.shared = shared;
@@ -96,6 +101,7 @@ final class Worker implements Stepper {
         reader = new SizeLimitedReader(shared, result);
         rejectedRows = new RejectedRows(config.reader());
         open = new OpenBatches(shared, delivery);
+        clearedNanos = shared.clocks().monotonicNanos();
         transcodingMemory = new TranscodingMemory(shared.permits(), shared.buffers());
         arrowMemory = new ArrowMemory(shared.permits());
         transcoded = new ByteSink(Math.min(config.maxRequestBytes(), ByteSink.MAX_BYTES), transcodingMemory);
@@ -145,7 +151,20 @@ final class Worker implements Stepper {
             // Closed at once, a batch is still in the processor's cache, and the next one gets the same columns.
             closeDue(true);
         }
-        return read > 0 || closeDue(false);
+        if (read > 0 || closeDue(false)) {
+            return true;
+        }
+        clearOldPools();
+        return false;
+    }
+
+    private void clearOldPools() {
+        long now = shared.clocks().monotonicNanos();
+        if (now - clearedNanos >= POOL_LIFE.toNanos()) {
+            clearedNanos = now;
+            open.clearPool();
+            shared.buffers().clear();
+        }
     }
 
     @Override

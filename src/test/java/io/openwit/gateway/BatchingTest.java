@@ -17,6 +17,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.gateway.FakeNode.Offer;
 import io.openwit.gateway.GatewayFixture.Call;
 import io.openwit.gateway.GatewayFixture.Limits;
+import io.openwit.gateway.limits.RequestBody;
 import io.openwit.wire.columnar.OpenedRows;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,6 +59,25 @@ class BatchingTest {
 
         offer.accept();
         assertThat(call.outcome()).isEqualTo(new Accepted(3, 0, 0, ""));
+    }
+
+    @Test
+    void anArrayIsReusedOnlyForAWhile() throws Exception {
+        byte[] first = nextArray();
+        at.run();
+        assertThat(nextArray()).isSameAs(first);
+
+        at.clocks.advance(Worker.POOL_LIFE);
+        at.run();
+
+        assertThat(nextArray()).isNotSameAs(first);
+    }
+
+    private byte[] nextArray() throws Exception {
+        try (RequestBody body = at.gateway.newBody(ACME, "http")) {
+            body.write(new byte[100], 0, 100);
+            return body.array();
+        }
     }
 
     /// If an answer is lost, the node already has the rows and gets the same batch again.

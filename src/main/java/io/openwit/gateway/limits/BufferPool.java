@@ -58,6 +58,15 @@ public final class BufferPool {
         free.get(indexOf(array.length - RequestBody.SLACK_BYTES)).add(array);
     }
 
+    /// Leaves all unused arrays to the garbage collector.
+    public void clear() {
+        for (ConcurrentLinkedDeque<byte[]> arrays : free) {
+            for (byte[] array = arrays.poll(); array != null; array = arrays.poll()) {
+                pooledBytes.addAndGet(-array.length);
+            }
+        }
+    }
+
     private static int indexOf(int bytes) {
         int index = 0;
         while ((long) FIRST_CAPACITY << index < bytes) {

@@ -11,7 +11,7 @@ import java.lang.foreign.MemorySegment;
 /// The 128-bit fingerprints that the WAL has received within a time window, measured by the WAL's age.
 ///
 /// The newest entries can be removed again, for example after a write that failed. If the window is full, the oldest
-/// entries are evicted early, and this is counted. The memory is off the heap and grows with the number of entries.
+/// entries are evicted early, and this is counted. The memory is off the heap and follows the number of entries.
 /// Owned by one thread.
 ///
 /// Design note: the entries are numbered, and a ring holds them in the order of arrival. A hash table finds them. Each
@@ -41,6 +41,9 @@ public final class DedupWindow implements AutoCloseable {
 
     /// The most buckets that one [#touch] loads. They take half of a first-level cache.
     static final int MAX_EXPECTED = 256;
+
+    /// The window shrinks when its entries fill less than this fraction of it. Moving more would hold up the writer.
+    private static final int SHRINK_SHARE = 16;
 
     private static final int FIRST_CAPACITY = 1 << 10;
     private static final int FINGERPRINT_BYTES = 16;
@@ -108,7 +111,7 @@ public final class DedupWindow implements AutoCloseable {
         allocate(FIRST_CAPACITY);
     }
 
-    @SuppressWarnings("MustBeClosedChecker") // close() closes it, and so does growth
+    @SuppressWarnings("MustBeClosedChecker") // close() closes it, and so does resize()
     private void allocate(int newCapacity) {
         capacity = newCapacity;
         int buckets = newCapacity / ENTRIES_PER_BUCKET;
@@ -168,7 +171,11 @@ public final class DedupWindow implements AutoCloseable {
                 young = middle;
             }
         }
+        boolean hasExpired = young != head;
         head = young;
+        if (hasExpired && capacity > FIRST_CAPACITY && entries() < capacity / SHRINK_SHARE) {
+            resize(Math.max(FIRST_CAPACITY, Integer.highestOneBit(entries()) * 2));
+        }
     }
 
     /// Notes a fingerprint whose bucket the next [#touch] loads. Beyond [#MAX_EXPECTED], fingerprints are ignored.
@@ -216,7 +223,7 @@ public final class DedupWindow implements AutoCloseable {
             evictedEarly++;
             head++;
         } else if (tail - head == capacity) {
-            grow();
+            resize(capacity * 2);
         }
         append(high, low, (int) nowUnits);
         return true;
@@ -258,6 +265,11 @@ public final class DedupWindow implements AutoCloseable {
 
     public int entries() {
         return (int) (tail - head);
+    }
+
+    /// Entries that fit into the present memory.
+    int capacity() {
+        return capacity;
     }
 
     /// Number of entries that were evicted early because the window was full, since it was created.
@@ -356,12 +368,12 @@ public final class DedupWindow implements AutoCloseable {
         tail++;
     }
 
-    private void grow() {
+    private void resize(int newCapacity) {
         LargeMemory old = memory;
         long oldFingerprints = fingerprints;
         long oldAges = ages;
         int oldMask = capacity - 1;
-        allocate(capacity * 2);
+        allocate(newCapacity);
         long end = tail;
         tail = head;
         while (tail < end) {

@@ -138,6 +138,22 @@ class DedupWindowTest {
     }
 
     @Test
+    void theMemoryOfABurstIsReturnedAndLaterEntriesKeepTheirAge() {
+        try (DedupWindow window = new DedupWindow(1 << 20, 10 * SECOND)) {
+            LongStream.range(0, 100_000).forEach(row -> window.add(1, row));
+            window.moveTo(5 * SECOND);
+            LongStream.range(0, 3_000).forEach(row -> window.add(2, row));
+
+            window.moveTo(11 * SECOND);
+
+            assertThat(window.capacity()).isEqualTo(4_096);
+            assertThat(LongStream.range(0, 3_000)).allMatch(row -> window.contains(2, row) && !window.contains(1, row));
+            window.moveTo(16 * SECOND);
+            assertThat(window.entries()).isZero();
+        }
+    }
+
+    @Test
     void aLongPauseForgetsEverything() {
         try (DedupWindow window = new DedupWindow(10_000, 10 * SECOND)) {
             window.add(1, 1);
