@@ -472,10 +472,8 @@ public final class Archive implements Stepper, AutoCloseable {
         }
         ArchiveDay open = dayOf(frame);
         gaps.listIn(open);
-        long bytes = open.append(frame, rows);
-        telemetry.metrics().archiveBytesWritten.inc(bytes);
-        uncommittedBytes += bytes;
-        bytesSinceRetention += bytes;
+        open.append(frame, rows);
+        uncommittedBytes += rows.remaining();
     }
 
     private static LocalDate dateOf(long nanos) {
@@ -529,6 +527,9 @@ public final class Archive implements Stepper, AutoCloseable {
         ArchiveDay open = day;
         if (open != null) {
             open.force();
+            long bytes = open.takeAppendedBytes();
+            telemetry.metrics().archiveBytesWritten.inc(bytes);
+            bytesSinceRetention += bytes;
             sureLast = last;
             gaps.forced();
             noteForced(open);

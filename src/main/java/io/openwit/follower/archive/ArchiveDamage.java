@@ -1,5 +1,6 @@
 package io.openwit.follower.archive;
 
+import io.openwit.follower.archive.CatalogueEntry.Archived;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Set;
@@ -20,5 +21,15 @@ public record ArchiveDamage(Path file, long offset, long rows, String what) {
                 damages.accept(damage);
             }
         };
+    }
+
+    static ArchiveDamage of(ArchivedFile file, Archived batch, String what) {
+        long offset = BatchCutter.carrier(file.batches(), batch).offset();
+        return new ArchiveDamage(file.path(), offset, batch.rows(), wordsFor(batch, what));
+    }
+
+    /// All members of a joined batch have the same damage, so each is named.
+    public static String wordsFor(Archived batch, String what) {
+        return batch.isJoined() ? "batch " + batch.id() + " is joined to a damaged one: " + what : what;
     }
 }

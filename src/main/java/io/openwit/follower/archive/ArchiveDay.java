@@ -2,7 +2,6 @@ package io.openwit.follower.archive;
 
 import static java.util.Objects.requireNonNull;
 
-import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.Volume;
@@ -11,6 +10,7 @@ import io.openwit.base.model.BatchId;
 import io.openwit.follower.archive.ArchiveStream.Key;
 import io.openwit.follower.archive.CatalogueEntry.Begun;
 import io.openwit.follower.archive.CatalogueEntry.Ended;
+import io.openwit.follower.archive.JoinNote.Member;
 import io.openwit.wal.Frame;
 import io.openwit.wire.columnar.Schemas;
 import java.io.Closeable;
@@ -21,6 +21,7 @@ import java.time.LocalDate;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.logging.Logger;
@@ -33,8 +34,8 @@ import org.jspecify.annotations.Nullable;
 /// day=2026-11-24/tenant=acme/signal=logs/n1-5e0f93aa-3-8192.arrows  named by its first batch
 /// ```
 ///
-/// Small batches are written to the streams immediately, and large ones at the next [#force] at the latest
-/// ([LargeWrites]). Their catalogue entries are written by [#force], after the streams have been forced. At a start,
+/// Batches are written to the streams at the next [#force] at the latest ([SmallBatches] and
+/// [LargeWrites]). Their catalogue entries are written by [#force], after the streams have been forced. At a start,
 /// data beyond the last forced length of the catalogue is truncated, and writing continues from there.
 ///
 /// An operator may delete, truncate or replace a file that is open. So each file's length is checked by its name before
@@ -91,6 +92,10 @@ final class ArchiveDay implements Closeable {
 
     private final Set<Path> directoriesToSync = new LinkedHashSet<>();
     private final LargeWrites writes;
+    private final SmallBatches small =
+            new SmallBatches((key, members, rows) -> append(key, members, rows, OptionalInt.empty()));
+
+    private long appendedBytes;
 
     /// Opens the day and truncates data that the catalogue does not cover.
     ///
@@ -163,35 +168,54 @@ final class ArchiveDay implements Closeable {
     /// Appends a batch to its stream.
     ///
     /// @param rows dictionaries and record batch, from position to limit; borrowed until this returns
-    /// @return number of bytes written
-    long append(Frame frame, ByteBuffer rows) throws IOException {
+    void append(Frame frame, ByteBuffer rows) throws IOException {
         BatchHeader header = frame.header();
-        ArchiveStream stream = stream(frame);
+        Key key = new Key(header.tenant(), header.signal());
+        Member member = new Member(new BatchNote(
+                frame.id(), frame.position().bytes(), header.rows() - frame.duplicates(), 0, frame.arrivalNanos(),
+                header.minTime(), header.maxTime()), frame.origin());
+        if (!small.offer(key, member, rows)) {
+            // Rows without duplicates are the bytes of the frame, so their checksum is known.
+            append(key, List.of(member), rows,
+                    frame.hasDuplicates() ? OptionalInt.empty() : OptionalInt.of(frame.rowsCrc32c()));
+        }
+    }
+
+    private void append(Key key, List<Member> members, ByteBuffer rows, OptionalInt rowsCrc32c) throws IOException {
+        JoinNote joined = new JoinNote(members);
+        ByteBuffer second = members.size() == 1
+                ? OriginNote.message(key.signal(), members.getFirst().origin())
+                : joined.message(key.signal());
+        BatchNote note = joined.total(second.remaining() + rows.remaining());
+        byte[] first = rowsCrc32c.isPresent()
+                ? note.message(key.signal(), second, rowsCrc32c.getAsInt())
+                : note.message(key.signal(), second, rows);
+        ArchiveStream stream = stream(key, note.id());
         long offset = stream.length;
-        ByteBuffer origin = OriginNote.message(header.signal(), frame.origin());
-        BatchNote note = new BatchNote(
-                frame.id(),
-                frame.position().bytes(),
-                header.rows() - frame.duplicates(),
-                origin.remaining() + rows.remaining(),
-                frame.arrivalNanos(),
-                header.minTime(),
-                header.maxTime());
-        // Rows without duplicates are the bytes of the frame, so their checksum is known.
-        byte[] noteBytes = frame.hasDuplicates() || rows.remaining() < Crc32cMath.WORTHWHILE_BYTES
-                ? note.message(header.signal(), origin, rows)
-                : note.message(header.signal(), origin, frame.rowsCrc32c());
-        write(stream, ByteBuffer.wrap(noteBytes), origin, rows.duplicate());
-        long length = stream.length - offset;
-        add(note.entry(stream.file, offset, noteBytes.length));
+        write(stream, ByteBuffer.wrap(first), second, rows.duplicate());
+        joined.entries(stream.file, offset, first.length + note.bytes()).forEach(this::add);
+        appendedBytes += stream.length - offset;
         if (stream.length >= config.fileBytes()) {
             end(stream);
         }
-        return length;
+    }
+
+    /// The size of the batches that were written since the last call.
+    long takeAppendedBytes() {
+        long bytes = appendedBytes;
+        appendedBytes = 0;
+        return bytes;
+    }
+
+    /// Lists a gap between the batches so far and the next one.
+    void leaveOut(ArchiveGap gap) throws IOException {
+        small.flush();
+        add(new CatalogueEntry.LeftOut(gap));
     }
 
     /// Writes the end mark of every stream, because the day is over.
     void end() throws IOException {
+        small.flush();
         for (ArchiveStream stream : List.copyOf(streams.values())) {
             end(stream);
         }
@@ -199,6 +223,7 @@ final class ArchiveDay implements Closeable {
 
     /// Forces everything: the streams, their directory entries, then the catalogue.
     void force() throws IOException {
+        small.flush();
         forceStreams();
         for (ArchiveStream stream : List.copyOf(opened)) {
             if (opened.size() > config.maxOpenFiles() || streams.get(stream.key) != stream) {
@@ -293,8 +318,7 @@ final class ArchiveDay implements Closeable {
 
     // --- streams
 
-    private ArchiveStream stream(Frame frame) throws IOException {
-        Key key = new Key(frame.header().tenant(), frame.header().signal());
+    private ArchiveStream stream(Key key, BatchId first) throws IOException {
         ArchiveStream stream = streams.get(key);
         if (stream != null) {
             return stream;
@@ -304,7 +328,7 @@ final class ArchiveDay implements Closeable {
         }
         Path signalDir = DayFiles.folderOf(dir, key);
         disk.createUnsyncedDirectories(signalDir);
-        String name = freeName(signalDir, frame.id());
+        String name = freeName(signalDir, first);
         ArchiveStream begun = new ArchiveStream(key, files++, signalDir.resolve(name), 0);
         makeRoom();
         begun.handle = disk.create(begun.path);
@@ -368,8 +392,7 @@ final class ArchiveDay implements Closeable {
         }
     }
 
-    /// Adds an entry to the catalogue before the next batch.
-    void add(CatalogueEntry entry) {
+    private void add(CatalogueEntry entry) {
         if (entries.remaining() < CatalogueFormat.MAX_ENTRY_BYTES) {
             ByteBuffer larger = ByteBuffer.allocate(entries.capacity() * 2);
             entries = larger.put(entries.flip());

@@ -62,7 +62,7 @@ final class ArchiveGaps {
     /// Writes the gaps that are not yet in a catalogue into the catalogue of this day.
     void listIn(ArchiveDay day) throws IOException {
         for (ArchiveGap gap : unlisted) {
-            day.add(new CatalogueEntry.LeftOut(gap));
+            day.leaveOut(gap);
             listedTo = Math.max(listedTo, gap.end());
         }
         unlisted.clear();

@@ -26,8 +26,8 @@ import java.util.function.Function;
 
 /// The selected batches of an archive on a disk. The progress counts rows.
 ///
-/// The batches leave in the order of their arrival. Only a day with more batches than fit into memory is sent in
-/// portions of tenants and signals, each in that order.
+/// The batches leave in the order of their arrival, and joined ones together. Only a day with more batches than fit
+/// into memory is sent in portions of tenants and signals, each in that order.
 public record ArchiveRestore(ArchiveReader reader, ArchiveSelection selection, Scope scope, Target to)
         implements
             BatchSource {
@@ -37,7 +37,7 @@ public record ArchiveRestore(ArchiveReader reader, ArchiveSelection selection, S
         boolean takes(TenantId tenant, Archived batch);
     }
 
-    private record Placed(ArchivedFile file, Archived batch) {}
+    private record Placed(ArchivedFile file, Archived batch, Archived carrier) {}
 
     /// Sends an archive to a Flight endpoint. A run that ends deletes the state file, even if batches were refused,
     /// because the next restore may be for a storage that has lost everything.
@@ -95,9 +95,10 @@ public record ArchiveRestore(ArchiveReader reader, ArchiveSelection selection, S
 
     private List<Placed> inOrderOfArrival(ArchiveReader.Day day) {
         return day.files().stream()
-                .flatMap(file -> file.batches().stream().filter(selection::holds).map(batch -> new Placed(file, batch)))
-                .sorted(Comparator.comparingLong((Placed placed) -> placed.batch.arrivalNanos())
-                        .thenComparingLong(placed -> placed.batch.position()))
+                .flatMap(file -> file.batches().stream().filter(selection::holds)
+                        .map(batch -> new Placed(file, batch, BatchCutter.carrier(file.batches(), batch))))
+                .sorted(Comparator.comparingLong((Placed placed) -> placed.carrier.arrivalNanos())
+                        .thenComparingLong(placed -> placed.carrier.position()))
                 .toList();
     }
 
@@ -115,21 +116,22 @@ public record ArchiveRestore(ArchiveReader reader, ArchiveSelection selection, S
         }
         try {
             if (resend.wants(batch.id()) && stream != null) {
-                send(resend, to, file.tenant(), file.signal(), batch, stream.noted(batch));
+                send(resend, to, file.tenant(), file.signal(),
+                        streams.cutter.read(file.signal(), file.batches(), batch, stream::noted));
             }
         } catch (MalformedBatchException e) {
-            resend.damaged(lineOf(file.path(), batch.offset(), batch.rows(), e.getMessage() + "; not sent"));
+            resend.damaged(lineOf(ArchiveDamage.of(file, batch, e.getMessage() + "; not sent")));
         }
         return true;
     }
 
     /// Checks an archived batch, and sends it.
     ///
-    /// @param noted the notes and messages of the batch, from position to limit
     /// @throws MalformedBatchException the data differs from what was written; nothing was sent
-    public static void send(Resend resend, Target to, TenantId tenant, Signal signal, Archived batch, ByteBuffer noted)
+    public static void send(Resend resend, Target to, TenantId tenant, Signal signal, BatchCutter.Single single)
             throws IOException, MalformedBatchException, InterruptedException {
-        ByteBuffer messages = ArchivedStream.messages(batch, noted);
+        Archived batch = single.entry();
+        ByteBuffer messages = ArchivedStream.messages(batch, single.noted());
         OriginNote split = OriginNote.split(messages);
         KeptBatch kept = new KeptBatch(batch.id(), split.origin(), tenant, signal, batch.rows(), split.sealed());
         resend.send(to, kept, messages.remaining());

@@ -29,6 +29,7 @@ public final class ArchiveVerifier {
     private final ArchiveReader reader;
     private final ArchiveSelection selection;
     private final Consumer<ArchiveDamage> damages;
+    private final BatchCutter cutter = new BatchCutter();
 
     /// @param selection its day, tenant and signal apply; its time range is ignored
     /// @param damages receives each damage, in the order of the files
@@ -128,21 +129,18 @@ public final class ArchiveVerifier {
                 throw new MalformedBatchException("batch " + batch.id() + " begins at " + batch.offset()
                         + ", but the previous one ends at " + expectedOffset);
             }
-            verify(file.signal(), batch, stream.noted(batch));
+            verify(file.signal(), cutter.read(file.signal(), file.batches(), batch, stream::noted));
         } catch (MalformedBatchException e) {
-            damages.accept(new ArchiveDamage(file.path(), batch.offset(), batch.rows(), words(e)));
+            damages.accept(ArchiveDamage.of(file, batch, words(e)));
         }
     }
 
     /// Checks every byte of one batch, and opens it as Arrow data.
-    ///
-    /// @param noted its note and its messages, from position to limit
-    public static void verify(Signal signal, Archived batch, ByteBuffer noted) throws MalformedBatchException {
+    public static void verify(Signal signal, BatchCutter.Single single) throws MalformedBatchException {
+        Archived batch = single.entry();
+        ByteBuffer noted = single.noted();
         ByteBuffer messages = ArchivedStream.messages(batch, noted);
-        byte[] note = BatchNote.at(noted).message(signal);
-        if (!noted.slice(noted.position(), noted.remaining() - messages.remaining()).equals(ByteBuffer.wrap(note))) {
-            throw new MalformedBatchException("the note of batch " + batch.id() + " is damaged");
-        }
+        BatchNote.at(noted).checkNote(signal, noted);
         int rows = rowsOf(signal, OriginNote.split(messages).sealed());
         if (rows != batch.rows()) {
             throw new MalformedBatchException(

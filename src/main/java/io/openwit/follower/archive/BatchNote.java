@@ -30,7 +30,7 @@ record BatchNote(
         long maxTimeNanos) {
     static final String KEY = "openwit.batch";
 
-    private static final int FIELDS = 8;
+    static final int FIELDS = 8;
 
     /// The encoded note.
     ///
@@ -56,9 +56,23 @@ record BatchNote(
         return NoteMessage.of(signal, KEY, text + " " + Integer.toHexString(checksum));
     }
 
-    private String text() {
+    String text() {
         return id + " " + position + " " + rows + " " + bytes + " " + arrivalNanos + " " + minTimeNanos + " "
                 + maxTimeNanos;
+    }
+
+    /// Reads the fields of [#text].
+    ///
+    /// @throws IllegalArgumentException a field is invalid
+    static BatchNote parse(String[] fields) {
+        return new BatchNote(
+                BatchId.parse(fields[0]), Long.parseLong(fields[1]), Integer.parseInt(fields[2]),
+                Integer.parseInt(fields[3]), Long.parseLong(fields[4]), Long.parseLong(fields[5]),
+                Long.parseLong(fields[6]));
+    }
+
+    BatchNote withBytes(int other) {
+        return new BatchNote(id, position, rows, other, arrivalNanos, minTimeNanos, maxTimeNanos);
     }
 
     private static int checksum(String text, ByteBuffer... messages) {
@@ -115,6 +129,13 @@ record BatchNote(
             return BatchNote.message(signal, note.text(), checksum);
         }
 
+        /// Checks the bytes of the note that the checksum does not cover.
+        void checkNote(Signal signal, ByteBuffer noted) throws MalformedBatchException {
+            if (!noted.slice(noted.position(), noteBytes).equals(ByteBuffer.wrap(message(signal)))) {
+                throw new MalformedBatchException("the note of batch " + note.id + " is damaged");
+            }
+        }
+
         private void compare(int found) throws MalformedBatchException {
             if (found != checksum) {
                 throw new MalformedBatchException("batch " + note.id + " has crc " + Integer.toHexString(found)
@@ -131,14 +152,7 @@ record BatchNote(
         String[] fields = found.text().split(" ", -1);
         if (fields.length == FIELDS) {
             try {
-                BatchNote note = new BatchNote(
-                        BatchId.parse(fields[0]),
-                        Long.parseLong(fields[1]),
-                        Integer.parseInt(fields[2]),
-                        Integer.parseInt(fields[3]),
-                        Long.parseLong(fields[4]),
-                        Long.parseLong(fields[5]),
-                        Long.parseLong(fields[6]));
+                BatchNote note = parse(fields);
                 if (note.bytes > 0 && note.rows >= 0 && note.position >= 0) {
                     return new Found(note, found.bytes(), Integer.parseUnsignedInt(fields[7], 16));
                 }

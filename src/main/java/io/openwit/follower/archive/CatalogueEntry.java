@@ -38,6 +38,11 @@ public sealed interface CatalogueEntry {
             long arrivalNanos)
             implements
                 CatalogueEntry {
+        /// Whether the rows are in the bytes of an earlier entry, which end at [#offset]. See [JoinNote].
+        public boolean isJoined() {
+            return length == 0;
+        }
+
         /// The entry of the same batch after it was copied to another file.
         Archived movedTo(int otherFile, long otherOffset) {
             return new Archived(

@@ -5,6 +5,7 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.follower.archive.ArchiveStream.Key;
+import io.openwit.follower.archive.CatalogueEntry.Archived;
 import io.openwit.follower.archive.CatalogueEntry.Begun;
 import io.openwit.follower.archive.CatalogueEntry.Ended;
 import io.openwit.follower.handoff.BatchIds;
@@ -17,6 +18,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -158,7 +160,12 @@ final class DayScan {
                 return false;
             }
             int length = found.noteBytes() + note.bytes();
+            List<Archived> batches = List.of(found.entry(file, at));
             try {
+                Optional<JoinNote> joined = JoinNote.read(
+                        stream.bytes(at + found.noteBytes(), Math.min(note.bytes(), NoteMessage.MAX_LIST_BYTES)))
+                        .filter(list -> list.total(note.bytes()).equals(note));
+                batches = joined.isPresent() ? joined.get().entries(file, at, length) : batches;
                 found.check(stream, at, piece);
             } catch (MalformedBatchException e) {
                 ArchiveDamage damage = new ArchiveDamage(path, at, note.rows(), String.valueOf(e.getMessage()));
@@ -170,8 +177,10 @@ final class DayScan {
                 damages.accept(damage);
             }
             // A damaged batch inside a file also gets an entry, so that a verification reports it.
-            into.accept(found.entry(file, at));
-            havePassed &= test.test(note.id());
+            for (Archived batch : batches) {
+                into.accept(batch);
+                havePassed &= test.test(batch.id());
+            }
             at += length;
         }
         if (marked) {

@@ -118,6 +118,8 @@ public final class DayTail {
                 oldestNanos = bytesLeft == 0 ? batch.arrivalNanos() : oldestNanos;
                 bytesLeft += batch.length();
                 rowsLeft += batch.rows();
+                // A damaged catalogue can leave the mark within a joined batch.
+                hasMetDone &= offset > done.bytes || !batch.isJoined();
             }
             scanned = after(scanned, entry, offset);
             hasMetDone |= scanned.equals(done);
@@ -141,7 +143,9 @@ public final class DayTail {
     public Slice next(long maxBytes) throws IOException {
         List<CatalogueEntry> entries = new ArrayList<>();
         try (DiskFile file = disk.openForReading(catalogue())) {
-            long limit = Math.min(scanned.bytes, done.bytes + MAX_SLICE_CATALOGUE_BYTES);
+            // A slice never ends among the members of a joined batch.
+            long members = (long) JoinNote.MAX_MEMBERS * CatalogueFormat.MAX_ENTRY_BYTES;
+            long limit = Math.min(scanned.bytes, done.bytes + MAX_SLICE_CATALOGUE_BYTES + members);
             CatalogueReader.read(file, done.bytes, limit, (entry, _) -> entries.add(entry));
             if (entries.isEmpty() || !files.isContinuedBy(file)) {
                 forget();
@@ -170,7 +174,9 @@ public final class DayTail {
         long rows = 0;
         for (CatalogueEntry entry : entries) {
             if (entry instanceof Archived batch) {
-                if (bytes > 0 && bytes + batch.length() > maxBytes) {
+                boolean isFull = bytes > 0 && bytes + batch.length() > maxBytes
+                        || end.bytes - done.bytes >= MAX_SLICE_CATALOGUE_BYTES;
+                if (isFull && !batch.isJoined()) {
                     break;
                 }
                 bytes += batch.length();
@@ -217,7 +223,7 @@ public final class DayTail {
 
     /// The notes and messages of these batches, one after the other. The caller closes the stream.
     public InputStream open(List<Located> batches) {
-        return new LocatedBytes(disk, batches);
+        return new LocatedBytes(disk, batches.stream().filter(batch -> !batch.entry.isJoined()).toList());
     }
 
     public Mark mark() {

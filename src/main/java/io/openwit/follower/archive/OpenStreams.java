@@ -12,6 +12,8 @@ final class OpenStreams implements Closeable {
     /// Beyond this number, the file that was used least recently is closed.
     private static final int MAX_OPEN = 64;
 
+    final BatchCutter cutter = new BatchCutter();
+
     private final Disk disk;
     private final SequencedMap<Path, ArchivedStream> open = new LinkedHashMap<>();
 

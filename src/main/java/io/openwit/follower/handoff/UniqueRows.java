@@ -5,7 +5,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.follower.handoff.select.Selection;
 import io.openwit.wal.Frame;
 import io.openwit.wire.columnar.Sealer;
-import io.openwit.wire.columnar.read.RowFilter;
+import io.openwit.wire.columnar.read.RowCopy;
 import io.openwit.wire.columnar.read.RowOpener;
 import io.openwit.wire.columnar.read.SealedMessages;
 import io.openwit.wire.columnar.read.SealedRows;
@@ -29,7 +29,7 @@ public final class UniqueRows {
     public ByteBuffer of(Frame frame) throws IOException, MalformedBatchException {
         ByteBuffer rows = frame.lentRows();
         return frame.hasDuplicates()
-                ? RowFilter.keep(rows, openOnce(frame.header().signal(), rows), frame.keep(), sealer)
+                ? RowCopy.keep(openOnce(frame.header().signal(), rows), frame.keep(), sealer)
                 : rows;
     }
 
@@ -52,7 +52,7 @@ public final class UniqueRows {
             return new ChosenRows(sealed, count);
         }
         SealedRows rows = opened == null ? openOnce(signal, sealed) : opened;
-        return new ChosenRows(RowFilter.keep(sealed, rows, wanted, sealer), count);
+        return new ChosenRows(RowCopy.keep(rows, wanted, sealer), count);
     }
 
     /// Duplicates are rare, so no memory is kept for the next batch that has some.

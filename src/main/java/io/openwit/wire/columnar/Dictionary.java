@@ -352,7 +352,7 @@ public final class Dictionary {
         words.truncate(0);
     }
 
-    void layOut(Sealer out) {
+    public void layOut(Sealer out) {
         out.node(hashes.size, 0);
         out.noBuffer();
         out.buffer(offsets);

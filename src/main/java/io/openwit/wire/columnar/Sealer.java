@@ -232,14 +232,6 @@ public final class Sealer {
         metadata.begin();
     }
 
-    /// Appends messages that were sealed before, unchanged.
-    public void copy(ByteBuffer messages) {
-        int length = messages.remaining();
-        int at = heads.room(length);
-        messages.duplicate().get(heads.array, at, length);
-        endMessage();
-    }
-
     /// Returns the messages written after [#begin], in their own memory from position to limit.
     ///
     /// @param headBytes number of zero bytes before them

@@ -5,7 +5,7 @@ import io.openwit.wire.columnar.bytes.LittleEndian;
 import java.util.Arrays;
 
 /// The validity bitmap of a column in Arrow's format. It is maintained only after the first null.
-final class Validity {
+public final class Validity {
     private byte[] bits = new byte[64 + Bytes.SLACK];
     private int nulls;
 
@@ -39,7 +39,7 @@ final class Validity {
     }
 
     /// Marks the next `times` values, from `index` on, as all present or all null.
-    void fill(int index, boolean there, int times) {
+    public void fill(int index, boolean there, int times) {
         if (there && nulls == 0) {
             return;
         }
@@ -70,7 +70,7 @@ final class Validity {
     }
 
     /// Writes the column's node and its bitmap, which is an empty buffer if no value is null.
-    void layOut(int count, Sealer out) {
+    public void layOut(int count, Sealer out) {
         out.node(count, nulls);
         out.buffer(bits, 0, nulls == 0 ? 0 : (count + 7) >>> 3);
     }

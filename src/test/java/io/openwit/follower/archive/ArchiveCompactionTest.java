@@ -333,8 +333,8 @@ class ArchiveCompactionTest {
         for (int i = 0; i < count; i++) {
             texts.add(tenant + " row " + i);
             wal.append(TestBatches.logs(tenant, texts.getLast()));
+            drain();
         }
-        drain();
         return texts;
     }
 

@@ -1,5 +1,6 @@
 package io.openwit.follower.archive;
 
+import static io.openwit.follower.archive.SmallArchives.large;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -149,8 +150,8 @@ class ArchiveFilesTest {
     void theVerifierIgnoresUnforcedWritesAndReportsNoDamage() throws Exception {
         wal.append(TestBatches.logs(ACME, "sure"));
         drain();
-        wal.append(TestBatches.logs(ACME, "on its way"));
-        wal.append(TestBatches.logs(BETA, "in a file of its own"));
+        wal.append(TestBatches.logs(ACME, large("on its way")));
+        wal.append(TestBatches.logs(BETA, large("in a file of its own")));
         archive.step();
 
         List<ArchivedFile> verified = verify();
@@ -163,6 +164,7 @@ class ArchiveFilesTest {
     @Test
     void anyFlippedByteIsFoundWithItsFileAndRows() throws Exception {
         wal.append(TestBatches.logs(ACME, "a", "b"));
+        drain();
         wal.append(TestBatches.logs(ACME, "c"));
         drain();
         clocks.advanceMillis(120_000);
@@ -189,8 +191,55 @@ class ArchiveFilesTest {
     }
 
     @Test
+    void smallBatchesShareOneArrowBatchAndAreRestoredAsTheyCame() throws Exception {
+        List<List<String>> sent = new ArrayList<>();
+        long alone = 0;
+        for (int i = 0; i < 100; i++) {
+            sent.add(List.of("a" + i, i == 70 ? large("b") : "b" + i));
+            var batch = TestBatches.named(i + 1, ACME, sent.getLast().toArray(String[]::new));
+            alone += batch.rows().remaining();
+            wal.append(batch);
+        }
+        drain();
+        List<ArchivedFile> listed = verify();
+
+        assertThat(damages).isEmpty();
+        assertThat(listed.getFirst().length()).isLessThan(alone / 5);
+        Files.delete(data.resolve("archive/day=2026-11-24/batches.catalogue"));
+        assertThat(verify()).as("without the catalogue").isEqualTo(listed);
+        try (FakeStorage storage = new FakeStorage(0)) {
+            restore(storage, ArchiveSelection.ALL, PER_BATCH);
+
+            assertThat(storage.received()).map(batch -> batch.texts()).isEqualTo(sent);
+            assertThat(storage.received()).zipSatisfy(
+                    wal.ids(), (batch, id) -> assertThat(batch.metadata()).contains(id.toString()));
+            assertThat(storage.received().getLast().metadata()).contains(TestBatches.origin(100).toString());
+        }
+    }
+
+    @Test
+    void aFlippedByteInJoinedBatchesNamesTheRowsOfEach() throws Exception {
+        for (String text : List.of("a", "b", "c")) {
+            wal.append(TestBatches.logs(ACME, text));
+        }
+        drain();
+        ArchivedFile file = verify().getFirst();
+        byte[] whole = Files.readAllBytes(file.path());
+
+        for (int at = (int) file.schemaBytes(); at < whole.length; at += 13) {
+            byte[] flipped = whole.clone();
+            flipped[at] ^= 2;
+            Files.write(file.path(), flipped);
+            verify();
+
+            assertThat(damages).as("byte %d", at).extracting(ArchiveDamage::rows).containsExactly(1L, 1L, 1L);
+        }
+    }
+
+    @Test
     void aFileThatIsCutNamesTheRowsThatAreLost() throws Exception {
         wal.append(TestBatches.logs(ACME, "a", "b"));
+        drain();
         wal.append(TestBatches.logs(ACME, "c"));
         drain();
         Path stream = streams().getFirst();
@@ -416,6 +465,7 @@ class ArchiveFilesTest {
     @Timeout(60)
     void aDamagedBatchIsNotSentAndTheOthersAre() throws Exception {
         wal.append(TestBatches.logs(ACME, "a"));
+        drain();
         wal.append(TestBatches.logs(ACME, "b"));
         drain();
         Path stream = streams().getFirst();

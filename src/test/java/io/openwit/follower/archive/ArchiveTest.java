@@ -1,5 +1,6 @@
 package io.openwit.follower.archive;
 
+import static io.openwit.follower.archive.SmallArchives.large;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -118,6 +119,7 @@ class ArchiveTest {
         long justAboveTheSchema = Schemas.schemaMessage(Signal.LOGS).length + 1;
         archive = archive(config().withFiles(justAboveTheSchema, 8, 8), new FileDisk());
         wal.append(TestBatches.logs(ACME, "a"));
+        drain();
         wal.append(TestBatches.logs(ACME, "b"));
 
         drain();
@@ -196,8 +198,8 @@ class ArchiveTest {
         wal.append(TestBatches.logs(ACME, "sure"));
         drain();
         Path stream = streams().getFirst();
-        wal.append(TestBatches.logs(ACME, "written and not forced"));
-        wal.append(TestBatches.logs(BETA, "in a new file"));
+        wal.append(TestBatches.logs(ACME, large("written and not forced")));
+        wal.append(TestBatches.logs(BETA, large("in a new file")));
         archive.step(); // writes; the next force is due in a second
         Files.write(stream, "torn".getBytes(UTF_8), APPEND);
         Files.write(dir.resolve("day=2026-11-24/batches.catalogue"), "torn".getBytes(UTF_8), APPEND);
@@ -205,11 +207,12 @@ class ArchiveTest {
 
         archive = archive(config(), new FileDisk()); // simulates a killed process
         archive.step();
-        assertThat(read(stream)).containsExactly("sure", "written and not forced");
+        assertThat(read(stream)).containsExactly("sure", large("written and not forced"));
         drain();
 
         assertThat(streams()).hasSize(2);
-        assertThat(allTexts()).containsExactlyInAnyOrder("sure", "written and not forced", "in a new file");
+        assertThat(allTexts())
+                .containsExactlyInAnyOrder("sure", large("written and not forced"), large("in a new file"));
         assertThat(archived()).hasSize(3).doesNotHaveDuplicates();
         assertThat(telemetry.alarms().standing()).isEmpty();
     }

@@ -2,6 +2,8 @@ package io.openwit.follower.archive;
 
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
 import java.nio.file.Path;
+import java.util.Base64;
+import java.util.Random;
 
 /// Limits below those that the keys allow, so that a few batches reach them.
 public final class SmallArchives {
@@ -13,6 +15,13 @@ public final class SmallArchives {
 
     static ArchiveConfig lagging(Path dir, long bytes, long lagBytes, OnLag onLag) {
         return of(dir, ArchiveSettings.ARCHIVE_DAYS.defaultValue(), bytes, lagBytes, onLag);
+    }
+
+    /// A text that makes its batch too large to wait for others.
+    static String large(String text) {
+        byte[] noise = new byte[30_000];
+        new Random(1).nextBytes(noise);
+        return text + Base64.getEncoder().encodeToString(noise);
     }
 
     private static ArchiveConfig of(Path dir, int days, long bytes, long lagBytes, OnLag onLag) {

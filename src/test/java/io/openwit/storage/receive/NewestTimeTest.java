@@ -13,7 +13,7 @@ import io.openwit.storage.SealedLogs;
 import io.openwit.storage.StorageNodeTest;
 import io.openwit.wire.columnar.Sealer;
 import io.openwit.wire.columnar.read.BatchOpener;
-import io.openwit.wire.columnar.read.RowFilter;
+import io.openwit.wire.columnar.read.RowCopy;
 import io.openwit.wire.columnar.read.SealedRows;
 import io.openwit.wire.flight.BatchMetadata;
 import io.openwit.wire.otlp.DrawnOtlp;
@@ -47,7 +47,7 @@ class NewestTimeTest {
                 BitSet kept = new BitSet();
                 random.ints(rows, 0, rows).limit(1 + random.nextInt(rows)).forEach(kept::set);
                 Sealer sealer = new Sealer(Sealer.Codec.values()[i % Sealer.Codec.values().length]);
-                ByteBuffer left = RowFilter.keep(batch.rows(), SealedRows.open(batch, 64 << 20), kept, sealer);
+                ByteBuffer left = RowCopy.keep(SealedRows.open(batch, 64 << 20), kept, sealer);
                 assertSame(signal, kept.cardinality(), left, allocator, seed);
             }
         }

@@ -12,6 +12,8 @@ import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectStore.Listed;
 import io.openwit.base.objects.ObjectUrl;
+import io.openwit.follower.archive.BatchCutter;
+import io.openwit.follower.archive.CatalogueEntry.Archived;
 import io.openwit.follower.archive.bucket.Pack.Entry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -28,6 +30,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Removes the batches of one tenant from the packs, a pack in each step. A pack is replaced under its name, even if
@@ -157,12 +161,11 @@ public final class BucketErasure {
             } catch (NoSuchFileException _) {
                 return; // retention has deleted it
             }
-            List<Entry> kept = all.stream()
-                    .filter(entry -> !entry.tenant().equals(order.tenant) || order.isLater(entry, isOwn))
-                    .toList();
-            if (kept.size() < all.size()) {
+            Predicate<Entry> stays = entry -> !entry.tenant().equals(order.tenant) || order.isLater(entry, isOwn);
+            Set<Archived> touched = all.stream().filter(stays.negate()).map(pack::carrier).collect(Collectors.toSet());
+            if (!touched.isEmpty()) {
                 // The copy is needed, because each attempt of a put reads its content again.
-                copy(pack, kept, draft);
+                copy(pack, all.stream().filter(stays).toList(), entry -> touched.contains(pack.carrier(entry)), draft);
                 store.put(object.url(), ObjectContent.of(disk, draft));
             }
         } finally {
@@ -170,16 +173,22 @@ public final class BucketErasure {
         }
     }
 
-    private void copy(Pack pack, List<Entry> kept, Path draft) throws IOException, MalformedBatchException {
+    /// @param isCutOut whether a batch is joined to an erased one
+    private void copy(Pack pack, List<Entry> kept, Predicate<Entry> isCutOut, Path draft)
+            throws IOException, MalformedBatchException {
         disk.createDirectories(config.scratch());
         try (DiskFile file = disk.create(draft)) {
-            byte[] head = Pack.head(kept);
-            file.write(new ByteBuffer[] {ByteBuffer.wrap(head)}, 1, 0);
-            long at = head.length;
+            List<Entry> written = new ArrayList<>();
+            long at = Pack.head(kept).length;
             for (Entry entry : kept) {
-                file.write(new ByteBuffer[] {pack.bytesOf(entry)}, 1, at);
-                at += entry.batch().length();
+                BatchCutter.Single batch = isCutOut.test(entry)
+                        ? pack.single(entry)
+                        : new BatchCutter.Single(entry.batch(), pack.bytesOf(entry.batch()));
+                file.write(new ByteBuffer[] {batch.noted()}, 1, at);
+                at += batch.entry().length();
+                written.add(new Entry(entry.tenant(), entry.signal(), batch.entry()));
             }
+            file.write(new ByteBuffer[] {ByteBuffer.wrap(Pack.head(written))}, 1, 0);
         }
     }
 }

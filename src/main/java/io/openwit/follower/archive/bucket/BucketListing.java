@@ -84,7 +84,7 @@ public final class BucketListing {
 
     private void verify(Found batch) throws IOException {
         try {
-            ArchiveVerifier.verify(batch.entry().signal(), batch.entry().batch(), batch.bytes());
+            ArchiveVerifier.verify(batch.entry().signal(), batch.read());
         } catch (MalformedBatchException e) {
             damages.accept(batch.damage(String.valueOf(e.getMessage())));
         }

@@ -5,12 +5,13 @@ import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectStore.Listed;
 import io.openwit.base.objects.ObjectUrl;
+import io.openwit.follower.archive.ArchiveDamage;
 import io.openwit.follower.archive.ArchiveSelection;
+import io.openwit.follower.archive.BatchCutter;
 import io.openwit.follower.archive.bucket.Pack.Entry;
 import io.openwit.follower.handoff.BatchIds;
 import io.openwit.follower.handoff.EndpointHistory;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.time.LocalDate;
 import java.util.ArrayList;
@@ -48,12 +49,13 @@ public final class BucketReader {
 
     /// A selected batch.
     record Found(ShippedName name, ObjectUrl url, Pack pack, Entry entry) {
-        ByteBuffer bytes() throws IOException, MalformedBatchException {
-            return pack.bytesOf(entry);
+        BatchCutter.Single read() throws IOException, MalformedBatchException {
+            return pack.single(entry);
         }
 
         Damage damage(String what) {
-            return new Damage(url, entry.batch().offset(), entry.batch().rows(), what);
+            return new Damage(url, pack.carrier(entry).offset(), entry.batch().rows(),
+                    ArchiveDamage.wordsFor(entry.batch(), what));
         }
     }
 

@@ -33,7 +33,7 @@ public record BucketRestore(
             if (to.selection().takes(entry.tenant(), entry.signal())
                     && scopes.apply(found.name().folder()).takes(entry.tenant(), entry.batch())
                     && resend.wants(entry.batch().id())) {
-                ArchiveRestore.send(resend, to, entry.tenant(), entry.signal(), entry.batch(), found.bytes());
+                ArchiveRestore.send(resend, to, entry.tenant(), entry.signal(), found.read());
             }
             return true;
         } catch (MalformedBatchException e) {

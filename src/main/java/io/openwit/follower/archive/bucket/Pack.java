@@ -11,6 +11,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.follower.archive.ArchiveVerifier;
+import io.openwit.follower.archive.BatchCutter;
 import io.openwit.follower.archive.CatalogueEntry.Archived;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
@@ -47,6 +48,8 @@ final class Pack implements Closeable {
     private final ObjectUrl url;
     private final long objectBytes;
     private final List<Entry> entries = new ArrayList<>();
+    private final List<Archived> batches = new ArrayList<>();
+    private final BatchCutter cutter = new BatchCutter();
     private long expectedBytes;
     private @Nullable InputStream in;
     private long at;
@@ -108,6 +111,7 @@ final class Pack implements Closeable {
         try {
             while (index.hasRemaining()) {
                 entries.add(entry(index, expectedBytes));
+                batches.add(entries.getLast().batch);
                 expectedBytes += entries.getLast().batch.length();
             }
         } catch (BufferUnderflowException | IllegalArgumentException e) {
@@ -135,14 +139,22 @@ final class Pack implements Closeable {
         return expectedBytes;
     }
 
+    Archived carrier(Entry entry) {
+        return BatchCutter.carrier(batches, entry.batch);
+    }
+
+    BatchCutter.Single single(Entry entry) throws IOException, MalformedBatchException {
+        return cutter.read(entry.signal, batches, entry.batch, this::bytesOf);
+    }
+
     /// The notes and messages of a batch, unchecked. Batches that are read in their order share a request.
     ///
     /// @throws MalformedBatchException the object is too short
-    ByteBuffer bytesOf(Entry entry) throws IOException, MalformedBatchException {
-        if (entry.batch.length() > ArchiveVerifier.MAX_BATCH_BYTES) {
-            throw new MalformedBatchException("batch " + entry.batch.id() + " has " + entry.batch.length() + " bytes");
+    ByteBuffer bytesOf(Archived batch) throws IOException, MalformedBatchException {
+        if (batch.length() > ArchiveVerifier.MAX_BATCH_BYTES) {
+            throw new MalformedBatchException("batch " + batch.id() + " has " + batch.length() + " bytes");
         }
-        return bytes(entry.batch.offset(), (int) entry.batch.length());
+        return bytes(batch.offset(), (int) batch.length());
     }
 
     private ByteBuffer bytes(long offset, int length) throws IOException, MalformedBatchException {

@@ -28,6 +28,9 @@ public final class NoteMessage {
     /// Most bytes of a note, including marker and length.
     public static final int MAX_BYTES = 1024;
 
+    /// The same for a note that lists several batches.
+    public static final int MAX_LIST_BYTES = 32 << 10;
+
     private static final int CONTINUATION = 0xFFFFFFFF;
     private static final int PREFIX_BYTES = 8;
 
@@ -53,13 +56,24 @@ public final class NoteMessage {
     /// @return the message with its marker and length
     public static byte[] of(Signal signal, String key, String text) {
         byte[] bytes = text.getBytes(UTF_8);
-        Template template = TEMPLATES.computeIfAbsent(new Form(signal, key, bytes.length), NoteMessage::template);
+        Template template =
+                TEMPLATES.computeIfAbsent(new Form(signal, key, bytes.length), form -> template(form, MAX_BYTES));
+        return filled(template, bytes);
+    }
+
+    /// As [#of], with up to [#MAX_LIST_BYTES].
+    public static byte[] ofList(Signal signal, String key, String text) {
+        byte[] bytes = text.getBytes(UTF_8);
+        return filled(template(new Form(signal, key, bytes.length), MAX_LIST_BYTES), bytes);
+    }
+
+    private static byte[] filled(Template template, byte[] bytes) {
         byte[] note = template.note.array().clone();
         System.arraycopy(bytes, 0, note, template.textAt, bytes.length);
         return note;
     }
 
-    private static Template template(Form form) {
+    private static Template template(Form form, int maxBytes) {
         FlatBufferBuilder flat = new FlatBufferBuilder(512);
         int key = flat.createString(form.key);
         int text = flat.createString(" ".repeat(form.textBytes));
@@ -91,9 +105,9 @@ public final class NoteMessage {
         int length = header.remaining();
         int padded = length + PREFIX_BYTES - 1 & -PREFIX_BYTES;
         ByteBuffer out = ByteBuffer.allocate(PREFIX_BYTES + padded + BODY_BYTES).order(LITTLE_ENDIAN);
-        if (out.capacity() > MAX_BYTES) {
+        if (out.capacity() > maxBytes) {
             throw new IllegalArgumentException(
-                    "a note has " + out.capacity() + " bytes, but the limit is " + MAX_BYTES);
+                    "a note has " + out.capacity() + " bytes, but the limit is " + maxBytes);
         }
         out.putInt(CONTINUATION).putInt(padded).put(header);
         // The builder counts from the end, and a string begins with its length.
@@ -109,7 +123,7 @@ public final class NoteMessage {
         int padded = bytes.remaining() < PREFIX_BYTES ? -1 : bytes.getInt(4);
         if (padded <= 0
                 || bytes.getInt(0) != CONTINUATION
-                || padded > MAX_BYTES - PREFIX_BYTES - BODY_BYTES
+                || padded > MAX_LIST_BYTES - PREFIX_BYTES - BODY_BYTES
                 || padded > bytes.remaining() - PREFIX_BYTES - BODY_BYTES) {
             throw new MalformedBatchException("no note begins at this position");
         }

@@ -69,6 +69,10 @@ public final class SealedRows {
         return rows;
     }
 
+    List<OpenedColumn> columns() {
+        return columns;
+    }
+
     /// @throws IllegalArgumentException there is no column with this name
     public OpenedColumn column(String name) {
         Integer position = positions.get(name);

@@ -189,7 +189,7 @@ class ShipperTest {
         packBytes = 1;
         for (int put = 1; put <= 7; put++) {
             restart();
-            List.of("a", "b", "c").forEach(text -> append(ACME, text + store.puts));
+            List.of("a", "b", "c").forEach(text -> append(new TenantId(text), text + store.puts));
             store.killAfter = store.puts + put;
             assertThatThrownBy(this::round).isInstanceOf(Killed.class);
             restart();
@@ -400,6 +400,24 @@ class ShipperTest {
     }
 
     @Test
+    void joinedBatchesStayInOnePackAndAnErasureCanPartThem() throws Exception {
+        packBytes = 1;
+        BatchId cut = append(ACME, "secret");
+        Instant ordered = Instant.ofEpochSecond(0, clocks.wallNanos()).plusMillis(1);
+        clocks.advanceMillis(10);
+        List<BatchId> later = List.of(append(ACME, "later"), append(ACME, "last"));
+        round();
+        assertThat(shipped()).isEqualTo(appended);
+        assertThat(Files.readString(packs().getLast(), ISO_8859_1)).contains("secretlaterlast");
+
+        shipper.erase(new BucketErasure.Order(ACME, ordered, Set.of(node), Map.of(node, cut)));
+        round();
+
+        assertThat(shipped()).isEqualTo(later);
+        assertThat(Files.readString(packs().getLast(), ISO_8859_1)).doesNotContain("secret");
+    }
+
+    @Test
     void anErasureWaitsUntilAPackWithADamagedIndexIsDeleted() throws Exception {
         append(ACME, "secret");
         round();
@@ -464,7 +482,7 @@ class ShipperTest {
         List<BatchId> ids = new ArrayList<>();
         new BucketReader(store.real, ObjectUrl.of(bucket)).visit(ArchiveSelection.ALL, (found, _) -> {
             try {
-                ArchiveVerifier.verify(found.entry().signal(), found.entry().batch(), found.bytes());
+                ArchiveVerifier.verify(found.entry().signal(), found.read());
             } catch (MalformedBatchException e) {
                 throw new AssertionError(e);
             }

@@ -76,7 +76,7 @@ public final class SealedRowsTarget {
             }
             BitSet first = new BitSet();
             first.set(0);
-            ByteBuffer kept = RowFilter.keep(bytes, new RowOpener(MAX_OPENED_BYTES).open(signal, bytes), first, SEALER);
+            ByteBuffer kept = RowCopy.keep(new RowOpener(MAX_OPENED_BYTES).open(signal, bytes), first, SEALER);
             if (SealedMessages.of(kept).record().rows() != 1) {
                 throw new AssertionError("one row was kept, and others came out");
             }

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-class RowFilterTest {
+class RowCopyTest {
     private static final int ROWS = 700;
 
     @ParameterizedTest
@@ -57,6 +57,21 @@ class RowFilterTest {
             List<Map<String, Object>> expected = mask.stream().mapToObj(all::get).toList();
             assertThat(OpenedRows.of(signal, kept)).isEqualTo(expected);
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void rowsOfSeveralBatchesFollowOneAnother(Signal signal) throws Exception {
+        RowOpener opener = new RowOpener(1 << 20);
+        RowCopy copy = new RowCopy();
+        List<Map<String, Object>> expected = new ArrayList<>();
+        for (int seed = 1; seed <= 30; seed++) {
+            ByteBuffer rows = RandomRows.of(signal, seed, seed).seal(new Sealer()).rows();
+            expected.addAll(OpenedRows.of(signal, rows));
+            copy.add(opener.open(signal, rows), 0, seed);
+        }
+
+        assertThat(OpenedRows.of(signal, copy.seal(new Sealer(Sealer.Codec.ZSTD)))).isEqualTo(expected);
     }
 
     @Test
@@ -159,7 +174,7 @@ class RowFilterTest {
 
     private static ByteBuffer keep(Signal signal, ByteBuffer rows, BitSet kept, Sealer sealer)
             throws MalformedBatchException {
-        return RowFilter.keep(rows, new RowOpener(256 << 20).open(signal, rows), kept, sealer);
+        return RowCopy.keep(new RowOpener(256 << 20).open(signal, rows), kept, sealer);
     }
 
     /// Also loads the result with Arrow's reader, as storage does.

@@ -1,0 +1,92 @@
+package io.openwit.follower.archive;
+
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.Signal;
+import io.openwit.follower.archive.CatalogueEntry.Archived;
+import io.openwit.wire.columnar.Sealer;
+import io.openwit.wire.columnar.read.RowCopy;
+import io.openwit.wire.columnar.read.RowOpener;
+import io.openwit.wire.columnar.read.SealedRows;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// Reads the batches of streams or packs, each as if it had been archived alone ([JoinNote]). It keeps the members of
+/// the last joined batch. Owned by one thread.
+public final class BatchCutter {
+    private final Map<Archived, Single> members = new HashMap<>();
+    private final Sealer sealer = new Sealer();
+
+    /// @param noted the notes and messages of the batch, from position to limit; unchecked
+    public record Single(Archived entry, ByteBuffer noted) {}
+
+    public interface Source {
+        /// Reads the bytes that an entry covers.
+        ByteBuffer read(Archived entry) throws IOException, MalformedBatchException;
+    }
+
+    /// The entry whose bytes have the rows of a batch.
+    ///
+    /// @param all the batches of its stream or pack, in their order
+    public static Archived carrier(List<Archived> all, Archived batch) {
+        if (!batch.isJoined()) {
+            return batch;
+        }
+        int at = Collections.binarySearch(all, batch, Comparator.comparingLong(each -> each.offset() + each.length()));
+        while (at > 0 && all.get(at).isJoined()) {
+            at--;
+        }
+        return all.get(at);
+    }
+
+    /// @param all as for [#carrier]
+    /// @throws MalformedBatchException the data differs from what was written
+    public Single read(Signal signal, List<Archived> all, Archived batch, Source source)
+            throws IOException, MalformedBatchException {
+        if (!batch.isJoined() || !members.containsKey(batch)) {
+            members.clear();
+            Archived carrier = carrier(all, batch);
+            ByteBuffer noted = source.read(carrier);
+            BatchNote.Found found = BatchNote.at(noted);
+            ByteBuffer rest = noted.duplicate().position(noted.position() + found.noteBytes());
+            Optional<JoinNote> joined = JoinNote.read(rest);
+            if (joined.isEmpty()) {
+                return new Single(batch, noted);
+            }
+            found.messages(noted);
+            found.checkNote(signal, noted);
+            cut(signal, carrier, joined.get(), rest);
+        }
+        Single single = members.get(batch);
+        if (single == null) {
+            throw new MalformedBatchException("the catalogue has batch " + batch.id() + " with " + batch.rows()
+                    + " rows here, but the file has other ones");
+        }
+        return single;
+    }
+
+    private void cut(Signal signal, Archived carrier, JoinNote joined, ByteBuffer sealed)
+            throws MalformedBatchException {
+        SealedRows rows = new RowOpener(2L * JoinNote.MAX_MEMBERS * SmallBatches.MAX_OPENED_BYTES).open(signal, sealed);
+        Iterator<Archived> entries =
+                joined.entries(carrier.file(), carrier.offset(), (int) carrier.length()).iterator();
+        int from = 0;
+        for (JoinNote.Member member : joined.members()) {
+            RowCopy copy = new RowCopy();
+            copy.add(rows, from, from + member.note().rows());
+            from += member.note().rows();
+            ByteBuffer own = copy.seal(sealer);
+            ByteBuffer origin = OriginNote.message(signal, member.origin());
+            BatchNote note = member.note().withBytes(origin.remaining() + own.remaining());
+            byte[] head = note.message(signal, origin, own);
+            ByteBuffer noted = ByteBuffer.allocate(head.length + note.bytes()).put(head).put(origin).put(own).flip();
+            members.put(entries.next(), new Single(note.entry(carrier.file(), carrier.offset(), head.length), noted));
+        }
+    }
+}

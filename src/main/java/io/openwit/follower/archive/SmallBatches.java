@@ -1,0 +1,105 @@
+package io.openwit.follower.archive;
+
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.Signal;
+import io.openwit.follower.archive.ArchiveStream.Key;
+import io.openwit.follower.archive.JoinNote.Member;
+import io.openwit.wire.columnar.Sealer;
+import io.openwit.wire.columnar.read.RowCopy;
+import io.openwit.wire.columnar.read.RowOpener;
+import io.openwit.wire.columnar.read.SealedRows;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.SequencedMap;
+
+/// Holds the small batches of each stream until the next force, and joins them. Alone, such a batch is mostly Arrow's
+/// metadata, and hardly compresses.
+///
+/// Owned by the archive's thread.
+final class SmallBatches {
+    /// A batch that has more bytes without compression is not joined.
+    static final int MAX_OPENED_BYTES = 128 << 10;
+
+    private static final int MAX_SEALED_BYTES = 32 << 10;
+
+    /// When all streams together hold this much, their batches are written.
+    private static final int MAX_HELD_BYTES = 4 << 20;
+
+    private final SequencedMap<Key, List<Held>> held = new LinkedHashMap<>();
+    private final RowOpener opener = new RowOpener(MAX_OPENED_BYTES);
+    private final Sealer sealer = new Sealer(Sealer.Codec.ZSTD);
+    private final Writer writer;
+    private int heldBytes;
+
+    private record Held(Member member, ByteBuffer rows) {}
+
+    interface Writer {
+        /// @param rows one Arrow batch with the rows of all members
+        void write(Key key, List<Member> members, ByteBuffer rows) throws IOException;
+    }
+
+    SmallBatches(Writer writer) {
+        this.writer = writer;
+    }
+
+    /// @param rows borrowed until this returns
+    /// @return false if the batch is large; the earlier batches of its stream are then written
+    boolean offer(Key key, Member member, ByteBuffer rows) throws IOException {
+        if (rows.remaining() > MAX_SEALED_BYTES) {
+            flush(key);
+            return false;
+        }
+        List<Held> batches = held.computeIfAbsent(key, _ -> new ArrayList<>());
+        batches.add(new Held(member, ByteBuffer.allocate(rows.remaining()).put(rows.duplicate()).flip()));
+        heldBytes += rows.remaining();
+        if (heldBytes >= MAX_HELD_BYTES) {
+            flush();
+        } else if (batches.size() == JoinNote.MAX_MEMBERS) {
+            flush(key);
+        }
+        return true;
+    }
+
+    void flush() throws IOException {
+        while (!held.isEmpty()) {
+            flush(held.firstEntry().getKey());
+        }
+    }
+
+    private void flush(Key key) throws IOException {
+        List<Held> batches = held.remove(key);
+        if (batches == null) {
+            return;
+        }
+        batches.forEach(batch -> heldBytes -= batch.rows.remaining());
+        Optional<ByteBuffer> joined = batches.size() > 1 ? join(key.signal(), batches) : Optional.empty();
+        if (joined.isPresent()) {
+            writer.write(key, batches.stream().map(Held::member).toList(), joined.get());
+            return;
+        }
+        for (Held batch : batches) {
+            writer.write(key, List.of(batch.member), batch.rows);
+        }
+    }
+
+    /// @return empty if a batch expands beyond the limit, or differs from its header; all then stay as they are
+    private Optional<ByteBuffer> join(Signal signal, List<Held> batches) {
+        RowCopy copy = new RowCopy();
+        try {
+            for (Held batch : batches) {
+                SealedRows rows = opener.open(signal, batch.rows.duplicate());
+                if (rows.rows() != batch.member.note().rows()) {
+                    return Optional.empty();
+                }
+                copy.add(rows, 0, rows.rows());
+            }
+        } catch (MalformedBatchException _) {
+            return Optional.empty();
+        }
+        return Optional.of(copy.seal(sealer));
+    }
+}
