@@ -20,13 +20,17 @@ public final class PacedScrub implements Chore {
     /// A step counts as at least this many bytes, because opening a small file costs a seek.
     static final long MIN_STEP_BYTES = 64 << 10;
 
-    /// The pause after the last file, and after a failure.
+    /// A round is followed by a pause of this many times its duration.
+    private static final int REST_FACTOR = 9;
+
+    /// The shortest pause after a round, and the pause after a failure.
     static final long REST_NANOS = 60 * SECOND_NANOS;
 
     private final Check check;
     private final Clocks clocks;
     private final LongConsumer checkedBytes;
     private long nextNanos;
+    private long roundNanos;
 
     /// Goes through files piece by piece, and raises its own alarms.
     public interface Check {
@@ -56,6 +60,10 @@ public final class PacedScrub implements Chore {
             if (bytes.isPresent()) {
                 checkedBytes.accept(bytes.getAsLong());
                 wait = Math.max(MIN_STEP_BYTES, bytes.getAsLong()) * SECOND_NANOS / BYTES_PER_SECOND;
+                roundNanos += wait;
+            } else {
+                wait = Math.max(REST_NANOS, REST_FACTOR * roundNanos);
+                roundNanos = 0;
             }
         } catch (IOException e) {
             LOG.warning("scrub is paused and tried again: reason=" + FailureText.of(e));

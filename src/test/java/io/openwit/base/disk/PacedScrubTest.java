@@ -37,6 +37,21 @@ class PacedScrubTest {
     }
 
     @Test
+    void roundsTakeATenthOfTheTime() {
+        AtomicLong calls = new AtomicLong();
+        PacedScrub scrub = new PacedScrub(() -> calls.incrementAndGet() % 101 == 0
+                ? OptionalLong.empty()
+                : OptionalLong.of(PacedScrub.BYTES_PER_SECOND), clocks, counted::addAndGet);
+
+        for (int seconds = 0; seconds < 3_000; seconds++) {
+            scrub.step();
+            clocks.pass(1_000_000_000);
+        }
+
+        assertThat(counted).hasValue(300 * PacedScrub.BYTES_PER_SECOND);
+    }
+
+    @Test
     void theScrubRestsAfterARoundAndAfterAFailure() {
         assertThat(stepsInAMinute(OptionalLong::empty)).isEqualTo(1);
         assertThat(stepsInAMinute(() -> {
