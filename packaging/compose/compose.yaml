@@ -6,8 +6,6 @@ services:
     build:
       context: ../..
       dockerfile: packaging/docker/Dockerfile
-    # The package has no native code for arm64.
-    platform: linux/amd64
     environment:
       # The node publishes no port. Turn on tokens before you publish one, or add a service that you do not trust.
       OPENWIT_SECURITY__ALLOW_UNAUTHENTICATED: "true"

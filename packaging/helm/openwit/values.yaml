@@ -58,7 +58,8 @@ roles:
 
 # By default that of the cluster.
 storageClass: ""
-nodeSelector: {kubernetes.io/arch: amd64}
+# If the cluster has both amd64 and arm64 machines and your image has one platform, add kubernetes.io/arch.
+nodeSelector: {kubernetes.io/os: linux}
 tolerations: []
 affinity: {}
 
