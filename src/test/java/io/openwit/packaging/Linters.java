@@ -23,10 +23,18 @@ final class Linters {
         return Installation.of("helm-4.2.4", List.of(), List.of(compile)).resolve("helm").toString();
     }
 
-    /// Skips the test without `micromamba`.
     static String dockerCompose() throws IOException, InterruptedException {
-        Needs.need(Command.exists("micromamba"), "Docker Compose cannot be installed: install micromamba");
-        return Installation.ofCondaForge("docker-compose", "5.5.1").resolve("docker-compose").toString();
+        return ofCondaForge("docker-compose", "5.5.1").resolve("docker-compose").toString();
+    }
+
+    static String actionlint() throws IOException, InterruptedException {
+        return ofCondaForge("actionlint", "1.7.12").resolve("actionlint").toString();
+    }
+
+    /// Skips the test without `micromamba`.
+    static Path ofCondaForge(String name, String version) throws IOException, InterruptedException {
+        Needs.need(Command.exists("micromamba"), name + " cannot be installed: install micromamba");
+        return Installation.ofCondaForge(name, version);
     }
 
     static String kubernetesValidate() throws IOException, InterruptedException {

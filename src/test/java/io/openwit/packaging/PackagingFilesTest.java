@@ -27,11 +27,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Checks the Dockerfile, the Compose file, the systemd unit and the scripts, without a container engine or systemd.
+/// Checks the Dockerfile, the Compose file, the systemd unit, the workflow and the scripts, without running them.
 @Tag(Effort.WIDE)
 class PackagingFilesTest {
     private static final Path DOCKERFILE = Path.of("packaging/docker/Dockerfile");
-    private static final Path COMPOSE = Path.of("packaging/compose/compose.yaml");
+    static final Path COMPOSE = Path.of("packaging/compose/compose.yaml");
 
     @TempDir
     Path directory;
@@ -47,6 +47,14 @@ class PackagingFilesTest {
         Path commands = Files.writeString(directory.resolve("Dockerfile.sh"), "#!/bin/sh\n" + dockerfileCommands());
 
         assertThat(Command.of("shellcheck", "openwit", ".ci/run", commands.toString()).run()).isEmpty();
+    }
+
+    @Test
+    void theWorkflowPassesActionlint() throws Exception {
+        // Without ShellCheck, actionlint silently leaves out the scripts.
+        Needs.tool("shellcheck", "shellcheck");
+
+        assertThat(Command.of(Linters.actionlint(), ".github/workflows/build.yaml").run()).isEmpty();
     }
 
     @Test
