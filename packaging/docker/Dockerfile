@@ -1,8 +1,12 @@
-# The image of OpenWit for x86-64. Build it at the top of a clone:
+# The image of OpenWit for the platform of the builder, x86-64 or arm64. Build it at the top of a clone:
 #
-#   docker build --platform linux/amd64 -f packaging/docker/Dockerfile -t openwit .
+#   docker build -f packaging/docker/Dockerfile -t openwit .
 
-FROM maven:3.9-eclipse-temurin-25 AS build
+# BUILD_IMAGE needs Maven and a JDK 25. BASE_IMAGE needs apt and the packages of Debian.
+ARG BUILD_IMAGE=maven:3.9-eclipse-temurin-25
+ARG BASE_IMAGE=debian:13-slim
+
+FROM ${BUILD_IMAGE} AS build
 WORKDIR /src
 
 # A Java runtime with Java SE, the further modules that OpenWit and its libraries use, and jcmd.
@@ -20,7 +24,7 @@ RUN mvn -B -Dlight -Dmaven.test.skip=true package \
 # COPY keeps the mode that a file has in the clone, and a strict umask would hide this one from the node.
 RUN install -D -m 644 packaging/docker/openwit.yaml /etc/openwit/openwit.yaml
 
-FROM debian:13-slim AS installed
+FROM ${BASE_IMAGE} AS installed
 # Group 0 may write the data directory, because a container that runs with another user id is in that group.
 RUN apt-get update \
     && apt-get install -y --no-install-recommends ca-certificates librdkafka1 \

@@ -28,7 +28,8 @@ public final class ContainerProcess implements AutoCloseable {
     private final Path out;
     private final Path errors;
 
-    ContainerProcess(List<String> command, Path directory) throws IOException {
+    /// @param command an `unshare` whose child is PID 1
+    public ContainerProcess(List<String> command, Path directory) throws IOException {
         out = directory.resolve("out");
         errors = directory.resolve("errors");
         unshare = new ProcessBuilder(command).redirectOutput(out.toFile()).redirectError(errors.toFile()).start();
