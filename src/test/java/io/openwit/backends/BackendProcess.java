@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /// The process of a backend, which can be killed and started again with the same command.
-final class BackendProcess implements AutoCloseable {
+public final class BackendProcess implements AutoCloseable {
     private static final HttpClient HTTP = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     private final List<String> command;
@@ -28,7 +28,7 @@ final class BackendProcess implements AutoCloseable {
     /// Does not start the process.
     ///
     /// @param readyLine what the program logs when it takes requests
-    BackendProcess(Path directory, List<String> command, String readyLine) throws IOException {
+    public BackendProcess(Path directory, List<String> command, String readyLine) throws IOException {
         this.command = List.copyOf(command);
         this.directory = directory;
         this.readyLine = readyLine;
@@ -36,7 +36,7 @@ final class BackendProcess implements AutoCloseable {
     }
 
     /// Returns when the backend takes requests.
-    void start() throws IOException {
+    public void start() throws IOException {
         ProcessBuilder builder = new ProcessBuilder(command)
                 .directory(directory.toFile())
                 .redirectErrorStream(true)

@@ -21,12 +21,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// What the Helm chart renders. [ChartPodsTest] runs it.
 @Tag(Effort.WIDE)
 class ChartTest {
-    private static final String OWN_SECRET =
+    static final String OWN_SECRET =
             "image.repository=openwit,mode=cluster,secrets.existing=ours,tls.enabled=false";
 
-    private static final String LAKE = "lake.warehouse=s3://telemetry/lake,objectStore.secretName=bucket,"
+    static final String LAKE = "lake.warehouse=s3://telemetry/lake,objectStore.secretName=bucket,"
             + "config.object_store.region=eu-west-1,roles.storage.replicas=2";
-    private static final String OPTIONS = "image.pullSecrets[0].name=registry,storageClass=fast,nodeSelector.disk=ssd,"
+    static final String OPTIONS = "image.pullSecrets[0].name=registry,storageClass=fast,nodeSelector.disk=ssd,"
             + "roles.ingest.tolerations[0].operator=Exists,podLabels.team=a,podAnnotations.owner=b,"
             + "extraFiles[0].secret.name=vendor,extraEnv[0].name=A,extraEnv[0].value=b,service.type=LoadBalancer,"
             + "service.annotations.c=d,podSecurityContext.runAsUser=null,tls.caKey=";

@@ -7,7 +7,7 @@ import java.net.ServerSocket;
 
 /// Ports that stay free while a test's node is down. They lie below those that the system assigns, in a block that
 /// belongs to this JVM for as long as it listens on the block's first port.
-final class ReservedPorts {
+public final class ReservedPorts {
     private static final int FIRST = 10_000;
     private static final int BLOCK = 500;
     private static final int BLOCKS = 20;
@@ -17,7 +17,7 @@ final class ReservedPorts {
 
     private ReservedPorts() {}
 
-    static synchronized int next() throws IOException {
+    public static synchronized int next() throws IOException {
         for (int attempt = 1;; attempt++) {
             try (ServerSocket free = new ServerSocket(CLAIM.getLocalPort() + 1 + given++ % (BLOCK - 1))) {
                 return free.getLocalPort();
