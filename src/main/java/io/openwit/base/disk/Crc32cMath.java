@@ -9,9 +9,6 @@ import java.util.zip.CRC32C;
 ///
 /// Source: zlib, `crc32_combine`.
 public final class Crc32cMath {
-    /// A [#join] takes about as long as a pass over a few KiB. From this size on it is clearly faster than the pass.
-    public static final int WORTHWHILE_BYTES = 64 << 10;
-
     private static final int POLYNOMIAL = 0x82F63B78;
     private static final int X_TO_THE_8 = 1 << 23;
 

@@ -20,7 +20,7 @@ public final class PacedScrub implements Chore {
     /// A step counts as at least this many bytes, because opening a small file costs a seek.
     static final long MIN_STEP_BYTES = 64 << 10;
 
-    /// A round is followed by a pause of this many times its duration.
+    /// A round may be followed by a pause of this many times its duration.
     private static final int REST_FACTOR = 9;
 
     /// The shortest pause after a round, and the pause after a failure.
@@ -39,6 +39,11 @@ public final class PacedScrub implements Chore {
         /// @return number of bytes read; empty after the last file, and the next call then begins a new round
         /// @throws IOException the files cannot be listed; the call is repeated later
         OptionalLong checkNext() throws IOException;
+
+        /// Whether the next round may wait long. It may not while only that round can end an alarm.
+        default boolean mayRest() {
+            return false;
+        }
     }
 
     /// @param checkedBytes counts the bytes of each step
@@ -62,7 +67,7 @@ public final class PacedScrub implements Chore {
                 wait = Math.max(MIN_STEP_BYTES, bytes.getAsLong()) * SECOND_NANOS / BYTES_PER_SECOND;
                 roundNanos += wait;
             } else {
-                wait = Math.max(REST_NANOS, REST_FACTOR * roundNanos);
+                wait = Math.max(REST_NANOS, check.mayRest() ? REST_FACTOR * roundNanos : 0);
                 roundNanos = 0;
             }
         } catch (IOException e) {

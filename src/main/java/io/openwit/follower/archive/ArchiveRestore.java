@@ -26,8 +26,8 @@ import java.util.function.Function;
 
 /// The selected batches of an archive on a disk. The progress counts rows.
 ///
-/// The batches leave in the order of their arrival, and joined ones together. Only a day with more batches than fit
-/// into memory is sent in portions of tenants and signals, each in that order.
+/// The batches leave in the order of their arrival. Only a day with more batches than fit into memory is sent in
+/// portions of tenants and signals, each in that order.
 public record ArchiveRestore(ArchiveReader reader, ArchiveSelection selection, Scope scope, Target to)
         implements
             BatchSource {
@@ -37,7 +37,7 @@ public record ArchiveRestore(ArchiveReader reader, ArchiveSelection selection, S
         boolean takes(TenantId tenant, Archived batch);
     }
 
-    private record Placed(ArchivedFile file, Archived batch, Archived carrier) {}
+    private record Placed(ArchivedFile file, Archived batch) {}
 
     /// Sends an archive to a Flight endpoint. A run that ends deletes the state file, even if batches were refused,
     /// because the next restore may be for a storage that has lost everything.
@@ -95,10 +95,9 @@ public record ArchiveRestore(ArchiveReader reader, ArchiveSelection selection, S
 
     private List<Placed> inOrderOfArrival(ArchiveReader.Day day) {
         return day.files().stream()
-                .flatMap(file -> file.batches().stream().filter(selection::holds)
-                        .map(batch -> new Placed(file, batch, BatchCutter.carrier(file.batches(), batch))))
-                .sorted(Comparator.comparingLong((Placed placed) -> placed.carrier.arrivalNanos())
-                        .thenComparingLong(placed -> placed.carrier.position()))
+                .flatMap(file -> file.batches().stream().filter(selection::holds).map(batch -> new Placed(file, batch)))
+                .sorted(Comparator.comparingLong((Placed placed) -> placed.batch.arrivalNanos())
+                        .thenComparingLong(placed -> placed.batch.position()))
                 .toList();
     }
 

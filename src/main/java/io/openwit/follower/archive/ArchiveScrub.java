@@ -84,6 +84,11 @@ public final class ArchiveScrub implements PacedScrub.Check {
         return OptionalLong.of(bytes);
     }
 
+    @Override
+    public boolean mayRest() {
+        return alarmed.isEmpty();
+    }
+
     private void beginRound() throws IOException {
         List<LocalDate> all = new ArrayList<>(disk.exists(reader.directory()) ? reader.days() : List.of());
         Set.copyOf(alarmed).stream().filter(date -> !all.contains(date)).forEach(this::clear);

@@ -11,16 +11,22 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
+import org.jspecify.annotations.Nullable;
 
-/// Reads the batches of streams or packs, each as if it had been archived alone ([JoinNote]). It keeps the members of
-/// the last joined batch. Owned by one thread.
+/// Reads the batches of streams or packs, each as if it had been archived alone ([JoinNote]). Owned by one thread.
 public final class BatchCutter {
-    private final Map<Archived, Single> members = new HashMap<>();
+    /// A restore reads the streams in turns. The batches that overlap in time were held together by [SmallBatches].
+    private static final int MAX_KEPT_BYTES = 2 * SmallBatches.MAX_HELD_BYTES;
+
+    /// The members that were cut out and not read yet, the oldest first.
+    private final SequencedMap<Archived, Single> members = new LinkedHashMap<>();
+    private long keptBytes;
+
     private final Sealer sealer = new Sealer();
 
     /// @param noted the notes and messages of the batch, from position to limit; unchecked
@@ -49,8 +55,10 @@ public final class BatchCutter {
     /// @throws MalformedBatchException the data differs from what was written
     public Single read(Signal signal, List<Archived> all, Archived batch, Source source)
             throws IOException, MalformedBatchException {
-        if (!batch.isJoined() || !members.containsKey(batch)) {
-            members.clear();
+        if (!members.containsKey(batch)) {
+            while (keptBytes > MAX_KEPT_BYTES) {
+                take(members.firstEntry().getKey());
+            }
             Archived carrier = carrier(all, batch);
             ByteBuffer noted = source.read(carrier);
             BatchNote.Found found = BatchNote.at(noted);
@@ -63,11 +71,17 @@ public final class BatchCutter {
             found.checkNote(signal, noted);
             cut(signal, carrier, joined.get(), rest);
         }
-        Single single = members.get(batch);
+        Single single = take(batch);
         if (single == null) {
             throw new MalformedBatchException("the catalogue has batch " + batch.id() + " with " + batch.rows()
                     + " rows here, but the file has other ones");
         }
+        return single;
+    }
+
+    private @Nullable Single take(Archived batch) {
+        Single single = members.remove(batch);
+        keptBytes -= single == null ? 0 : single.entry.length();
         return single;
     }
 
@@ -86,7 +100,10 @@ public final class BatchCutter {
             BatchNote note = member.note().withBytes(origin.remaining() + own.remaining());
             byte[] head = note.message(signal, origin, own);
             ByteBuffer noted = ByteBuffer.allocate(head.length + note.bytes()).put(head).put(origin).put(own).flip();
-            members.put(entries.next(), new Single(note.entry(carrier.file(), carrier.offset(), head.length), noted));
+            Archived entry = entries.next();
+            take(entry);
+            keptBytes += noted.remaining();
+            members.put(entry, new Single(note.entry(carrier.file(), carrier.offset(), head.length), noted));
         }
     }
 }

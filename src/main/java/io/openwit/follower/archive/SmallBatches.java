@@ -13,7 +13,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Optional;
 import java.util.SequencedMap;
 
 /// Holds the small batches of each stream until the next force, and joins them. Alone, such a batch is mostly Arrow's
@@ -27,7 +26,7 @@ final class SmallBatches {
     private static final int MAX_SEALED_BYTES = 32 << 10;
 
     /// When all streams together hold this much, their batches are written.
-    private static final int MAX_HELD_BYTES = 4 << 20;
+    static final int MAX_HELD_BYTES = 4 << 20;
 
     private final SequencedMap<Key, List<Held>> held = new LinkedHashMap<>();
     private final RowOpener opener = new RowOpener(MAX_OPENED_BYTES);
@@ -76,30 +75,30 @@ final class SmallBatches {
             return;
         }
         batches.forEach(batch -> heldBytes -= batch.rows.remaining());
-        Optional<ByteBuffer> joined = batches.size() > 1 ? join(key.signal(), batches) : Optional.empty();
-        if (joined.isPresent()) {
-            writer.write(key, batches.stream().map(Held::member).toList(), joined.get());
-            return;
-        }
-        for (Held batch : batches) {
-            writer.write(key, List.of(batch.member), batch.rows);
+        for (int done = 0; done < batches.size();) {
+            RowCopy copy = new RowCopy();
+            int end = done;
+            while (batches.size() > 1 && end < batches.size() && add(key.signal(), batches.get(end), copy)) {
+                end++;
+            }
+            List<Held> some = batches.subList(done, Math.max(end, done + 1));
+            writer.write(key, some.stream().map(Held::member).toList(),
+                    some.size() > 1 ? copy.seal(sealer) : some.getFirst().rows);
+            done += some.size();
         }
     }
 
-    /// @return empty if a batch expands beyond the limit, or differs from its header; all then stay as they are
-    private Optional<ByteBuffer> join(Signal signal, List<Held> batches) {
-        RowCopy copy = new RowCopy();
+    /// @return false if the batch expands beyond the limit, or differs from its header; it is then written as it is
+    private boolean add(Signal signal, Held batch, RowCopy copy) {
         try {
-            for (Held batch : batches) {
-                SealedRows rows = opener.open(signal, batch.rows.duplicate());
-                if (rows.rows() != batch.member.note().rows()) {
-                    return Optional.empty();
-                }
-                copy.add(rows, 0, rows.rows());
+            SealedRows rows = opener.open(signal, batch.rows.duplicate());
+            if (rows.rows() != batch.member.note().rows()) {
+                return false;
             }
+            copy.add(rows, 0, rows.rows());
+            return true;
         } catch (MalformedBatchException _) {
-            return Optional.empty();
+            return false;
         }
-        return Optional.of(copy.seal(sealer));
     }
 }

@@ -299,8 +299,8 @@ class BackupTest {
     private void append(String tenant, int batches) throws IOException {
         for (int i = 0; i < batches; i++) {
             node.append(tenant);
+            node.catchUp();
         }
-        node.catchUp();
     }
 
     private Backup.Summary run(Disk through) throws IOException {

@@ -39,9 +39,18 @@ class PacedScrubTest {
     @Test
     void roundsTakeATenthOfTheTime() {
         AtomicLong calls = new AtomicLong();
-        PacedScrub scrub = new PacedScrub(() -> calls.incrementAndGet() % 101 == 0
-                ? OptionalLong.empty()
-                : OptionalLong.of(PacedScrub.BYTES_PER_SECOND), clocks, counted::addAndGet);
+        PacedScrub scrub = new PacedScrub(new PacedScrub.Check() {
+            @Override
+            public OptionalLong checkNext() {
+                boolean isOver = calls.incrementAndGet() % 101 == 0;
+                return isOver ? OptionalLong.empty() : OptionalLong.of(PacedScrub.BYTES_PER_SECOND);
+            }
+
+            @Override
+            public boolean mayRest() {
+                return true;
+            }
+        }, clocks, counted::addAndGet);
 
         for (int seconds = 0; seconds < 3_000; seconds++) {
             scrub.step();

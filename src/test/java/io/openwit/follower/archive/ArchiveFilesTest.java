@@ -195,7 +195,7 @@ class ArchiveFilesTest {
         List<List<String>> sent = new ArrayList<>();
         long alone = 0;
         for (int i = 0; i < 100; i++) {
-            sent.add(List.of("a" + i, i == 70 ? large("b") : "b" + i));
+            sent.add(List.of("a".repeat(i == 20 ? 200_000 : 1) + i, i == 70 ? large("b") : "b" + i));
             var batch = TestBatches.named(i + 1, ACME, sent.getLast().toArray(String[]::new));
             alone += batch.rows().remaining();
             wal.append(batch);

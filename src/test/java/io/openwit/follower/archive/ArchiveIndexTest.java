@@ -294,8 +294,8 @@ class ArchiveIndexTest {
     private void fill(int count) throws IOException {
         for (int i = 0; i < count; i++) {
             wal.append(TestBatches.logs(ACME, "row " + wal.ids().size()));
+            bringUpToDate();
         }
-        bringUpToDate();
     }
 
     private void bringUpToDate() {

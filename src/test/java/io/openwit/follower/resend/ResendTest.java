@@ -185,14 +185,17 @@ class ResendTest {
     private void fill(Kind kind) throws IOException {
         try (FollowedWal wal = new FollowedWal(dir, clocks)) {
             Follower follower = wal.follower("source", true);
-            wal.append(TestBatches.logs(TenantId.DEFAULT, "<a1>"));
-            wal.append(TestBatches.logs(TenantId.DEFAULT, "<b1>", "<b2>", "<b3>"));
-            wal.append(TestBatches.logs(TenantId.DEFAULT, "<c1>"));
+            for (String rows : List.of("<a1>", "<b1> <b2> <b3>", "<c1>")) {
+                wal.append(TestBatches.logs(TenantId.DEFAULT, rows.split(" ")));
+                if (kind == Kind.ARCHIVE || kind == Kind.ARCHIVE_IN_BUCKET) {
+                    archive(follower); // one by one, so that the batches are not joined
+                }
+            }
             ids = wal.ids();
             switch (kind) {
                 case WAL -> {
                 }
-                case ARCHIVE, ARCHIVE_IN_BUCKET -> archive(follower);
+                case ARCHIVE, ARCHIVE_IN_BUCKET -> ship(follower);
                 case WAL_COPY -> drain(new CopyFollower(
                         new CopyPlace(bucket(), wal.epoch(), wal.incarnation()), store, follower,
                         new CopyRecipients(List.of(ENDPOINT), _ -> ENDPOINT.name(), List.of(), Map.of()),
@@ -208,11 +211,15 @@ class ResendTest {
         try (Archive archive =
                 new Archive(ArchiveConfig.at(files, 1 << 30), follower, disk, clocks, new Random(1), telemetry)) {
             drain(archive);
-            drain(new Shipper(
-                    new ShipperConfig(files, dir.resolve("tmp"), bucket(), FollowedWal.NODE, 7, 1 << 20), store, disk,
-                    new Shipper.Followed(follower::doneBytes, follower::nowNanos, follower::clockSuspect), clocks,
-                    new Random(1), telemetry));
         }
+    }
+
+    private void ship(Follower follower) throws IOException {
+        Path files = dir.resolve("archive");
+        drain(new Shipper(
+                new ShipperConfig(files, dir.resolve("tmp"), bucket(), FollowedWal.NODE, 7, 1 << 20), store, disk,
+                new Shipper.Followed(follower::doneBytes, follower::nowNanos, follower::clockSuspect), clocks,
+                new Random(1), telemetry));
     }
 
     private void keepLetters(Follower follower) throws IOException {
