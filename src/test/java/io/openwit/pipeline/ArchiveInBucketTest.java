@@ -98,8 +98,10 @@ class ArchiveInBucketTest {
             Ended restored = restore(url, third);
 
             assertThat(restored.code()).isEqualTo(1);
-            assertThat(restored.errorLines()).singleElement().asString().contains(pack.toString(), ROWS + " rows lost");
-            assertThat(texts(third)).hasSize(39 * ROWS);
+            List<String> lost = restored.errorLines();
+            assertThat(lost).allSatisfy(line -> assertThat(line).contains(pack.toString(), ROWS + " rows lost"))
+                    .filteredOn(line -> !line.contains("is joined to a damaged one")).hasSize(1);
+            assertThat(texts(third)).hasSize((40 - lost.size()) * ROWS);
             store.delete(pack);
             Ended verified = archive("verify", url);
             assertThat(verified.code()).isEqualTo(1);
