@@ -27,14 +27,15 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Helm installs the chart on a real API server, in namespaces that enforce the pod security level `restricted`.
 /// The controller of StatefulSets creates the pods. There is no kubelet, so they do not run.
-@Tag(Effort.NIGHTLY)
 @Tag(Effort.WIDE)
+@EnabledOnOs(architectures = "amd64", disabledReason = "conda-forge has etcd only for x86-64")
 class ChartApiServerTest {
     private static final String EARLIER_COMMIT = "2fb46439";
     private static final String TOKEN = UUID.randomUUID().toString();
@@ -113,6 +114,8 @@ class ChartApiServerTest {
         assertThat(all("pods")).isEmpty();
     }
 
+    /// Nightly, because continuous integration checks out no history.
+    @Tag(Effort.NIGHTLY)
     @ParameterizedTest
     @MethodSource("modes")
     void anUpgradeFromTheEarlierChartChangesNoImmutableField(String values) throws Exception {
