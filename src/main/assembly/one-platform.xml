@@ -1,17 +1,16 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Copies jars to target/one-platform, without the native libraries of other platforms than Linux on x86-64. -->
+<!-- Copies jars to target/one-platform, without the native libraries of other platforms. -->
 <project name="one-platform" default="copy">
   <property name="copies" location="${project.build.directory}/one-platform"/>
 
   <macrodef name="one-platform">
     <attribute name="jar"/>
-    <attribute name="keep"/>
     <sequential>
       <local name="name"/>
       <basename property="name" file="@{jar}"/>
       <zip destfile="${copies}/${name}">
         <zipfileset src="@{jar}" excludes="**/*.so **/*.dll **/*.dylib **/*.jnilib"/>
-        <zipfileset src="@{jar}" includes="@{keep}"/>
+        <zipfileset src="@{jar}" includes="${native.kept}"/>
       </zip>
     </sequential>
   </macrodef>
@@ -19,9 +18,9 @@
   <target name="copy">
     <delete dir="${copies}"/>
     <mkdir dir="${copies}"/>
-    <one-platform jar="${at.yawk.lz4:lz4-java:jar}" keep="**/linux/amd64/*.so"/>
-    <one-platform jar="${com.fulcrumgenomics:jlibdeflate:jar}" keep="**/linux-x86_64/*.so"/>
-    <one-platform jar="${org.apache.arrow:arrow-c-data:jar}" keep="**/x86_64/*.so"/>
-    <one-platform jar="${org.xerial.snappy:snappy-java:jar}" keep="**/Linux/x86_64*/*.so"/>
+    <one-platform jar="${at.yawk.lz4:lz4-java:jar}"/>
+    <one-platform jar="${com.fulcrumgenomics:jlibdeflate:jar}"/>
+    <one-platform jar="${org.apache.arrow:arrow-c-data:jar}"/>
+    <one-platform jar="${org.xerial.snappy:snappy-java:jar}"/>
   </target>
 </project>

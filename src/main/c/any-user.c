@@ -4,10 +4,12 @@
 // its group may write to. Containers have all of these, and often allow neither setuid nor user namespaces. So this
 // library gives Postgres the answers of an ordinary user. The kernel still checks every access against the real user.
 //
-// The result is committed, so that a build needs no C compiler. After a change, run this at the top of the repository:
+// The result is committed, so that a build needs no C compiler. After a change, run this at the top of the repository,
+// with x86_64 and with aarch64 for ARCH:
 //
-//   gcc -Os -Wall -Wextra -s -shared -fPIC -nostartfiles -Wl,-z,noseparate-code,--build-id=none
-//       -o src/main/resources/postgres/any-user-x86_64.so src/main/c/any-user.c
+//   ARCH-linux-gnu-gcc -Os -Wall -Wextra -s -shared -fPIC -nostartfiles -Wl,-z,noseparate-code,--build-id=none
+//       -o src/main/resources/postgres/any-user-ARCH.so src/main/c/any-user.c
+#include <fcntl.h>
 #include <linux/capability.h>
 #include <pwd.h>
 #include <sys/prctl.h>
@@ -46,7 +48,7 @@ struct passwd *getpwuid(uid_t id) {
 
 // The programs are linked against a glibc before 2.33, in which stat has this name.
 int __xstat(int version __attribute__((unused)), const char *path, struct stat *status) {
-    int result = syscall(SYS_stat, path, status);
+    int result = syscall(SYS_newfstatat, AT_FDCWD, path, status, 0);
     if (result == 0 && S_ISDIR(status->st_mode)) {
         status->st_uid = USER;
         status->st_mode &= ~(S_IRWXG | S_IRWXO);

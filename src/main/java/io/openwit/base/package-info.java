@@ -12,7 +12,7 @@
 /// | `disk`, `objects`, `postgres` | files that survive a crash, buckets, the database |
 /// | `deadletter` | what was refused because of its content |
 /// | `net`, `tls` | host names, proxies, limits of connections, certificates |
-/// | `natives` | what native code needs from the machine |
+/// | `natives`, `system` | what native code needs from the machine; what only Linux has |
 @NullMarked
 package io.openwit.base;
 

@@ -29,10 +29,10 @@ class ContainerCommandsTest {
     @Test
     @Tag(Effort.NIGHTLY)
     void aNodeOnAnotherProcessorSaysWhatIsMissing() throws Exception {
-        Ended ended = run(new Container(directory).environment("OPENWIT_JAVA_OPTS", "-Dos.arch=aarch64"), "run");
+        Ended ended = run(new Container(directory).environment("OPENWIT_JAVA_OPTS", "-Dos.arch=riscv64"), "run");
 
         assertThat(ended.code()).isEqualTo(1);
-        assertThat(ended.errors()).hasLineCount(1).contains("no DuckDB, zstd and Postgres for Linux on aarch64");
+        assertThat(ended.errors()).hasLineCount(1).contains("no DuckDB, zstd and Postgres for Linux on riscv64");
     }
 
     @Test

@@ -21,6 +21,9 @@ import org.junit.jupiter.api.io.TempDir;
 /// Runs the archive that `mvn package` has written, without the sources and without Maven.
 @Tag(Effort.WIDE)
 class PackageTest {
+    private static final String AMD64 = "(?i)(?!.*(bsd|sunos|mac|win)).*(amd64.*|x86_64.*\\.so)";
+    static final String ARM64 = "(?i)(?!.*(bsd|android|mac|win)).*(arm64|aarch_?64.*\\.so)";
+
     @TempDir
     Path directory;
 
@@ -35,7 +38,7 @@ class PackageTest {
         assertThat(home.resolve("docs/durability.md")).isRegularFile();
         assertThat(nativeLibraries(home.resolve("lib")))
                 .isNotEmpty()
-                .allMatch(name -> name.matches("(?i)(?!.*(bsd|sunos|mac|win)).*(amd64.*|x86_64.*\\.so)"));
+                .allMatch(name -> name.matches(System.getProperty("os.arch").equals("amd64") ? AMD64 : ARM64));
 
         Ended checked = run(home, "bin/openwit", "config", "check", "etc/openwit.yaml");
         assertThat(checked.code()).as(checked.errors()).isZero();
@@ -80,7 +83,7 @@ class PackageTest {
         return files(place).getFirst();
     }
 
-    private static List<String> nativeLibraries(Path lib) throws IOException {
+    static List<String> nativeLibraries(Path lib) throws IOException {
         List<String> names = new ArrayList<>();
         try (Stream<Path> files = Files.walk(lib)) {
             for (Path jar : files.filter(Files::isRegularFile).toList()) {
@@ -95,7 +98,7 @@ class PackageTest {
         return names;
     }
 
-    private static Path newestArchive() throws IOException {
+    static Path newestArchive() throws IOException {
         return files(Path.of("target").toAbsolutePath()).stream()
                 .filter(file -> file.getFileName().toString().matches("openwit-.*\\.tar\\.gz"))
                 .max(Comparator.comparing(file -> file.toFile().lastModified()))

@@ -4,7 +4,7 @@ import io.openwit.admin.backup.Manifest.Entry;
 import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.Volume;
+import io.openwit.base.system.Volume;
 import io.openwit.storage.parquet.FileChecksums;
 import java.io.Closeable;
 import java.io.IOException;

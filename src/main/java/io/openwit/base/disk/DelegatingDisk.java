@@ -1,5 +1,6 @@
 package io.openwit.base.disk;
 
+import io.openwit.base.system.Volume;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,7 +1,10 @@
 package io.openwit.base.disk;
 
+import io.openwit.base.system.OperatingSystem;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -15,14 +18,20 @@ public final class DiskError {
     private static final int FULL_NUMBER = 28;
     private static final int QUOTA_NUMBER = 122;
 
-    private static final List<String> BROKEN = List.of("Input/output error", Libc.text(BROKEN_NUMBER));
-    private static final List<String> FULL = List.of(
-            "No space left on device",
-            "Disk quota exceeded",
-            Libc.text(FULL_NUMBER),
-            Libc.text(QUOTA_NUMBER));
+    private static final List<String> BROKEN = texts(List.of("Input/output error"), BROKEN_NUMBER);
+
+    /// macOS writes "Disc".
+    private static final List<String> FULL = texts(
+            List.of("No space left on device", "Disk quota exceeded", "Disc quota exceeded"), FULL_NUMBER,
+            QUOTA_NUMBER);
 
     private DiskError() {}
+
+    private static List<String> texts(List<String> english, int... numbers) {
+        List<String> all = new ArrayList<>(english);
+        Arrays.stream(numbers).forEach(number -> OperatingSystem.CURRENT.errorText(number).ifPresent(all::add));
+        return List.copyOf(all);
+    }
 
     /// ENOSPC or EDQUOT: writing can continue when there is room again.
     public static boolean isFull(IOException e) {

@@ -8,6 +8,8 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.openwit.base.system.OperatingSystem;
+import io.openwit.base.system.Volume;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -37,19 +39,16 @@ public final class FileDisk implements Disk {
 
     @Override
     public void allocateZeros(Path path, long bytes) throws IOException {
-        if (Libc.POSIX_FALLOCATE.isThere()) {
-            try (DiskFile file = create(path)) {
-                LinuxFile.allocate(path, bytes);
-                file.force();
-                return;
-            } catch (IOException e) {
-                if (DiskError.isFull(e) || DiskError.isBroken(e)) {
-                    throw e;
-                }
-                // Not every file system can reserve space.
+        try (DiskFile file = create(path)) {
+            OperatingSystem.CURRENT.allocate(path, bytes);
+            file.force();
+        } catch (IOException e) {
+            if (DiskError.isFull(e) || DiskError.isBroken(e)) {
+                throw e;
             }
+            // Not every file system can reserve space.
+            createZeros(path, bytes);
         }
-        createZeros(path, bytes);
     }
 
     @Override
@@ -121,7 +120,7 @@ public final class FileDisk implements Disk {
 
     @Override
     public Optional<Volume> volume(Path directory) {
-        return LinuxVolume.of(directory);
+        return OperatingSystem.CURRENT.volume(directory);
     }
 
     @Override
@@ -169,7 +168,7 @@ public final class FileDisk implements Disk {
         private @Nullable FileChannel direct;
 
         /// Whether all writes have to go through the page cache.
-        private boolean isCachedOnly;
+        private boolean isCachedOnly = !OperatingSystem.CURRENT.hasDirectWrites();
 
         private ChannelFile(Path path, FileChannel channel, boolean reopens) {
             this.path = path;
@@ -286,7 +285,8 @@ public final class FileDisk implements Disk {
 
         @Override
         public void uncache(long end) {
-            LinuxFile.free(path, end);
+            // The last page stays, because the next append would have to read it from the disk.
+            OperatingSystem.CURRENT.uncache(path, end & -BLOCK_BYTES);
         }
 
         @Override

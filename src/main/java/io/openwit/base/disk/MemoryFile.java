@@ -1,5 +1,6 @@
 package io.openwit.base.disk;
 
+import io.openwit.base.system.OperatingSystem;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -8,10 +9,10 @@ import java.nio.file.Path;
 /// A file whose content is in memory, and ends with the process at the latest. All code of this process can open it by
 /// a symbolic link. Such a link needs no data block, so a full disk usually takes it. Used by one thread at a time.
 public final class MemoryFile implements Closeable {
-    private final LinuxFile file;
+    private final OperatingSystem.Held<Path> file;
     private final Path link;
 
-    private MemoryFile(LinuxFile file, Path link) {
+    private MemoryFile(OperatingSystem.Held<Path> file, Path link) {
         this.file = file;
         this.link = link;
     }
@@ -20,28 +21,24 @@ public final class MemoryFile implements Closeable {
     ///
     /// @param link does not exist yet. After a crash it is left behind, and must be deleted before it is opened again
     public static MemoryFile create(Path link) throws IOException {
-        MemoryFile created = new MemoryFile(LinuxFile.inMemory(), link);
+        MemoryFile created = new MemoryFile(OperatingSystem.CURRENT.fileInMemory(), link);
         try {
-            Files.createSymbolicLink(link, created.target());
+            Files.createSymbolicLink(link, created.file.value());
             return created;
         } catch (IOException e) {
-            created.file.close();
+            created.file.free().run();
             throw e;
         }
     }
 
-    private Path target() {
-        return Path.of("/proc/self/fd/" + file.number());
-    }
-
     public long bytes() throws IOException {
-        return Files.size(target());
+        return Files.size(file.value());
     }
 
     /// Deletes the link, and frees the memory.
     @Override
     public void close() throws IOException {
-        try (file) {
+        try (Closeable _ = file.free()::run) {
             Files.deleteIfExists(link);
         }
     }

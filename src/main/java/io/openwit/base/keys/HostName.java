@@ -1,11 +1,7 @@
 package io.openwit.base.keys;
 
 import io.openwit.base.model.NodeId;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.logging.Level;
-import java.util.logging.Logger;
+import io.openwit.base.system.OperatingSystem;
 
 /// The default name of a node whose data directory is new.
 final class HostName {
@@ -22,14 +18,7 @@ final class HostName {
 
     /// Reads the name that the kernel knows, because the resolver may take seconds.
     private static NodeId read() {
-        String name;
-        try {
-            name = Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
-        } catch (IOException e) {
-            Logger.getLogger(HostName.class.getName())
-                    .log(Level.FINE, "the host's name is unknown, so the node is called node", e);
-            name = "node";
-        }
+        String name = OperatingSystem.CURRENT.kernelText("sys/kernel/hostname").strip();
         String clean = name.replaceAll("[^A-Za-z0-9._-]", "-");
         return new NodeId(clean.isEmpty() ? "node" : clean.substring(0, Math.min(clean.length(), 64)));
     }

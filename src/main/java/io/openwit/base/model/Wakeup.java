@@ -6,8 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Wakes one waiting thread. A wake-up is never lost; several wake-ups before a wait count as one.
 ///
-/// Any thread may call [#wake]. It costs only one volatile read if a wake-up is already pending. Only one thread may
-/// call [#await].
+/// Any thread may call [#wake]. Only one thread may call [#await].
 public final class Wakeup {
     private final AtomicBoolean pending = new AtomicBoolean();
     private volatile @Nullable Thread waiter;
@@ -35,7 +34,8 @@ public final class Wakeup {
     }
 
     public void clear() {
-        pending.set(false);
+        // Unlike a plain store, the exchange makes the work of the last wake-up visible on every processor.
+        pending.getAndSet(false);
     }
 
     /// Waits for a wake-up, at most `maxNanos`. An interrupt also ends the wait; the thread stays interrupted.

@@ -1,7 +1,5 @@
 package io.openwit.base.natives;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -34,7 +32,7 @@ public final class UnpackedLibraries {
             "snappy-.*-[0-9a-f]{12}-libsnappyjava\\.so",
             "jlibdeflate-\\d+\\.so",
             "libnetty_transport_native_epoll_.*\\d{9}\\.so")
-            .map(Pattern::compile)
+            .map(name -> Pattern.compile(name.replace(".so", ".(so|dylib)")))
             .toList();
 
     private static final Logger LOG = Logger.getLogger(UnpackedLibraries.class.getName());
@@ -71,16 +69,11 @@ public final class UnpackedLibraries {
 
     /// Deletes the files that this process has loaded.
     ///
-    /// @param maps `/proc/self/maps`
-    public void removeLoaded(Path maps) {
-        try {
-            String mapped = new String(Files.readAllBytes(maps), UTF_8);
-            list().stream()
-                    .filter(library -> mapped.contains("/" + library.getFileName() + "\n"))
-                    .forEach(UnpackedLibraries::delete);
-        } catch (IOException e) {
-            LOG.log(Level.FINE, "the unpacked library stays until the process ends: {0}", e.getMessage());
-        }
+    /// @param maps the content of `/proc/self/maps`
+    public void removeLoaded(String maps) {
+        list().stream()
+                .filter(library -> maps.contains("/" + library.getFileName() + "\n"))
+                .forEach(UnpackedLibraries::delete);
     }
 
     private List<Path> list() {

@@ -10,11 +10,11 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.natives.LoadFailure;
+import io.openwit.base.system.OperatingSystem;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -267,18 +267,9 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
 
     /// Whether the process is the server of this directory, or one of its backends.
     private boolean isOurPostgres(String pid) throws IOException {
-        Path process = Path.of("/proc", pid);
-        if (!pid.matches("[0-9]{1,10}") || !Files.isDirectory(process)) {
-            return false;
-        }
-        try {
-            return Files.readSymbolicLink(process.resolve("cwd")).equals(data().toRealPath())
-                    && Files.readString(process.resolve("comm"), UTF_8).strip().equals("postgres");
-        } catch (NoSuchFileException _) {
-            return false; // the process ended during the check
-        } catch (AccessDeniedException _) {
-            return false; // the process belongs to another user, so OpenWit did not start it
-        }
+        Optional<ProcessHandle> process =
+                pid.matches("[0-9]{1,10}") ? ProcessHandle.of(Long.parseLong(pid)) : Optional.empty();
+        return process.isPresent() && OperatingSystem.CURRENT.runs(process.get(), "postgres", data());
     }
 
     private int startPostmaster() throws IOException {

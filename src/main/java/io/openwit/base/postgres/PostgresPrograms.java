@@ -10,6 +10,8 @@ import static java.util.Objects.requireNonNull;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.natives.CodeDirectory;
+import io.openwit.base.natives.Platform;
+import io.openwit.base.system.OperatingSystem;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -41,8 +43,8 @@ import org.tukaani.xz.XZInputStream;
 /// CACHE/unpacking.lock  held while a process unpacks
 /// ```
 public final class PostgresPrograms {
-    private static final String BINARIES = "/postgres-linux-x86_64.txz";
-    private static final String ANY_USER = "any-user-x86_64.so";
+    private static final String BINARIES = Platform.current().postgres();
+    private static final String ANY_USER = Platform.current().anyUserLibrary();
     private static final String UNPACKING = "unpacking";
     private static final long UNPACKED_BYTES = 64L << 20;
     private static final FileAttribute<Set<PosixFilePermission>> OWNER_ONLY =
@@ -74,7 +76,7 @@ public final class PostgresPrograms {
             }
             problems.add(problem.get());
         }
-        Object user = Files.getAttribute(Path.of("/proc/self"), "unix:uid");
+        Object user = OperatingSystem.CURRENT.user();
         Path temporary = Path.of(System.getProperty("java.io.tmpdir"), "openwit-postgres-" + user);
         Optional<String> problem = notPrivate(temporary, user);
         if (problem.isEmpty()) {

@@ -1,8 +1,7 @@
 package io.openwit.base.process;
 
-import io.openwit.base.disk.Libc;
 import io.openwit.base.model.FailureText;
-import java.lang.foreign.Linker;
+import io.openwit.base.system.OperatingSystem;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandleProxies;
 import java.lang.invoke.MethodHandles;
@@ -13,9 +12,6 @@ import java.util.logging.Logger;
 public final class HangUpSignal {
     private static final Logger LOG = Logger.getLogger(HangUpSignal.class.getName());
 
-    /// Source: signal(7).
-    private static final int SIGHUP = 1;
-
     private HangUpSignal() {}
 
     /// Call this after the last [JvmRestart], because a restarted JVM would have the default handler again.
@@ -24,7 +20,8 @@ public final class HangUpSignal {
     public static void listen(Runnable action) {
         try {
             if (!handle(action)) {
-                stopIgnoring();
+                // The script `openwit` ignores the signal, so that it cannot end a JVM that is starting.
+                OperatingSystem.CURRENT.stopIgnoringHangUp();
                 handle(action);
             }
         } catch (ReflectiveOperationException e) {
@@ -48,12 +45,5 @@ public final class HangUpSignal {
                 signal.getConstructor(String.class).newInstance("HUP"),
                 MethodHandleProxies.asInterfaceInstance(handler, MethodHandles.dropArguments(run, 0, signal)));
         return !handler.getField("SIG_IGN").get(null).equals(before);
-    }
-
-    /// The script `openwit` ignores the signal, so that it cannot end a JVM that is starting. But the JVM installs no
-    /// handler for an ignored SIGHUP. The default action would end the process, so a C function without any effect
-    /// handles the signal until the JVM does.
-    private static void stopIgnoring() {
-        Libc.SIGNAL.call(SIGHUP, Linker.nativeLinker().defaultLookup().findOrThrow("getpid").address());
     }
 }

@@ -1,22 +1,17 @@
 package io.openwit.base.telemetry;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.openwit.base.system.OperatingSystem;
 import io.prometheus.metrics.core.metrics.SummaryWithCallback;
 import io.prometheus.metrics.model.snapshots.Quantiles;
-import java.io.IOException;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.function.ToLongFunction;
 
 /// Reads the figures of the JVM and its process at each scrape. A start reads none of them.
 ///
 /// A figure that cannot be read is NaN, so that the scrape still has all others, also when no file can be opened.
 public final class JvmReadings {
-    private static final Path STATUS = Path.of("/proc/self/status");
     private static final String RESIDENT = "VmRSS:";
 
     private JvmReadings() {}
@@ -46,14 +41,10 @@ public final class JvmReadings {
     }
 
     public static double residentBytes() {
-        try {
-            return Files.readAllLines(STATUS, ISO_8859_1).stream()
-                    .filter(line -> line.startsWith(RESIDENT))
-                    .mapToDouble(line -> Double.parseDouble(line.replaceAll("\\D", "")) * 1024)
-                    .findFirst()
-                    .orElse(Double.NaN);
-        } catch (IOException _) {
-            return Double.NaN;
-        }
+        return OperatingSystem.CURRENT.kernelText("self/status").lines()
+                .filter(line -> line.startsWith(RESIDENT))
+                .mapToDouble(line -> Double.parseDouble(line.replaceAll("\\D", "")) * 1024)
+                .findFirst()
+                .orElse(Double.NaN);
     }
 }

@@ -3,6 +3,7 @@ package io.openwit.cli.bench;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.process.CommandException;
+import io.openwit.base.system.OperatingSystem;
 import io.openwit.cli.bench.Contender.Ports;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
@@ -137,8 +138,10 @@ final class ContenderProcess implements AutoCloseable {
         try {
             String pid = Files.readString(cluster.resolve("postmaster.pid")).lines().findFirst().orElse("");
             // The file of a server that was killed may name another process.
-            return pid.matches("[0-9]{1,10}") && Files.isSameFile(Path.of("/proc", pid, "cwd"), cluster)
-                    ? ProcessHandle.of(Long.parseLong(pid))
+            Optional<ProcessHandle> named =
+                    pid.matches("[0-9]{1,10}") ? ProcessHandle.of(Long.parseLong(pid)) : Optional.empty();
+            return named.isPresent() && OperatingSystem.CURRENT.runs(named.get(), "postgres", cluster)
+                    ? named
                     : Optional.empty();
         } catch (IOException _) {
             // The file or the process does not exist.

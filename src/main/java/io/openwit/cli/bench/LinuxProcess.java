@@ -1,13 +1,9 @@
 package io.openwit.cli.bench;
 
 import com.sun.management.ThreadMXBean;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import io.openwit.base.system.OperatingSystem;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.stream.Stream;
 
 /// What Linux counts for this process, or for another one. On other systems every number is 0.
 ///
@@ -25,11 +21,8 @@ final class LinuxProcess {
 
     /// The CPU time of a process, and of the children whose end it has waited for. 0 if the process has ended.
     static long cpuNanos(ProcessHandle process) {
-        try {
-            return sumOfTimes(Files.readString(directoryOf(process).resolve("stat")));
-        } catch (IOException e) {
-            return 0;
-        }
+        String stat = OperatingSystem.CURRENT.kernelText(process.pid() + "/stat");
+        return stat.isEmpty() ? 0 : sumOfTimes(stat);
     }
 
     /// Adds the times of a file `stat`, `NUMBER (NAME) STATE …`, in nanoseconds. The name may contain anything.
@@ -41,21 +34,17 @@ final class LinuxProcess {
 
     /// The most memory that a process has occupied.
     static long peakResidentBytes(ProcessHandle process) {
-        return number(directoryOf(process).resolve("status"), "VmHWM:") << 10;
+        return number(process.pid() + "/status", "VmHWM:") << 10;
     }
 
     /// The memory that a process occupies, with each shared page divided among the processes that use it.
     static long proportionalBytes(ProcessHandle process) {
-        return number(directoryOf(process).resolve("smaps_rollup"), "Pss:") << 10;
-    }
-
-    private static Path directoryOf(ProcessHandle process) {
-        return Path.of("/proc", Long.toString(process.pid()));
+        return number(process.pid() + "/smaps_rollup", "Pss:") << 10;
     }
 
     /// Bytes that this process has caused to be written to disks.
     static long writtenBytes() {
-        return number(Path.of("/proc/self/io"), "write_bytes:");
+        return number("self/io", "write_bytes:");
     }
 
     /// Bytes that the live threads with this name have allocated on the heap, as the JVM counts them.
@@ -67,14 +56,10 @@ final class LinuxProcess {
                 .sum();
     }
 
-    private static long number(Path file, String key) {
-        try (Stream<String> lines = Files.lines(file)) {
-            return lines.filter(line -> line.startsWith(key))
-                    .mapToLong(line -> Long.parseLong(line.substring(key.length()).replace("kB", "").strip()))
-                    .findFirst()
-                    .orElse(0);
-        } catch (IOException | UncheckedIOException e) {
-            return 0;
-        }
+    private static long number(String file, String key) {
+        return OperatingSystem.CURRENT.kernelText(file).lines().filter(line -> line.startsWith(key))
+                .mapToLong(line -> Long.parseLong(line.substring(key.length()).replace("kB", "").strip()))
+                .findFirst()
+                .orElse(0);
     }
 }

@@ -1,17 +1,14 @@
 package io.openwit.config.rules;
 
 import com.sun.management.OperatingSystemMXBean;
-import java.io.IOException;
+import io.openwit.base.system.OperatingSystem;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// The memory limit of the container or service that this process runs in.
 public final class ContainerMemory {
-    private static final Path MACHINE = Path.of("/proc/meminfo");
     private static final Pattern TOTAL = Pattern.compile("MemTotal: *([0-9]+) kB");
 
     private ContainerMemory() {}
@@ -24,11 +21,7 @@ public final class ContainerMemory {
     }
 
     private static long machineBytes() {
-        try {
-            Matcher found = TOTAL.matcher(Files.readString(MACHINE));
-            return found.find() ? Long.parseLong(found.group(1)) << 10 : 0;
-        } catch (IOException _) {
-            return 0; // not Linux, so there are no control groups
-        }
+        Matcher found = TOTAL.matcher(OperatingSystem.CURRENT.kernelText("meminfo"));
+        return found.find() ? Long.parseLong(found.group(1)) << 10 : 0;
     }
 }

@@ -4,9 +4,9 @@ import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.Volume;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
+import io.openwit.base.system.Volume;
 import io.openwit.follower.archive.ArchiveStream.Key;
 import io.openwit.follower.archive.CatalogueEntry.Begun;
 import io.openwit.follower.archive.CatalogueEntry.Ended;

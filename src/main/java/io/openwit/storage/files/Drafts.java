@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.Volume;
+import io.openwit.base.system.Volume;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;

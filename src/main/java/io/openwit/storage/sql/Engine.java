@@ -9,6 +9,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.natives.CodeDirectory;
 import io.openwit.base.natives.UnpackedLibraries;
 import io.openwit.base.postgres.Sql;
+import io.openwit.base.system.OperatingSystem;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.config.StorageSettings;
 import io.openwit.storage.files.ParquetFile;
@@ -120,7 +121,7 @@ final class Engine implements AutoCloseable {
         }
         DuckDBConnection database = (DuckDBConnection) DriverManager.getConnection("jdbc:duckdb:", settings);
         isLibraryLoaded = true;
-        new UnpackedLibraries(libraryDirectory()).removeLoaded(Path.of("/proc/self/maps"));
+        new UnpackedLibraries(libraryDirectory()).removeLoaded(OperatingSystem.CURRENT.kernelText("self/maps"));
         return database;
     }
 

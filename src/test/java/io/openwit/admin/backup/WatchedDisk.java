@@ -3,7 +3,7 @@ package io.openwit.admin.backup;
 import io.openwit.base.disk.DelegatingDisk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.FileDisk;
-import io.openwit.base.disk.Volume;
+import io.openwit.base.system.Volume;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -33,8 +33,11 @@ class LoadFailureTest {
 
     @Test
     void anotherPlatformIsToldWhatItLacks() {
-        assertThat(new Platform("Linux", "amd64", false).mismatch()).isEmpty();
-        assertThat(new Platform("Linux", "aarch64", false).mismatch().orElseThrow()).contains("DuckDB", "aarch64");
-        assertThat(new Platform("Linux", "amd64", true).mismatch().orElseThrow()).contains("musl", "glibc");
+        assertThat(Platform.current().mismatch()).isEmpty();
+        assertThat(new Platform("Linux", "riscv64", false).mismatch().orElseThrow()).contains("DuckDB", "riscv64");
+        String own = Platform.current().processor();
+        String other = own.equals("amd64") ? "aarch64" : "amd64";
+        assertThat(new Platform("Linux", other, false).mismatch().orElseThrow()).contains("this build", other);
+        assertThat(new Platform("Linux", own, true).mismatch().orElseThrow()).contains("musl", "glibc");
     }
 }

@@ -58,7 +58,8 @@ class UnpackedLibrariesTest {
         Path other = file("libduckdb_java1.so", 1);
         Path maps = Files.writeString(directory.resolve("maps"), "7f00-7f10 r-xp 00000000 fe:00 42   " + loaded + "\n");
 
-        new UnpackedLibraries(Files.createSymbolicLink(directory.resolve("link"), directory)).removeLoaded(maps);
+        new UnpackedLibraries(Files.createSymbolicLink(directory.resolve("link"), directory))
+                .removeLoaded(Files.readString(maps));
 
         assertThat(loaded).doesNotExist();
         assertThat(other).exists();

@@ -10,31 +10,33 @@ import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The library is committed as a binary. The compiler that made it gives the same bytes again; another one does not.
 @Tag(Effort.NIGHTLY)
 @Tag(Effort.SLOW)
 class AnyUserLibraryTest {
     private static final Path SOURCE = Path.of("src/main/c/any-user.c");
-    private static final Path LIBRARY = Path.of("src/main/resources/postgres/any-user-x86_64.so");
-    private static final Pattern COMMAND = Pattern.compile("(?m)^// +(gcc .*)\\n// +(-o .*)$");
+    private static final Pattern COMMAND = Pattern.compile("(?m)^// +(ARCH-.*)\\n// +(-o .*)$");
 
-    @Test
-    void theCommandInTheSourceGivesTheCommittedBytes(@TempDir Path directory) throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"x86_64", "aarch64"})
+    void theCommandInTheSourceGivesTheCommittedBytes(String processor, @TempDir Path directory) throws Exception {
+        Path library = Path.of("src/main/resources/postgres/any-user-" + processor + ".so");
         Matcher command = found(COMMAND, SOURCE);
-        String compiler = found(Pattern.compile("GCC: ([^\\x00]+)"), LIBRARY).group(1);
+        String compiler = found(Pattern.compile("GCC: ([^\\x00]+)"), library).group(1);
         assumeTrue(
-                output("gcc --version; gcc -dumpmachine").matches("(?s)gcc \\Q" + compiler + "\\E\n.*x86_64-.*"),
-                "needs gcc " + compiler + " for x86-64");
+                output(processor + "-linux-gnu-gcc --version").contains(compiler),
+                "needs gcc " + compiler + " for " + processor);
         Path rebuilt = directory.resolve("rebuilt.so");
 
-        String complaints =
-                output(command.group(1) + " " + command.group(2).replace(LIBRARY.toString(), "'" + rebuilt + "'"));
+        String complaints = output((command.group(1) + " " + command.group(2)).replace("ARCH", processor)
+                .replace(library.toString(), "'" + rebuilt + "'"));
 
         assertThat(complaints).isEmpty();
-        assertThat(rebuilt).hasSameBinaryContentAs(LIBRARY);
+        assertThat(rebuilt).hasSameBinaryContentAs(library);
     }
 
     private static Matcher found(Pattern pattern, Path file) throws Exception {

@@ -4,6 +4,7 @@ import static java.nio.file.StandardCopyOption.COPY_ATTRIBUTES;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.openwit.base.natives.Platform;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -63,7 +64,7 @@ public final class PostgresTemplate {
 
     private static synchronized Path template() throws IOException {
         // Another version of Postgres has another size, and cannot open the data of this one.
-        long version = PostgresTemplate.class.getResource("/postgres-linux-x86_64.txz").openConnection()
+        long version = PostgresTemplate.class.getResource(Platform.current().postgres()).openConnection()
                 .getContentLengthLong();
         Path template = BINARIES.resolve("quick-template-" + version);
         Files.createDirectories(BINARIES,

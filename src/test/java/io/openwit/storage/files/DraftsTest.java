@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.openwit.base.disk.DelegatingDisk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.FileDisk;
-import io.openwit.base.disk.Volume;
+import io.openwit.base.system.Volume;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package io.openwit.base.disk;
+package io.openwit.base.system;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -7,6 +7,6 @@ import java.io.IOException;
 public interface Volume extends Closeable {
     /// Makes all bytes and names on the file system durable, including those that other processes wrote.
     ///
-    /// @throws IOException something that was written since [Disk#volume] or since the last call may be lost
+    /// @throws IOException something that was written since it was opened or since the last call may be lost
     void force() throws IOException;
 }

@@ -1,4 +1,4 @@
-package io.openwit.base.disk;
+package io.openwit.base.system;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -60,10 +60,7 @@ final class LinuxFile implements AutoCloseable {
         }
     }
 
-    /// Uncaches whole pages before `end`. The page that holds `end` stays, because the next append would have to read
-    /// it from the disk. Best effort.
-    static void free(Path path, long end) {
-        long bytes = end & -DiskFile.BLOCK_BYTES;
+    static void free(Path path, long bytes) {
         if (!Libc.POSIX_FADVISE.isThere() || bytes == 0) {
             return;
         }

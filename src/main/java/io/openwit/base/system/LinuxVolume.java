@@ -1,4 +1,4 @@
-package io.openwit.base.disk;
+package io.openwit.base.system;
 
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 

@@ -1,4 +1,4 @@
-package io.openwit.base.disk;
+package io.openwit.base.system;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// The functions of the C library that Java does not offer. Each is linked at its first call. A call boxes its
 /// arguments, so none suits the path of a row. Thread-safe.
 @SuppressWarnings({"restricted", "ImmutableEnumChecker"})
-public enum Libc {
+enum Libc {
     OPEN(FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT), Linker.Option.firstVariadicArg(2)),
     CLOSE(FunctionDescriptor.of(JAVA_INT, JAVA_INT)),
     MEMFD_CREATE(FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT)),
@@ -51,12 +51,12 @@ public enum Libc {
         return ((MemorySegment) STRERROR.call(errno)).reinterpret(LONGEST_TEXT).getString(0);
     }
 
-    /// Whether this is Linux, and has the function.
+    /// Whether the library has the function.
     boolean isThere() {
-        return address.isPresent() && System.getProperty("os.name", "").equals("Linux");
+        return address.isPresent();
     }
 
-    public Object call(Object... arguments) {
+    Object call(Object... arguments) {
         try {
             return handle().invokeWithArguments(arguments);
         } catch (Throwable e) {

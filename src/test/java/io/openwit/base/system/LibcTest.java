@@ -1,8 +1,10 @@
-package io.openwit.base.disk;
+package io.openwit.base.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import io.openwit.base.disk.LargeMemory;
+import io.openwit.base.disk.MemoryFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
