@@ -97,7 +97,8 @@ class PlatformsTest {
         String log = runIsolated("""
                 mkdir formats && mount -t binfmt_misc none formats
                 cat /usr/lib/binfmt.d/qemu-aarch64.conf >formats/register
-                mv built root; mount --rbind /dev root/dev; mount --rbind /proc root/proc
+                mv built root; mount --bind root root
+                mount --rbind /dev root/dev; mount --rbind /proc root/proc
                 arm="env -C root -u XDG_CACHE_HOME chroot . /built/bin/openwit run"
                 own="env -C root ../own/bin/openwit run"
                 start $own; send a; expect a; stop
