@@ -30,7 +30,7 @@ class StorageAwayTest {
     private static final long SETTLING_WAL_BYTES = 2 * IngestConfig.MAX_TAIL_BYTES;
 
     /// Rows between the two measurements of memory.
-    private static final int BACKLOG_ROWS = Effort.faults(150_000, 750_000);
+    private static final int BACKLOG_ROWS = Effort.faults(300_000, 750_000);
 
     private static final Duration LIMIT = Duration.ofMinutes(Effort.faults(3, 5));
 
