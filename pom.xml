@@ -31,7 +31,6 @@
     <native.postgres>linux-amd64</native.postgres>
     <native.zstd>linux_amd64</native.zstd>
     <native.kept>**/linux/amd64/* **/linux-x86_64/* arrow*/x86_64/*.so **/Linux/x86_64*/*</native.kept>
-    <huge.pages>-XX:+UseTransparentHugePages</huge.pages>
 
     <!-- Error Prone runs only the checks that fail a build. The profiles `warnings` and `nightly` add the others. -->
     <errorprone.checks>-XepDisableAllWarnings</errorprone.checks>
@@ -61,7 +60,7 @@
     <!-- Whether tests run all their repetitions, or a sample. See io.openwit.guards.Effort. -->
     <openwit.nightly>false</openwit.nightly>
     <!-- The tests run too briefly to profit from C2, which would take a third of their CPU time. Huge pages save page faults. -->
-    <tests.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xms1g ${huge.pages}</tests.jit>
+    <tests.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xms1g -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</tests.jit>
     <!-- Test classes at a time. A class waits for half of its time, so four keep two cores busy. Profiles that check real times run fewer. -->
     <tests.forks>4</tests.forks>
     <!-- A test that takes longer has failed, and tells what each thread is doing. -->
@@ -459,7 +458,6 @@
         <native.postgres>darwin-arm64v8</native.postgres>
         <native.zstd/>
         <native.kept>**/*aarch*64/*.dylib</native.kept>
-        <huge.pages>-XX:-UseLargePages</huge.pages>
       </properties>
     </profile>
     <profile>
@@ -571,7 +569,9 @@
                 <arg>-J-XX:FreqInlineSize=120</arg>
                 <arg>-J-XX:InlineSmallCode=1000</arg>
                 <arg>-J-Xms1g</arg>
-                <arg>-J${huge.pages}</arg>
+                <!-- Only Linux has the second flag. -->
+                <arg>-J-XX:+IgnoreUnrecognizedVMOptions</arg>
+                <arg>-J-XX:+UseTransparentHugePages</arg>
                 <arg>-Xmaxwarns</arg>
                 <arg>10000</arg>
                 <arg>-XDcompilePolicy=simple</arg>

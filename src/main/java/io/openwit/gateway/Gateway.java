@@ -14,6 +14,7 @@ import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.system.OperatingSystem;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.RequestTrace;
 import io.openwit.base.telemetry.SpanAttribute;
@@ -249,6 +250,10 @@ public final class Gateway implements AutoCloseable {
                     new Rejected(
                             Refusal.MALFORMED,
                             "Idempotency-Key has more than " + ExportRequest.MAX_IDEMPOTENCY_KEY_BYTES + " bytes"));
+        }
+        if (OperatingSystem.CURRENT.mayConfuse(request.caller().tenant().value())) {
+            return refused(request, "malformed", new Rejected(
+                    Refusal.MALFORMED, "file names ignore case on this system, so a tenant must have no capitals"));
         }
         TenantUse quota = quotas.of(request.caller().tenant());
         LongConsumer onDecoded = _ -> {};

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Helm installs the chart on a real API server, in namespaces that enforce the pod security level `restricted`.
 /// The controller of StatefulSets creates the pods. There is no kubelet, so they do not run.
 @Tag(Effort.WIDE)
-@EnabledOnOs(architectures = "amd64", disabledReason = "conda-forge has etcd only for x86-64")
+@EnabledOnOs(architectures = "amd64", disabledReason = "this version of etcd is confirmed only for x86-64")
 class ChartApiServerTest {
     private static final String EARLIER_COMMIT = "2fb46439";
     private static final String TOKEN = UUID.randomUUID().toString();

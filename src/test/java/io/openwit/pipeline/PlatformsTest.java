@@ -60,6 +60,7 @@ class PlatformsTest {
                 mac="env -u JAVA_HOME -u OPENWIT_AOT PATH=$PWD/bsd OPENWIT_JDK_DIRS=$PWD/jdks own/bin/openwit"
                 start $mac run; send a b; expect a b; send c; crash
                 start $mac run; send b c d; expect a b c d
+                call -H 'X-OpenWit-Tenant: Acme' --json '{"a":1}' http://127.0.0.1:4318/v1/logs | grep 'no capitals'
                 call http://127.0.0.1:9600/metrics | grep ^process_resident; $mac top --once; stop
                 $mac wal verify data; $mac archive verify data; $mac demo --seconds 1
                 """);

@@ -22,7 +22,9 @@ public final class HangUpSignal {
             if (!handle(action)) {
                 // The script `openwit` ignores the signal, so that it cannot end a JVM that is starting.
                 OperatingSystem.CURRENT.stopIgnoringHangUp();
-                handle(action);
+                if (!handle(action)) {
+                    LOG.warning("SIGHUP is not handled, because the process was started to ignore it");
+                }
             }
         } catch (ReflectiveOperationException e) {
             // For example, the operator has started the JVM with -Xrs.

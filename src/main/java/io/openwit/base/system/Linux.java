@@ -30,6 +30,11 @@ final class Linux implements OperatingSystem {
     private static final int SIGHUP = 1;
 
     @Override
+    public boolean mayConfuse(String name) {
+        return false;
+    }
+
+    @Override
     public boolean hasDirectWrites() {
         return true;
     }

@@ -17,6 +17,9 @@ public sealed interface OperatingSystem permits Linux, PlainJdk {
     /// Something that has to be freed.
     record Held<T>(T value, Runnable free) {}
 
+    /// Whether a file name may stand for the same file as its form in lower case, although it differs from that.
+    boolean mayConfuse(String name);
+
     /// Whether writes may go past the page cache.
     boolean hasDirectWrites();
 

@@ -15,6 +15,11 @@ import java.util.Optional;
 /// `src/java.base/macosx/native/libnio/ch/FileDispatcherImpl.c`.
 final class PlainJdk implements OperatingSystem {
     @Override
+    public boolean mayConfuse(String name) {
+        return name.chars().anyMatch(Character::isUpperCase);
+    }
+
+    @Override
     public boolean hasDirectWrites() {
         return false;
     }

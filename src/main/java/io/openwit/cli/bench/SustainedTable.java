@@ -100,7 +100,7 @@ record SustainedTable(SteadyLoad steady, Readings readings, LoadReport load, boo
     }
 
     private void bounds(BenchTable table) {
-        table.add("memory of the process, at most", "%,d MiB", (long) readings.most(NodeFigure.RESIDENT_BYTES) >> 20);
+        table.add("memory of the process, at most", "%,.0f MiB", readings.most(NodeFigure.RESIDENT_BYTES) / (1 << 20));
         table.add("open files and sockets, at most", "%,.0f", readings.most(NodeFigure.OPEN_FILES));
         table.add("Parquet files, at most", "%,.0f", readings.most(NodeFigure.PARQUET_FILES));
         table.add("time from a staging file to Parquet, at most", "%.1f s", readings.most(NodeFigure.PENDING_SECONDS));
