@@ -11,6 +11,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.DataDirectory;
 import io.openwit.base.process.Doors;
+import io.openwit.base.process.HeapReturn;
 import io.openwit.base.process.Loops;
 import io.openwit.base.process.ProcessSettings;
 import io.openwit.base.process.Release;
@@ -110,6 +111,8 @@ public final class NodeRuntime {
                 fatal);
         Tracing.open(wiring).ifPresent(export -> stops.add("tracing", export::close));
         wiring.loops().start("certificates", tls.certificates());
+        HeapReturn.ofThisJvm().ifPresent(
+                heap -> wiring.loops().start("heap-return", Job.every(HeapReturn.PERIOD, clocks, heap::check)));
         // It has its own thread, so that a volume that hangs delays no scrape.
         wiring.loops().start("disk-watch", Job.every(DISK_LOOK, clocks,
                 () -> counting.metrics().diskFreeBytes.set(new FileDisk().usableBytes(directory.path()))));
