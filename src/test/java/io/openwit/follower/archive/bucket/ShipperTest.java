@@ -402,6 +402,7 @@ class ShipperTest {
     @Test
     void joinedBatchesStayInOnePackAndAnErasureCanPartThem() throws Exception {
         packBytes = 1;
+        restart();
         BatchId cut = append(ACME, "secret");
         Instant ordered = Instant.ofEpochSecond(0, clocks.wallNanos()).plusMillis(1);
         clocks.advanceMillis(10);
