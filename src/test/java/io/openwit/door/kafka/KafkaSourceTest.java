@@ -1000,7 +1000,16 @@ abstract class KafkaSourceTest {
         broker.create(topic, 1);
         time.stop();
         AtomicInteger asked = new AtomicInteger();
+        AtomicInteger askedAtPoll = new AtomicInteger();
         around = inner -> new TroubledClient(inner) {
+            /// Time that passed during a lookup would lengthen the pause, so it passes on the source's thread.
+            @Override
+            public void poll(Duration limit, Receiver to) throws KafkaFailure {
+                time.pass(Duration.ofSeconds(asked.get() >= 2 && asked.get() < 10 ? 5 : 0));
+                askedAtPoll.set(asked.get());
+                super.poll(limit, to);
+            }
+
             @Override
             public Map<Partition, Range> ranges(Collection<Partition> partitions) throws KafkaFailure {
                 asked.incrementAndGet();
@@ -1011,11 +1020,8 @@ abstract class KafkaSourceTest {
         KafkaSource source = run().source;
         await().atMost(LIMIT).until(() -> door.telemetry.alarms().standing().containsKey("kafka-partition-unplaced"));
         letPass(source, Duration.ofSeconds(4));
-        await().atMost(LIMIT).until(() -> asked.get() == 2); // The first time could be an ordinary change of the group.
-        await().atMost(LIMIT).until(() -> {
-            time.pass(Duration.ofSeconds(5));
-            return asked.get() == 10;
-        });
+        await().atMost(LIMIT).until(() -> asked.get() >= 2); // The first time could be an ordinary change of the group.
+        await().atMost(LIMIT).until(() -> askedAtPoll.get() == 10);
 
         letPass(source, Duration.ofSeconds(15));
         assertThat(asked).hasValue(10);
