@@ -107,6 +107,8 @@ ingestion:
       # origins of the web pages that may send telemetry from browsers, such as [https://shop.example]; "*" matches any
       # text, and alone allows all origins
       allowed_origins: []
+    # version that /es reports; some shippers refuse a server that is older than they are
+    elasticsearch_version: 8.19.0
     tls:
       # whether the OTLP/HTTP port uses TLS; by default as tls.enabled
       enabled: ""
@@ -505,7 +507,7 @@ security:
     token_header: X-Auth-Token
     # file with the SHA-256 hashes of the clients' tokens and the quotas of tenants; read again when it changes
     tokens_file: ""
-  # header that may name the tenant, besides X-OpenWit-Tenant, such as X-Scope-OrgID; by default none
+  # header that may name the tenant, besides X-OpenWit-Tenant and X-Scope-OrgID; by default none
   tenant_header: ""
   # whether ports without authentication may listen on addresses other than loopback
   allow_unauthenticated: false

@@ -29,8 +29,14 @@ public final class BodyReader {
     /// How a body is compressed.
     ///
     /// @param mayBeBlock whether the body may be a [SnappyBlock] instead
-    public record Packing(Compression compression, boolean mayBeBlock) {
+    /// @param wrapsBlock whether the content is a [SnappyBlock] in turn
+    public record Packing(Compression compression, boolean mayBeBlock, boolean wrapsBlock) {
         public static final Packing PLAIN = new Packing(Compression.IDENTITY, false);
+        public static final Packing SNAPPY = new Packing(Compression.SNAPPY_FRAMED, true);
+
+        public Packing(Compression compression, boolean mayBeBlock) {
+            this(compression, mayBeBlock, false);
+        }
     }
 
     /// @param maxBytes of a body, both as it arrives and after decompression
@@ -63,6 +69,7 @@ public final class BodyReader {
             return true;
         }
         if (packing.compression == Compression.LZ4
+                || packing.wrapsBlock
                 || body.length() > Math.min(MAX_QUICK_PACKED_BYTES, body.maxReplaceableBytes())) {
             return false;
         }
@@ -84,6 +91,9 @@ public final class BodyReader {
                 throw new LargeBodyException();
             }
         });
+        if (packing.wrapsBlock) {
+            decompress(Packing.SNAPPY, body);
+        }
     }
 
     /// Whether the first bytes of a body show a compression that [#unpack] undoes.
@@ -138,6 +148,10 @@ public final class BodyReader {
     /// @return false if the content exceeds `limit` bytes
     private boolean fill(RequestBody body, Packing packing, byte[] packed, int length, int limit)
             throws IOException, BodyRefusedException {
+        // Older versions of vmagent label zstd as snappy. No valid block begins like zstd.
+        if (packing.mayBeBlock && Compression.ofStart(packed, length) == Compression.ZSTD) {
+            return fill(body, new Packing(Compression.ZSTD, false), packed, length, limit);
+        }
         SnappyBlock block = new SnappyBlock(packed, length);
         if (packing.mayBeBlock && !block.isFramed()) {
             long plainBytes = block.plainBytes();

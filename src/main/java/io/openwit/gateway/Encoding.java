@@ -16,7 +16,10 @@ public enum Encoding {
     /// An Arrow IPC stream with the columns that SQL shows.
     ARROW,
     /// Plain text; each line is the body of a log record. For logs only.
-    TEXT;
+    TEXT,
+
+    /// Another protocol, which [ExportRequest#transcoder] converts.
+    FOREIGN;
 
     boolean isLines() {
         return this == NDJSON || this == NDJSON_REDACTED || this == TEXT;

@@ -5,6 +5,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.RequestTrace;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.RequestBody;
+import io.openwit.wire.otlp.foreign.Transcoder;
 import org.jspecify.annotations.Nullable;
 
 /// One OTLP export request from a door.
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// @param apart whether the rows get batches of their own, so that no other request affects their outcome
 /// @param source the door, as in the metric label: `grpc`, `http`, `kafka`
 /// @param trace the door ends it
+/// @param transcoder converts a body in [Encoding#FOREIGN]
 public record ExportRequest(
         Caller caller,
         Signal signal,
@@ -30,7 +32,8 @@ public record ExportRequest(
         long recordMillis,
         boolean apart,
         String source,
-        RequestTrace trace) {
+        RequestTrace trace,
+        @Nullable Transcoder transcoder) {
     public static final int MAX_IDEMPOTENCY_KEY_BYTES = 128;
 
     /// The name that identifies the request; null if only its content does.
@@ -43,16 +46,27 @@ public record ExportRequest(
         return idempotencyKey == null || idempotencyKey.isBlank() ? null : RequestName.of(idempotencyKey);
     }
 
+    /// Whether the rows are lines as loggers write them, in whose JSON the rules look for secrets.
+    boolean hasLogLines() {
+        return encoding.isLines() || (encoding == Encoding.FOREIGN && signal == Signal.LOGS);
+    }
+
     /// The same request, whose body has another encoding.
     public ExportRequest in(Encoding other) {
         return new ExportRequest(
-                caller, signal, other, body, idempotencyKey, record, recordMillis, apart, source, trace);
+                caller, signal, other, body, idempotencyKey, record, recordMillis, apart, source, trace, transcoder);
+    }
+
+    /// The same request for a dry run, around a copy of its body.
+    public ExportRequest tried(RequestBody copy) {
+        return new ExportRequest(
+                caller, signal, encoding, copy, null, null, 0, false, source, RequestTrace.NONE, transcoder);
     }
 
     /// The same request with batches of its own.
     ExportRequest alone() {
         return new ExportRequest(
-                caller, signal, encoding, body, idempotencyKey, record, recordMillis, true, source, trace);
+                caller, signal, encoding, body, idempotencyKey, record, recordMillis, true, source, trace, transcoder);
     }
 
     /// The same request as a part of a trace.
@@ -60,7 +74,8 @@ public record ExportRequest(
         return by == trace
                 ? this
                 : new ExportRequest(
-                        caller, signal, encoding, body, idempotencyKey, record, recordMillis, apart, source, by);
+                        caller, signal, encoding, body, idempotencyKey, record, recordMillis, apart, source, by,
+                        transcoder);
     }
 
     /// Creates a request that is not traced.
@@ -74,7 +89,8 @@ public record ExportRequest(
             long recordMillis,
             boolean apart,
             String source) {
-        this(caller, signal, encoding, body, idempotencyKey, record, recordMillis, apart, source, RequestTrace.NONE);
+        this(caller, signal, encoding, body, idempotencyKey, record, recordMillis, apart, source, RequestTrace.NONE,
+                null);
     }
 
     /// Creates a request that is not a Kafka record.

@@ -165,7 +165,7 @@ final class OpenBatch {
     /// Passes each request of a batch its share of the outcome.
     ///
     /// The number of duplicates is known only for the whole batch. If several requests share it, each gets a number in
-    /// proportion to its rows. No client sees this number, and the sum is exact.
+    /// proportion to its rows. The sum is exact, and a client that asks for its own number gets its own batches.
     static void answer(List<Part> parts, Outcome outcome) {
         if (!(outcome instanceof Accepted accepted) || parts.size() == 1) {
             parts.forEach(part -> part.request.done(outcome));

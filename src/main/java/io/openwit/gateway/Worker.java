@@ -26,6 +26,7 @@ import io.openwit.wire.otlp.answer.NothingUnderstood;
 import io.openwit.wire.otlp.answer.ReadResult;
 import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.otlp.answer.RequestTimes;
+import io.openwit.wire.otlp.foreign.Transcoder;
 import io.openwit.wire.otlp.json.JsonTranscoder;
 import io.openwit.wire.otlp.json.TextStart;
 import io.openwit.wire.otlp.json.TextStart.Content;
@@ -38,14 +39,12 @@ import io.openwit.wire.otlp.wire.NoRoomException;
 import io.openwit.wire.otlp.write.ArrowTranscoder;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.logging.Level;
 import java.util.logging.Logger;
-import java.util.stream.Collectors;
 import org.jctools.queues.atomic.MpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
@@ -237,9 +236,9 @@ final class Worker implements Stepper {
         RequestTimes.Precision times;
         try {
             refuseBinary(request.encoding(), bytes, length);
-            applyRules(request);
+            RowRules rules = applyRules(request);
             if (!request.encoding().isProtobuf()) {
-                length = transcode(request, bytes, length);
+                length = transcode(request, bytes, length, rules);
                 bytes = transcoded.array();
             }
             if (content == Content.ONE_LINE && result.rejected() > 0) {
@@ -252,6 +251,10 @@ final class Worker implements Stepper {
             if (!notUnderstood.isEmpty()) {
                 reading.abandon();
                 return withoutRows(request, notUnderstood);
+            }
+            if (request.transcoder() instanceof Transcoder foreign) {
+                foreign.decoded(result);
+                times = foreign.hasIds() ? RequestTimes.Precision.EXACT : times;
             }
             if (result.rejected() > 0) {
                 keepRejected(reading.pending(), bytes, length);
@@ -285,7 +288,10 @@ final class Worker implements Stepper {
     }
 
     private static void refuseBinary(Encoding encoding, byte[] body, int length) throws MalformedRequestException {
-        String cause = encoding == Encoding.ARROW ? "" : BinaryData.findFormat(body, length, encoding.isText());
+        if (encoding == Encoding.ARROW || encoding == Encoding.FOREIGN) {
+            return;
+        }
+        String cause = BinaryData.findFormat(body, length, encoding.isText());
         if (cause.isEmpty() && encoding.isText()) {
             int start = TextStart.open(body, 0, length);
             // The parser of JSON finds other faults itself.
@@ -298,13 +304,14 @@ final class Worker implements Stepper {
         }
     }
 
-    private void applyRules(ExportRequest request) {
+    private RowRules applyRules(ExportRequest request) {
         TenantId tenant = request.caller().tenant();
         RowRules ofTenant = shared.rules().of(tenant, request.signal());
-        RowRules applied = request.encoding().isLines() ? ofTenant.forLines() : ofTenant;
+        RowRules applied = request.hasLogLines() ? ofTenant.forLines() : ofTenant;
         lines.rules(applied);
         reader.prepare(applied, shared.schemas().counters(tenant, request.signal()));
         rejectedRows.rules(applied, request.encoding().isRedacted());
+        return applied;
     }
 
     /// Explains a request that has no row with a time, if nothing of it was understood.
@@ -353,7 +360,7 @@ final class Worker implements Stepper {
         if (result.rejected() > lines) {
             Encoding encoding = isRedacted ? Encoding.PROTOBUF_REDACTED : Encoding.PROTOBUF;
             byte[] copy = rejectedRows.request(request.signal(), bytes, 0, length, result, maxBytes);
-            rows.add(copied(result.rejected() - lines, reasons(), encoding, copy));
+            rows.add(copied(result.rejected() - lines, result.rowReasons(), encoding, copy));
         }
         request.body().cover(rows.stream().mapToLong(each -> each.value().length).sum());
         pending.rejects(() -> shared.rejects().keep(request, rows));
@@ -364,14 +371,6 @@ final class Worker implements Stepper {
         boolean isPart = copy.length > 0 && rejectedRows.copied() < rejected;
         String missing = isPart ? " (only " + rejectedRows.copied() + " rows are kept)" : "";
         return new Rejects.Rows(rejected, reason + missing, encoding, copy);
-    }
-
-    /// The reasons for which rows were rejected, without those of invalid lines.
-    private String reasons() {
-        return Arrays.stream(RejectReason.values())
-                .filter(reason -> reason != RejectReason.LINE_INVALID && result.rejected(reason) > 0)
-                .map(result::detail)
-                .collect(Collectors.joining("; "));
     }
 
     private Outcome refused(ExportRequest request, Refusal refusal, @Nullable String detail) {
@@ -394,7 +393,8 @@ final class Worker implements Stepper {
     /// Converts a request to protobuf in [#transcoded].
     ///
     /// @return number of bytes
-    private int transcode(ExportRequest request, byte[] bytes, int length) throws MalformedRequestException {
+    private int transcode(ExportRequest request, byte[] bytes, int length, RowRules rules)
+            throws MalformedRequestException {
         return switch (request.encoding()) {
             case JSON -> transcoder.toProtobuf(request.signal(), bytes, 0, length, transcoded);
             case NDJSON, NDJSON_REDACTED -> lines.toProtobuf(bytes, 0, length, transcoded, result);
@@ -402,6 +402,13 @@ final class Worker implements Stepper {
                 ArrowTranscoder.toProtobuf(
                         request.signal(), request.caller().tenant(), bytes, length, transcoded, arrowMemory);
             case TEXT -> lines.plainToProtobuf(bytes, 0, length, transcoded);
+            case FOREIGN -> {
+                if (!(request.transcoder() instanceof Transcoder foreign)) {
+                    throw new MalformedRequestException("the dead letter is not OTLP: post it to its protocol's path");
+                }
+                foreign.toProtobuf(bytes, length, rules, transcoded, result);
+                yield transcoded.length();
+            }
             case PROTOBUF, PROTOBUF_REDACTED -> throw new IllegalArgumentException("the request is protobuf already");
         };
     }

@@ -166,10 +166,14 @@ public final class DoorFixture implements AutoCloseable {
     }
 
     public DoorFixture(Rejects rejects) {
+        this(rejects, Optional.of("X-Scope-OrgID"));
+    }
+
+    public DoorFixture(Rejects rejects, Optional<String> tenantHeader) {
         GatewayConfig config = new GatewayConfig(
                 GatewayKeys.of(1000, 1 << 20, Duration.ofMillis(20), 64 << 20, 1 << 14)
                         .with(AccessSettings.TOKEN_HEADER, "X-Auth-Token", "test")
-                        .with(AccessSettings.TENANT_HEADER, Optional.of("X-Scope-OrgID"), "test"),
+                        .with(AccessSettings.TENANT_HEADER, tenantHeader, "test"),
                 MAX_REQUEST_BYTES,
                 ReaderLimits.DEFAULT,
                 new GatewayConfig.Limits(1, 100, 64 << 20, 1, Duration.ofMillis(1)));

@@ -8,18 +8,20 @@ import io.openwit.base.model.GrpcMethod;
 import io.openwit.base.model.HttpPath;
 import io.openwit.config.AdminSettings;
 import io.openwit.config.ConfigKeys;
+import io.openwit.door.DoorKeys;
+import io.openwit.door.http.Dialect;
 import io.openwit.door.http.HttpSettings;
-import io.openwit.door.http.OtlpPath;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// The HTTP paths and the gRPC methods, from [OtlpPath], [AdminPath] and [GrpcMethod].
+/// The HTTP paths and the gRPC methods, from [Dialect], [AdminPath] and [GrpcMethod].
 final class HttpPage implements Page {
     private static final int MAX_REPEATED = 120;
 
-    private final List<HttpPath> otlp = Stream.of(OtlpPath.values()).map(OtlpPath::definition).toList();
+    private final List<HttpPath> otlp =
+            Dialect.all(DoorKeys.of()).stream().flatMap(dialect -> dialect.paths().stream()).toList();
     private final List<HttpPath> admin = Stream.of(AdminPath.values()).map(AdminPath::definition).toList();
 
     @Override
@@ -36,10 +38,10 @@ final class HttpPage implements Page {
 
     @Override
     public String text() {
-        PageText page = new PageText("HTTP paths and gRPC methods", "OtlpPath.java, AdminPath.java and GrpcMethod.java")
+        PageText page = new PageText("HTTP paths and gRPC methods", "Dialect.java, AdminPath.java and GrpcMethod.java")
                 .paragraph(
                         """
-                                A client sends its token as `Authorization: Bearer TOKEN`, or as the password of Basic authentication.
+                                A client sends its token as `Authorization: Bearer TOKEN`, as `ApiKey TOKEN`, or as the password of Basic authentication.
                                 For OTLP and `/api`, the header of `security.authentication.token_header` or a client certificate also works.
                                 An unknown path gets 404, and another method 405.
                                 """)

@@ -29,7 +29,7 @@ final class ContentEncodings {
             return encodings.isEmpty() ? Packing.PLAIN : null;
         }
         if (SnappyBlock.LABEL.equalsIgnoreCase(encodings.getFirst())) {
-            return new Packing(Compression.SNAPPY_FRAMED, true);
+            return Packing.SNAPPY;
         }
         return Compression.ofLabel(encodings.getFirst()).map(known -> new Packing(known, false)).orElse(null);
     }

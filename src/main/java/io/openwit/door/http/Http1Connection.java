@@ -324,6 +324,7 @@ final class Http1Connection extends ChannelInboundHandlerAdapter implements Clie
         private void written(boolean isSuccess) {
             if (isSuccess) {
                 isWritten = true;
+                sent();
                 goOn(this);
             } else {
                 writeFailed();

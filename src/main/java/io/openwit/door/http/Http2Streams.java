@@ -147,6 +147,7 @@ final class Http2Streams extends Http2EventAdapter implements ClientConnection.P
         @Override
         void write(HttpAnswer answer) {
             if (isClosed) {
+                clientGone();
                 return;
             }
             Http2Headers headers = new DefaultHttp2Headers(false).status(answer.status().codeAsText());
@@ -159,7 +160,9 @@ final class Http2Streams extends Http2EventAdapter implements ClientConnection.P
                         context, id, Unpooled.wrappedBuffer(answer.body()), 0, true, promise());
             }
             write.addListener(written -> {
-                if (!written.isSuccess()) {
+                if (written.isSuccess()) {
+                    sent();
+                } else {
                     clientGone();
                 }
             });

@@ -20,6 +20,7 @@ import io.openwit.gateway.Encoding;
 import io.openwit.wire.otlp.answer.OtlpAnswers;
 import io.openwit.wire.otlp.answer.RpcStatus;
 import io.openwit.wire.otlp.answer.RpcStatus.Code;
+import io.openwit.wire.otlp.wire.ShortText;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.BiConsumer;
@@ -52,17 +53,22 @@ record HttpAnswer(HttpResponseStatus status, String type, byte[] body, Map<Strin
             TEXT_TYPE, Encoding.TEXT);
 
     static final HttpResponseStatus TOO_LARGE = new HttpResponseStatus(413, "Payload Too Large");
+    static final String USE_IMPORT = "; to load a large file, use openwit import";
 
     /// The usual answers, for requests whose rows were all accepted as they are.
     static final HttpAnswer ACCEPTED = ok(PROTOBUF_TYPE, new byte[0]);
 
     static final HttpAnswer ACCEPTED_JSON = ofJson("{}");
+    static final HttpAnswer NO_CONTENT = ok("", new byte[0]).as(HttpResponseStatus.NO_CONTENT);
 
     /// The answer for an outcome of the gateway.
     static HttpAnswer of(Outcome outcome, Signal signal, boolean json) {
         return switch (outcome) {
             case Accepted accepted -> accepted(accepted, signal, json);
-            case Rejected rejected -> refusal(status(rejected.refusal()), OtlpAnswers.status(rejected), json);
+            case Rejected(Refusal refusal, String detail) -> {
+                Rejected told = new Rejected(refusal, refusal == Refusal.TOO_LARGE ? detail + USE_IMPORT : detail);
+                yield refusal(status(refusal), OtlpAnswers.status(told), json);
+            }
             case Throttled throttled ->
                 refusal(
                         throttled.overQuota() ? TOO_MANY_REQUESTS : SERVICE_UNAVAILABLE,
@@ -76,6 +82,21 @@ record HttpAnswer(HttpResponseStatus status, String type, byte[] body, Map<Strin
         HttpAnswer usual = json ? ACCEPTED_JSON : ACCEPTED;
         byte[] body = json ? OtlpAnswers.responseJson(signal, accepted) : OtlpAnswers.responseProtobuf(accepted);
         return body.length == usual.body.length ? usual : ok(usual.type, body);
+    }
+
+    /// The answer in a protocol that has no partial success. Its senders log a 400, and do not retry.
+    static HttpAnswer withoutPartialSuccess(Accepted accepted) {
+        if (accepted.rejected() == 0) {
+            return NO_CONTENT;
+        }
+        long all = accepted.rows() + accepted.duplicates() + accepted.rejected();
+        return ofText(
+                BAD_REQUEST, "rejected " + accepted.rejected() + " of " + all + " rows, and stored any others: "
+                        + ShortText.of(accepted.notice(), RpcStatus.MAX_MESSAGE_CHARS) + "\n");
+    }
+
+    static HttpAnswer ofText(HttpResponseStatus status, String text) {
+        return ok(TEXT_TYPE + "; charset=utf-8", text.getBytes(UTF_8)).as(status);
     }
 
     /// An answer with this JSON, for a request that was accepted.
@@ -126,6 +147,11 @@ record HttpAnswer(HttpResponseStatus status, String type, byte[] body, Map<Strin
         return new HttpAnswer(status, type, body, all, closes);
     }
 
+    /// The same answer with another status.
+    HttpAnswer as(HttpResponseStatus other) {
+        return new HttpAnswer(other, type, body, headers, closes);
+    }
+
     /// The same answer as the last one of its connection.
     HttpAnswer closing() {
         return new HttpAnswer(status, type, body, headers, true);
@@ -138,6 +164,8 @@ record HttpAnswer(HttpResponseStatus status, String type, byte[] body, Map<Strin
         if (!type.isEmpty()) {
             out.accept("Content-Type", type);
         }
-        out.accept("Content-Length", Integer.toString(body.length));
+        if (!status.equals(HttpResponseStatus.NO_CONTENT)) {
+            out.accept("Content-Length", Integer.toString(body.length));
+        }
     }
 }

@@ -16,8 +16,7 @@ record HttpDryRuns(DryRun dryRun, HttpRefusals refusals) {
 
     /// Whether the client asks for a dry run. Rows of such a request must not reach storage.
     static boolean isAsked(RequestHead head) {
-        String asked = head.header(HEADER);
-        return asked != null && !asked.strip().equalsIgnoreCase("false");
+        return head.asksFor(HEADER);
     }
 
     /// Blocks while other dry runs are under way.
@@ -28,7 +27,7 @@ record HttpDryRuns(DryRun dryRun, HttpRefusals refusals) {
         }
         try {
             return dryRun.run(
-                    request.caller(), request.signal(), request.encoding(), body.array(), body.length(), _ -> {},
+                    request.caller().tenant(), request::tried, body.array(), body.length(), _ -> {},
                     result -> shown(request.signal(), result));
         } catch (TooLargeToShowException e) {
             return refusals.tooLarge(String.valueOf(e.getMessage()), true);

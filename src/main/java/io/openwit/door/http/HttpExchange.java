@@ -1,9 +1,10 @@
 package io.openwit.door.http;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpStatusClass;
 import io.openwit.base.telemetry.RequestTrace;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// A request and its answer, in either version of HTTP. Only the event loop of the connection uses it.
@@ -16,6 +17,7 @@ abstract sealed class HttpExchange permits Http1Connection.Exchange, Http2Stream
 
     private final ClientConnection client;
     private Map<String, String> moreHeaders = Map.of();
+    private UnaryOperator<HttpAnswer> adaptation = UnaryOperator.identity();
 
     /// Null if the request was refused by its head.
     private @Nullable HttpExport export;
@@ -33,7 +35,7 @@ abstract sealed class HttpExchange permits Http1Connection.Exchange, Http2Stream
         sinceNanos = client.activeNanos();
     }
 
-    /// Sends the answer. If it cannot be sent, the implementation calls [#clientGone].
+    /// Sends the answer. The implementation then calls [#sent], or [#clientGone] if it cannot be sent.
     abstract void write(HttpAnswer answer);
 
     /// Ends an exchange whose client has not sent the rest of a refused body, or has not read the answer, in time.
@@ -45,6 +47,11 @@ abstract sealed class HttpExchange permits Http1Connection.Exchange, Http2Stream
 
     final void addToAnswer(Map<String, String> headers) {
         moreHeaders = headers;
+    }
+
+    /// Sets the last change to the answer, whichever step gives it.
+    final void adaptAnswer(UnaryOperator<HttpAnswer> change) {
+        adaptation = change;
     }
 
     /// Sets the trace that ends with the answer.
@@ -82,17 +89,24 @@ abstract sealed class HttpExchange permits Http1Connection.Exchange, Http2Stream
         }
     }
 
+    final void sent() {
+        if (export != null) {
+            export.answerLeft();
+        }
+    }
+
     /// Called once.
     final void answer(HttpAnswer answer) {
         isAnswered = true;
         sinceNanos = client.touch();
-        HttpAnswer whole = answer.with(moreHeaders);
+        HttpAnswer whole = adaptation.apply(answer).with(moreHeaders);
+        adaptation = UnaryOperator.identity();
         moreHeaders = Map.of();
         write(whole);
-        if (answer.status().equals(HttpResponseStatus.OK)) {
+        if (whole.status().codeClass() == HttpStatusClass.SUCCESS) {
             trace.end();
         } else {
-            trace.fail(answer.status().reasonPhrase());
+            trace.fail(whole.status().reasonPhrase());
         }
     }
 

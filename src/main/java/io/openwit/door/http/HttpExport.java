@@ -3,6 +3,8 @@ package io.openwit.door.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.netty.buffer.ByteBuf;
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.door.BodyReader;
 import io.openwit.door.CorruptBodyException;
 import io.openwit.door.LargeBodyException;
@@ -13,6 +15,7 @@ import io.openwit.gateway.PendingAnswer;
 import io.openwit.gateway.limits.BodyRefusedException;
 import java.io.IOException;
 import java.nio.charset.Charset;
+import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -23,16 +26,20 @@ import org.jspecify.annotations.Nullable;
 /// The event loop of the connection calls all methods. Slow work runs on a virtual thread, which has the body for that
 /// time and then passes the request back to the loop.
 final class HttpExport {
+    /// A request with a longer answer keeps its permits until that is sent, so that unread answers are bounded too.
+    private static final int MAX_FREE_ANSWER_BYTES = 16 << 10;
+
     private final Door door;
     private final HttpExchange exchange;
     private final ExportRequest request;
-    private final BodyReader.Packing packing;
+    private final Dialect.Plan plan;
     private final Charset charset;
     private final boolean isDryRun;
     private final boolean json;
 
     private boolean isReceiving = true;
     private boolean hasClientGone;
+    private boolean leavesWithAnswer;
     private @Nullable PendingAnswer pending;
 
     /// What the requests of a door share.
@@ -51,13 +58,13 @@ final class HttpExport {
             Door door,
             HttpExchange exchange,
             ExportRequest request,
-            BodyReader.Packing packing,
+            Dialect.Plan plan,
             Charset charset,
             boolean isDryRun) {
         this.door = door;
         this.exchange = exchange;
         this.request = request;
-        this.packing = packing;
+        this.plan = plan;
         this.charset = charset;
         this.isDryRun = isDryRun;
         json = request.encoding() != Encoding.PROTOBUF;
@@ -81,7 +88,7 @@ final class HttpExport {
     void end() {
         isReceiving = false;
         try {
-            boolean isPlain = door.bodies.decompressQuickly(packing, request.body());
+            boolean isPlain = door.bodies.decompressQuickly(plan.packing(), request.body());
             if (isPlain && !isDryRun && charset.equals(UTF_8) && !BodyReader.isPacked(request.body())) {
                 submit();
             } else {
@@ -96,7 +103,7 @@ final class HttpExport {
     private Runnable workSlowly(boolean isPlain) {
         try {
             if (!isPlain) {
-                door.bodies.decompress(packing, request.body());
+                door.bodies.decompress(plan.packing(), request.body());
             }
             door.bodies.unpack(request.body());
             if (!charset.equals(UTF_8)) {
@@ -126,7 +133,19 @@ final class HttpExport {
             submitted.undelivered();
         }
         submitted.outcome().whenComplete((outcome, mistake) -> backToLoop(
-                () -> finish(mistake == null ? HttpAnswer.of(outcome, request.signal(), json) : refusal(mistake))));
+                () -> finish(mistake == null ? answer(outcome) : refusal(mistake))));
+    }
+
+    private HttpAnswer answer(Outcome outcome) {
+        if (!(outcome instanceof Accepted accepted)) {
+            return HttpAnswer.of(outcome, request.signal(), json);
+        }
+        HttpAnswer answer = plan.answer().apply(accepted);
+        // Only a request with batches of its own knows its duplicates.
+        return !request.apart() ? answer : answer.with(Map.of(
+                "X-OpenWit-Rows-Accepted", Long.toString(accepted.rows()),
+                "X-OpenWit-Rows-Duplicate", Long.toString(accepted.duplicates()),
+                "X-OpenWit-Rows-Rejected", Long.toString(accepted.rejected())));
     }
 
     /// Any thread may call this. Netty wakes a sleeping loop once, however many steps come.
@@ -149,10 +168,19 @@ final class HttpExport {
     /// client may retry at once. May be called at any time.
     void clientGone() {
         hasClientGone = true;
+        answerLeft();
         if (isReceiving) {
             finish(refusals().malformed("the body did not arrive completely", json).closing());
         } else if (pending != null) {
             pending.undelivered();
+        }
+    }
+
+    /// The answer takes no memory any more.
+    void answerLeft() {
+        if (leavesWithAnswer) {
+            leavesWithAnswer = false;
+            door.leave.accept(request);
         }
     }
 
@@ -170,7 +198,10 @@ final class HttpExport {
         isReceiving = false;
         // The slot is free before the client can send its next request. A door that stops closes the connection on
         // this thread, and so after the answer.
-        door.leave.accept(request);
+        leavesWithAnswer = !hasClientGone && answer.body().length > MAX_FREE_ANSWER_BYTES;
+        if (!leavesWithAnswer) {
+            door.leave.accept(request);
+        }
         exchange.answer(answer);
     }
 

@@ -17,7 +17,6 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.door.BodyReader;
 import io.openwit.door.DoorRefusals;
-import io.openwit.gateway.Encoding;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.access.Authentication;
@@ -29,20 +28,32 @@ import io.openwit.wire.otlp.answer.RpcStatus;
 import io.openwit.wire.otlp.answer.RpcStatus.Code;
 import java.nio.charset.Charset;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
-/// Serves `POST /v1/{logs,traces,metrics}`: checks the head of each request, and refuses the request or lets a
-/// [HttpExport] receive its body. Thread-safe; it never blocks an event loop.
+/// Serves the paths of all [Dialect]s: checks the head of each request, and refuses the request or lets a [HttpExport]
+/// receive its body. Thread-safe; it never blocks an event loop.
 final class HttpExportHandler {
     /// The label of this door in metrics.
     static final String SOURCE = "http";
 
     private static final AsciiString IDEMPOTENCY_KEY = AsciiString.cached("idempotency-key");
-    private static final Map<String, Signal> SIGNALS = OtlpPath.signals();
+    private static final AsciiString COUNT_ROWS = AsciiString.cached("x-openwit-count-rows");
+
+    /// Browsers send these types without a preflight request.
+    private static final Set<String> UNASKED_TYPES =
+            Set.of("", HttpAnswer.TEXT_TYPE, "application/x-www-form-urlencoded", "multipart/form-data");
+
+    private final List<Dialect> dialects;
+
+    /// The usual targets, which need no parsing.
+    private final Map<String, Target> usual = new HashMap<>();
 
     private final int maxRequests;
     private final Gateway gateway;
@@ -53,7 +64,13 @@ final class HttpExportHandler {
     private final FairShares shares;
     private volatile boolean closing;
 
+    private record Target(Dialect dialect, String path) {}
+
     HttpExportHandler(Config config, Gateway gateway, Telemetry telemetry, Executor virtualThreads) {
+        dialects = Dialect.all(config);
+        for (Dialect dialect : dialects) {
+            dialect.paths().forEach(each -> usual.put(each.path(), new Target(dialect, each.path())));
+        }
         maxRequests = config.get(HttpSettings.HTTP_MAX_REQUESTS);
         this.gateway = gateway;
         browsers = new BrowserAccess(config.get(HttpSettings.HTTP_ALLOWED_ORIGINS));
@@ -94,13 +111,14 @@ final class HttpExportHandler {
 
     /// This method and the steps after it return null if they have admitted the request.
     private @Nullable HttpAnswer route(HttpExchange exchange, RequestHead head) {
-        Signal signal = SIGNALS.get(head.target());
-        if (signal == null) {
+        Target target = usual.get(head.target());
+        if (target == null) {
             Optional<String> path = RequestTarget.path(head.target());
             if (path.isEmpty()) {
                 return HttpAnswer.notHttp(BAD_REQUEST);
             }
-            signal = SIGNALS.get(path.get());
+            target = dialects.stream().filter(dialect -> dialect.owns(path.get())).findFirst()
+                    .map(dialect -> new Target(dialect, path.get())).orElse(null);
         }
         if (head.expectsTheUnknown()) {
             return HttpAnswer.notHttp(EXPECTATION_FAILED);
@@ -108,31 +126,41 @@ final class HttpExportHandler {
         if (browsers.isPreflight(head)) {
             return BrowserAccess.PREFLIGHT;
         }
-        String type = head.contentType();
-        boolean json = !HttpAnswer.PROTOBUF_TYPE.equals(type);
-        if (signal == null) {
+        boolean json = !HttpAnswer.PROTOBUF_TYPE.equals(head.contentType());
+        if (target == null) {
             RpcStatus status = new RpcStatus(
-                    Code.NOT_FOUND, "no such path: POST to /v1/logs, /v1/traces or /v1/metrics");
+                    Code.NOT_FOUND, "no such path: POST to /v1/logs, /v1/traces or /v1/metrics; for other protocols to"
+                            + " /api/v1/write, /loki/api/v1/push or /es/_bulk");
             return refusals.refusal("not_found", NOT_FOUND, status, json);
         }
-        if (!head.method().equals("POST")) {
+        return check(exchange, head, target, json || !(target.dialect instanceof OtlpDialect));
+    }
+
+    private @Nullable HttpAnswer check(HttpExchange exchange, RequestHead head, Target target, boolean json) {
+        exchange.adaptAnswer(answer -> target.dialect.adapt(head, answer));
+        HttpAnswer probed = target.dialect.probe(head, target.path);
+        if (probed != null) {
+            return probed;
+        }
+        if (!target.dialect.takes(head.method(), target.path)) {
             RpcStatus status = new RpcStatus(Code.UNIMPLEMENTED, "only POST is served here");
             return refusals.refusal("method", METHOD_NOT_ALLOWED, status, json).with(Map.of("Allow", "POST"));
         }
-        // Browsers send plain text without a preflight request, so otherwise any page that an operator opens could
-        // write logs to a node without authentication.
-        if (HttpAnswer.TEXT_TYPE.equals(type) && browsers.isForeign(head)) {
+        // Otherwise any page that an operator opens could write rows to a node without authentication.
+        if (browsers.isForeign(head) && UNASKED_TYPES.contains(head.contentType())) {
             RpcStatus status = new RpcStatus(
                     Code.PERMISSION_DENIED,
                     "pages of " + head.header(HttpHeaderNames.ORIGIN)
                             + " may not send: see ingestion.http.cors.allowed_origins");
             return refusals.refusal("origin", FORBIDDEN, status, json);
         }
-        return takeSlot(exchange, head, signal, json);
+        return takeSlot(exchange, head, target, json);
     }
 
-    private @Nullable HttpAnswer takeSlot(HttpExchange exchange, RequestHead head, Signal signal, boolean json) {
-        Peer peer = exchange.client().peer(head);
+    private @Nullable HttpAnswer takeSlot(HttpExchange exchange, RequestHead head, Target target, boolean json) {
+        Signal signal = target.dialect.signal();
+        Peer client = exchange.client().peer(head);
+        Peer peer = target.dialect instanceof OtlpDialect ? client : client.meaningOrgId();
         exchange.trace(gateway.trace(SOURCE, peer.header()));
         if (closing) {
             return refusals.unavailable("stopping", "the server is stopping", json).closing();
@@ -144,7 +172,7 @@ final class HttpExportHandler {
         try {
             refusal = switch (gateway.authenticate(peer, signal, exchange.trace())) {
                 case Authentication.Refused refused -> HttpAnswer.of(refused.outcome(), signal, json);
-                case Authentication.Known(Caller caller) -> takeShare(exchange, head, signal, caller, json);
+                case Authentication.Known(Caller caller) -> takeShare(exchange, head, target, caller, json);
             };
         } catch (BodyRefusedException e) {
             refusal = HttpAnswer.of(e.outcome(), signal, json);
@@ -159,43 +187,39 @@ final class HttpExportHandler {
 
     /// Refuses a request if its tenant has too many connections, or more than its share of the requests in flight.
     private @Nullable HttpAnswer takeShare(
-            HttpExchange exchange, RequestHead head, Signal signal, Caller caller, boolean json)
+            HttpExchange exchange, RequestHead head, Target target, Caller caller, boolean json)
             throws BodyRefusedException {
         Throttled overQuota = gateway.count(caller, exchange.client()::counted, SOURCE);
         if (overQuota != null) {
-            return HttpAnswer.of(overQuota, signal, json).closing();
+            return HttpAnswer.of(overQuota, target.dialect.signal(), json).closing();
         }
         if (!shares.admits(caller.tenant(), 0, slots.availablePermits())) {
             return refusals.of(caller).unavailable("overload", "the tenant has too many requests in flight", json);
         }
-        return admit(exchange, head, signal, caller, json);
+        return admit(exchange, head, target, caller, json);
     }
 
     private @Nullable HttpAnswer admit(
-            HttpExchange exchange, RequestHead head, Signal signal, Caller caller, boolean json)
+            HttpExchange exchange, RequestHead head, Target target, Caller caller, boolean json)
             throws BodyRefusedException {
-        Encoding encoding = HttpAnswer.ENCODINGS.get(head.contentType());
-        if (encoding == null) {
-            String types = signal == Signal.LOGS
-                    ? ", " + HttpAnswer.JSON_TYPE + ", " + HttpAnswer.NDJSON_TYPE + " or " + HttpAnswer.TEXT_TYPE
-                    : " or " + HttpAnswer.JSON_TYPE;
-            return refusals.of(caller).unsupported("Content-Type must be " + HttpAnswer.PROTOBUF_TYPE + types, true);
-        }
-        if (!OtlpPath.takes(signal, encoding)) {
-            return refusals.of(caller).unsupported(head.contentType() + " is for logs: POST it to /v1/logs", true);
-        }
         BodyReader.Packing packing = ContentEncodings.packing(head.values(HttpHeaderNames.CONTENT_ENCODING));
         if (packing == null) {
             return refusals.of(caller)
                     .unsupported("Content-Encoding must be one of " + ContentEncodings.NAMES + ", identity", json)
                     .with(Map.of("Accept-Encoding", ContentEncodings.NAMES));
         }
+        Dialect.Plan plan;
+        try {
+            plan = target.dialect.plan(head, target.path, packing);
+        } catch (Dialect.UnsupportedTypeException e) {
+            return refusals.of(caller).unsupported(String.valueOf(e.getMessage()), true);
+        }
         if (head.length() > door.bodies().maxBytes()) {
             return refusals.of(caller).bodyTooLarge(door.bodies().maxBytes(), json);
         }
         Charset charset;
         try {
-            charset = encoding == Encoding.PROTOBUF ? UTF_8 : head.charset();
+            charset = plan.isText() ? head.charset() : UTF_8;
         } catch (IllegalArgumentException e) {
             return refusals.of(caller).unsupported("the charset " + e.getMessage() + " is unknown: send UTF-8", json);
         }
@@ -207,9 +231,10 @@ final class HttpExportHandler {
             throw e;
         }
         shares.take(caller.tenant(), 1);
-        ExportRequest request = new ExportRequest(caller, signal, encoding, body, head.header(IDEMPOTENCY_KEY), SOURCE)
-                .traced(exchange.trace());
-        exchange.admit(new HttpExport(door, exchange, request, packing, charset, HttpDryRuns.isAsked(head)));
+        ExportRequest request = new ExportRequest(
+                caller, target.dialect.signal(), plan.encoding(), body, head.header(IDEMPOTENCY_KEY), null, 0,
+                head.asksFor(COUNT_ROWS), SOURCE, exchange.trace(), plan.transcoder());
+        exchange.admit(new HttpExport(door, exchange, request, plan, charset, HttpDryRuns.isAsked(head)));
         return null;
     }
 

@@ -27,7 +27,7 @@ record HttpRefusals(DoorRefusals counts) {
     }
 
     HttpAnswer bodyTooLarge(int maxBytes, boolean json) {
-        return tooLarge("the body is larger than " + maxBytes + " bytes", json);
+        return tooLarge("the body is larger than " + maxBytes + " bytes" + HttpAnswer.USE_IMPORT, json);
     }
 
     HttpAnswer tooLarge(String what, boolean json) {

@@ -37,6 +37,9 @@ public final class HttpSettings {
             "ingestion.http.cors.allowed_origins", list(ORIGIN), List.of(),
             "origins of the web pages that may send telemetry from browsers, such as [https://shop.example]; \"*\""
                     + " matches any text, and alone allows all origins");
+    public static final ConfigKey<String> ELASTICSEARCH_VERSION = SECTION.key(
+            "ingestion.http.elasticsearch_version", TEXT, "8.19.0",
+            "version that /es reports; some shippers refuse a server that is older than they are");
     public static final TlsKeys HTTP_TLS =
             TlsKeys.ofDoor(SECTION, "ingestion.http.tls", "the OTLP/HTTP port", TlsKeys.AS_TENANT);
 

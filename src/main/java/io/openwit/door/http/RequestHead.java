@@ -75,6 +75,21 @@ record RequestHead(String method, String target, HttpHeaders headers, long lengt
         return parameter.find() ? Charset.forName(parameter.group(1).strip()) : UTF_8;
     }
 
+    boolean onlyReads() {
+        return method.equals("GET") || method.equals("HEAD");
+    }
+
+    /// Whether `User-Agent` begins with the name of this program.
+    boolean isFrom(String program) {
+        return headers.get(HttpHeaderNames.USER_AGENT, "").startsWith(program);
+    }
+
+    /// Whether the client has set a header that is a switch.
+    boolean asksFor(CharSequence name) {
+        String asked = header(name);
+        return asked != null && !asked.strip().equalsIgnoreCase("false");
+    }
+
     /// Whether the client waits for `100 Continue` before it sends the body.
     boolean expectsContinue() {
         return headers.contains(HttpHeaderNames.EXPECT);

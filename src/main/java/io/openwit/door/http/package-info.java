@@ -1,4 +1,5 @@
-/// The OTLP/HTTP door. It passes bodies to the gateway as raw bytes, and turns outcomes into HTTP answers.
+/// The HTTP door. It passes bodies to the gateway as raw bytes, and turns outcomes into HTTP answers. Each protocol is
+/// a [Dialect].
 @NullMarked
 package io.openwit.door.http;
 

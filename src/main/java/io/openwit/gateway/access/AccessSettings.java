@@ -21,7 +21,7 @@ public final class AccessSettings {
             "header that may hold the token, besides Authorization: Bearer");
     public static final ConfigKey<Optional<String>> TENANT_HEADER = SECTION.key(
             "security.tenant_header", optional(TEXT), Optional.empty(),
-            "header that may name the tenant, besides X-OpenWit-Tenant, such as X-Scope-OrgID; by default none");
+            "header that may name the tenant, besides X-OpenWit-Tenant and X-Scope-OrgID; by default none");
     public static final ConfigKey<Optional<Path>> TOKENS_FILE = SECTION.key(
             "security.authentication.tokens_file", optional(PATH), Optional.empty(),
             "file with the SHA-256 hashes of the clients' tokens and the quotas of tenants; read again when it"

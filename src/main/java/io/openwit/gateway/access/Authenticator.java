@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// Identifies the client of a request by its token or, without one, by its certificate. Thread-safe.
 public final class Authenticator {
     private static final String TENANT_HEADER = "x-openwit-tenant";
+    private static final String ORG_ID_HEADER = "x-scope-orgid";
     /// Name of callers without a token.
     private static final String CERTIFICATE = "client certificate";
 
@@ -59,25 +60,30 @@ public final class Authenticator {
         }
         return refused(
                 Refusal.UNAUTHENTICATED,
-                (presented.isBasic() ? "the token in the Basic credentials" : "the token")
+                (presented.isBasic() ? "the token in the Basic credentials or API key" : "the token")
                         + " is unknown or has expired");
     }
 
     /// Null if the client names no tenant.
     ///
-    /// @throws IllegalArgumentException a name is invalid, or the two headers differ; the message has no value of them
+    /// @throws IllegalArgumentException a name is invalid, or two headers differ; the message has no value of them
     private @Nullable Wanted wanted(Peer peer) {
-        Wanted own = named(peer.header().apply(TENANT_HEADER), "X-OpenWit-Tenant");
-        if (tenantHeader.isEmpty()) {
-            return own;
+        Wanted wanted = named(peer.header().apply(TENANT_HEADER), "X-OpenWit-Tenant");
+        if (tenantHeader.isPresent()) {
+            wanted = agreed(wanted, named(peer.header().apply(tenantHeader.get()), tenantHeader.get()));
         }
-        String header = tenantHeader.get();
-        Wanted further = named(peer.header().apply(header), header);
-        // Neither header wins: a proxy that sets one of them must not be overruled by a client that sends the other.
-        if (own != null && further != null && !own.tenant.equals(further.tenant)) {
-            throw new IllegalArgumentException(own.header + " and " + header + " name different tenants");
+        String orgId = peer.header().apply(ORG_ID_HEADER);
+        // Clients of OTLP may send the header for another backend, and released versions accept their requests.
+        boolean isHarmless = orgId != null && wanted == null && tokens == null && TenantId.hasForm(orgId);
+        return peer.meansOrgId() || isHarmless ? agreed(wanted, named(orgId, "X-Scope-OrgID")) : wanted;
+    }
+
+    /// Neither header wins: a proxy that sets one of them must not be overruled by a client that sends the other.
+    private static @Nullable Wanted agreed(@Nullable Wanted one, @Nullable Wanted other) {
+        if (one != null && other != null && !one.tenant.equals(other.tenant)) {
+            throw new IllegalArgumentException(one.header + " and " + other.header + " name different tenants");
         }
-        return own == null ? further : own;
+        return one == null ? other : one;
     }
 
     private static @Nullable Wanted named(@Nullable String name, String header) {

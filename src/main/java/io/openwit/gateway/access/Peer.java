@@ -10,5 +10,20 @@ import org.jspecify.annotations.Nullable;
 /// @param address the client's address, for the audit file
 /// @param certificateName common name of the client's certificate, if the door has verified one
 /// @param header returns the value of a header (gRPC: metadata) for its name in lower case; null if it is absent
+/// @param meansOrgId whether `X-Scope-OrgID` is checked as strictly as `X-OpenWit-Tenant`
 public record Peer(
-        String source, String address, Optional<String> certificateName, Function<String, @Nullable String> header) {}
+        String source,
+        String address,
+        Optional<String> certificateName,
+        Function<String, @Nullable String> header,
+        boolean meansOrgId) {
+    public Peer(
+            String source, String address, Optional<String> certificateName,
+            Function<String, @Nullable String> header) {
+        this(source, address, certificateName, header, false);
+    }
+
+    public Peer meaningOrgId() {
+        return new Peer(source, address, certificateName, header, true);
+    }
+}

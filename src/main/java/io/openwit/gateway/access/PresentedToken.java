@@ -9,14 +9,16 @@ import org.jspecify.annotations.Nullable;
 
 /// The token in the headers of a request.
 ///
-/// @param isBasic whether it is from Basic authentication. Such credentials may be meant for a proxy, so a client
-///     certificate still counts if they are no token
+/// @param isBasic whether it is from Basic authentication or an API key. Such credentials may be meant for a proxy, so
+///     a client certificate still counts if they are no token
 public record PresentedToken(String text, boolean isBasic) {
     private static final String BEARER = "Bearer";
     private static final String BASIC = "Basic";
+    private static final String API_KEY = "ApiKey";
     private static final String ENCODED_BLANK = "%20";
 
-    /// The first of: `Authorization: Bearer`, the token header, `Authorization: Basic`. Null if there is none.
+    /// The first of: `Authorization: Bearer`, the token header, `Authorization: Basic` or `ApiKey`. Null if there is
+    /// none.
     ///
     /// @param header returns the value of a header; null if it is absent
     public static @Nullable PresentedToken in(Function<String, @Nullable String> header, String tokenHeader) {
@@ -38,8 +40,14 @@ public record PresentedToken(String text, boolean isBasic) {
         if (bearer != null) {
             return new PresentedToken(bearer, false);
         }
+        String apiKey = after(API_KEY, authorization);
+        if (apiKey != null) {
+            // Elasticsearch's clients send `id:key` in base64, or the text that the user has given them.
+            PresentedToken decoded = inBasic(apiKey, true);
+            return decoded == null ? new PresentedToken(apiKey, true) : decoded;
+        }
         String basic = after(BASIC, authorization);
-        return basic == null ? null : inBasic(basic);
+        return basic == null ? null : inBasic(basic, false);
     }
 
     /// What follows the scheme; null for another scheme.
@@ -63,7 +71,9 @@ public record PresentedToken(String text, boolean isBasic) {
     }
 
     /// The password, or the user if the password is empty. Source: RFC 7617.
-    private static @Nullable PresentedToken inBasic(String base64) {
+    ///
+    /// @param mayBeToken whether the text may be a token that only looks like base64
+    private static @Nullable PresentedToken inBasic(String base64, boolean mayBeToken) {
         String credentials;
         try {
             credentials = new String(Base64.getDecoder().decode(base64), UTF_8);
@@ -71,7 +81,7 @@ public record PresentedToken(String text, boolean isBasic) {
             return null;
         }
         int colon = credentials.indexOf(':');
-        if (colon < 0) {
+        if (colon < 0 || (mayBeToken && credentials.strip().chars().anyMatch(c -> c < ' ' || c > '~'))) {
             return null;
         }
         // `echo user:TOKEN | base64` encodes a line break, too.

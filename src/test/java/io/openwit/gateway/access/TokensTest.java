@@ -276,6 +276,21 @@ class TokensTest {
     }
 
     @Test
+    void theOrgIdNamesTheTenantButRefusesNoRequestThatReleasedVersionsAccept() throws Exception {
+        Authenticator open = new Authenticator(null, HEADERS);
+        Authenticator closed = new Authenticator(open("web-1 secret-1 acme"), HEADERS);
+
+        List<Authentication> all = List.of(
+                open.authenticate(peer(Map.of("x-scope-orgid", "acme")::get), Signal.LOGS),
+                open.authenticate(peer(Map.of("x-scope-orgid", "b", "x-openwit-tenant", "acme")::get), Signal.LOGS),
+                closed.authenticate(peer(Map.of("x-scope-orgid", "b", "x-auth-token", "secret-1")::get), Signal.LOGS),
+                open.authenticate(peer(Map.of("x-scope-orgid", "a|b")::get), Signal.LOGS));
+
+        assertThat(all).map(each -> ((Known) each).caller().tenant())
+                .containsExactly(ACME, ACME, ACME, TenantId.DEFAULT);
+    }
+
+    @Test
     void aFurtherHeaderNamesTheTenantByTheSameRules() throws Exception {
         Settings headers = HEADERS.with(AccessSettings.TENANT_HEADER, Optional.of("X-Scope-OrgID"), "test");
         Authenticator open = new Authenticator(null, headers);

@@ -124,7 +124,8 @@ public final class OtlpAnswers {
         return ShortText.of(accepted.notice(), MAX_REASON_CHARS);
     }
 
-    private static void quote(StringBuilder json, String text) {
+    /// Appends a text as a string of JSON.
+    public static void quote(StringBuilder json, String text) {
         json.append('"');
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);

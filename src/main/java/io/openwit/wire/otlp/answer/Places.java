@@ -5,7 +5,7 @@ import java.util.Arrays;
 /// Positions of the rejected rows or lines of a request. Reused; not thread-safe.
 public final class Places {
     /// Most positions that are noted; later ones are ignored.
-    private static final int MAX = 1 << 16;
+    public static final int MAX = 1 << 16;
 
     private long[] slices = {};
     private int count;

@@ -1,6 +1,7 @@
 package io.openwit.wire.otlp.answer;
 
 import java.util.Arrays;
+import java.util.stream.Collectors;
 
 /// Counts the accepted, mended and rejected rows of one request. Reused; not thread-safe.
 public final class ReadResult {
@@ -73,6 +74,12 @@ public final class ReadResult {
         advice = how;
     }
 
+    /// Replaces the text of a reason, if a transcoder knows better than the decoder why rows were rejected.
+    public void explain(RejectReason reason, String detail) {
+        details[reason.ordinal()] = detail;
+        firstReason = firstReason.equals(reason.text()) ? detail : firstReason;
+    }
+
     public long rejected(RejectReason reason) {
         return rejectedBy[reason.ordinal()];
     }
@@ -80,6 +87,14 @@ public final class ReadResult {
     /// What was wrong with the rows that were rejected for a reason: each different text once, with `; ` between them.
     public String detail(RejectReason reason) {
         return rejected(reason) == 0 ? reason.text() : details[reason.ordinal()];
+    }
+
+    /// The reasons for which rows were rejected, without those of invalid lines.
+    public String rowReasons() {
+        return Arrays.stream(RejectReason.values())
+                .filter(reason -> reason != RejectReason.LINE_INVALID && rejected(reason) > 0)
+                .map(this::detail)
+                .collect(Collectors.joining("; "));
     }
 
     /// Number of accepted rows in which something was mended for this reason.

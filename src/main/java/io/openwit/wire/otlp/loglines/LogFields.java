@@ -1,15 +1,17 @@
 package io.openwit.wire.otlp.loglines;
 
+import static io.openwit.wire.otlp.foreign.TextFields.SPAN_ID_BYTES;
+import static io.openwit.wire.otlp.foreign.TextFields.TRACE_ID_BYTES;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.foreign.TextFields;
 import io.openwit.wire.otlp.loglines.LogNames.Field;
 import io.openwit.wire.otlp.loglines.LogNames.Name;
 import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.JsonText;
 import io.openwit.wire.otlp.wire.LargeRequestException;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.Tags.KeyValueTag;
 import io.openwit.wire.otlp.wire.Tags.LogTag;
 import io.openwit.wire.otlp.wire.Tags.ResourceTag;
 import io.openwit.wire.otlp.wire.Tags.ValueTag;
@@ -18,11 +20,7 @@ import java.util.Arrays;
 /// The fields that a log line has besides its attributes. Each field takes the value of the member with the lowest
 /// rank. Reused; not thread-safe.
 final class LogFields {
-    private static final byte[] SERVICE_NAME = "service.name".getBytes(UTF_8);
-
     private static final int FIELDS = Field.values().length;
-    private static final int TRACE_ID_BYTES = 16;
-    private static final int SPAN_ID_BYTES = 8;
 
     /// Rank of a field without a value.
     private static final int NO_VALUE = Integer.MAX_VALUE;
@@ -111,7 +109,7 @@ final class LogFields {
                 case BODY -> takeBody(name, in, value);
                 case TRACE_ID -> takeId(TRACE_ID_BYTES);
                 case SPAN_ID -> takeId(SPAN_ID_BYTES);
-                case SERVICE -> takeService();
+                case SERVICE, HOST -> takeText();
                 case RESOURCE -> takeResource();
             };
             if (fits) {
@@ -217,7 +215,7 @@ final class LogFields {
         return all != 0;
     }
 
-    private boolean takeService() throws MalformedRequestException {
+    private boolean takeText() throws MalformedRequestException {
         json.string(texts);
         return true;
     }
@@ -247,19 +245,15 @@ final class LogFields {
 
     /// The attributes of the line's resource, as KeyValues of a Resource. Call it once for a line.
     ByteSink resource() throws MalformedRequestException {
-        if (has(Field.SERVICE)) {
-            putService();
-        }
+        addToResource("service.name", Field.SERVICE);
+        addToResource("host.name", Field.HOST);
         return resource;
     }
 
-    private void putService() throws MalformedRequestException {
-        int attribute = resource.openMessage(ResourceTag.ATTRIBUTES);
-        resource.putField(KeyValueTag.KEY, SERVICE_NAME, Slice.of(0, SERVICE_NAME.length));
-        int value = resource.openMessage(KeyValueTag.VALUE);
-        putText(ValueTag.STRING_VALUE, Field.SERVICE, resource);
-        resource.closeMessage(value);
-        resource.closeMessage(attribute);
+    private void addToResource(String key, Field field) throws MalformedRequestException {
+        if (has(field)) {
+            TextFields.attribute(ResourceTag.ATTRIBUTES, key, texts.array(), text[field.ordinal()], resource);
+        }
     }
 
     private void putText(int tag, Field field, ByteSink out) throws MalformedRequestException {

@@ -23,6 +23,7 @@ final class LogLine {
     private final JsonValues values;
     private final LineSecrets secrets;
     private final LogFields fields;
+    private final LogKeys keys = new LogKeys();
     private final ByteSink attributes;
 
     /// Values inside objects, as AnyValues.
@@ -44,6 +45,7 @@ final class LogLine {
     private boolean hasArray;
     private boolean hasArrayOfObjects;
     private boolean isOfJournal;
+    private boolean takesHosts;
 
     /// @param json the text to read; its owner opens and closes it
     /// @param maxBytes largest size of a record in protobuf
@@ -54,6 +56,16 @@ final class LogLine {
         fields = new LogFields(json, values, maxBytes);
         attributes = new ByteSink(maxBytes);
         inner = new ByteSink(maxBytes);
+    }
+
+    /// Lets the resource take `host.name`. Gateways route by resource, and shippers seldom name a service.
+    void takeHosts() {
+        takesHosts = true;
+    }
+
+    /// Adds fields with attributes to the line that was read.
+    void add(ByteSink further) throws MalformedRequestException {
+        attributes.put(further.array(), 0, further.length());
     }
 
     /// Releases the memory for the current line.
@@ -165,13 +177,13 @@ final class LogLine {
         int attribute = attributes.openMessage(LogTag.ATTRIBUTES);
         int key = attributes.openShort(KeyValueTag.KEY);
         json.string(attributes);
-        String name = LogNames.plain("", attributes.array(), key, attributes.length() - key);
+        LogKeys.Key known = keys.of("", attributes.array(), key, attributes.length() - key);
+        String name = known.plain();
         Verdict verdict = secrets.of(null, attributes, key);
         attributes.closeShort(key);
         json.expect(':');
         int first = json.next();
         int at = json.position();
-        isOfJournal |= LogNames.isOfJournal(name);
         if (first == '[') {
             mayHaveEvents |= !LogNames.marksOfEvents(name).isEmpty();
             hasArray = true;
@@ -182,6 +194,10 @@ final class LogLine {
         values.write(attributes);
         attributes.closeMessage(value);
         attributes.closeMessage(attribute);
+        if (known.isOrdinary()) {
+            return;
+        }
+        isOfJournal |= LogNames.isOfJournal(name);
         int behind = json.position();
         if (first == '{' && name.equals(LogNames.MERGED) && !secrets.needKey(verdict, at, behind)) {
             mergedAt = at;
@@ -205,7 +221,7 @@ final class LogLine {
         do {
             int from = inner.length();
             json.string(inner);
-            String name = LogNames.plain(object, inner.array(), from, inner.length() - from);
+            String name = keys.of(object, inner.array(), from, inner.length() - from).plain();
             Verdict verdict = secrets.of(owner, inner, from);
             inner.truncate(from);
             json.expect(':');
@@ -228,7 +244,7 @@ final class LogLine {
     private @Nullable Field offer(String name, Verdict verdict, int at, ByteSink in, long value)
             throws MalformedRequestException {
         fields.see(name);
-        Name known = LogNames.find(name);
+        Name known = takesHosts && name.equals(LogNames.HOST_NAME) ? LogNames.HOST : LogNames.find(name);
         if (known != null
                 && secrets.mayTake(known.field(), verdict, at, json.position())
                 && fields.take(known, at, in, value)) {
@@ -236,7 +252,8 @@ final class LogLine {
             return known.field();
         }
         json.goTo(at);
-        if (!verdict.isSecret() && LogNames.hasMembers(name) && json.next() == '{') {
+        boolean hasMembers = LogNames.hasMembers(name) || (takesHosts && name.equals(LogNames.HOST_OBJECT));
+        if (!verdict.isSecret() && hasMembers && json.next() == '{') {
             members(name, verdict);
         }
         return null;

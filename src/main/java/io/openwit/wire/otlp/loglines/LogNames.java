@@ -26,6 +26,7 @@ final class LogNames {
         TRACE_ID,
         SPAN_ID,
         SERVICE,
+        HOST,
         RESOURCE
     }
 
@@ -38,7 +39,7 @@ final class LogNames {
     record Name(Field field, int rank, Scale scale, boolean guarded) {}
 
     /// Longer names are not known.
-    private static final int MAX_BYTES = 40;
+    static final int MAX_BYTES = 40;
 
     /// By the result of [#plain].
     static final Map<String, Name> NAMES = new HashMap<>();
@@ -153,6 +154,11 @@ final class LogNames {
     /// The name under which Windows writes the number of a level.
     static final Name LEVEL = Objects.requireNonNull(NAMES.get("level"));
 
+    /// `host.name` and its object. They are not in the table, because only the documents of a bulk request have a host.
+    static final String HOST_OBJECT = "host";
+    static final String HOST_NAME = "hostname";
+    static final Name HOST = new Name(Field.HOST, 0, Scale.ANY, true);
+
     private LogNames() {}
 
     private static void enter(Field field, String... names) {
@@ -217,6 +223,12 @@ final class LogNames {
     /// @param plain the result of [#plain]
     static @Nullable Name find(String plain) {
         return NAMES.get(plain);
+    }
+
+    /// Whether a member of this name neither fills a field nor tells which logger has written its line.
+    static boolean isOrdinary(String plain) {
+        return !(NAMES.containsKey(plain) || hasMembers(plain) || plain.equals(HOST_OBJECT) || plain.equals(HOST_NAME)
+                || plain.equals(MERGED) || isOfWindows(plain) || isOfJournal(plain) || isOfSyslog(plain));
     }
 
     /// Whether an object of this name has members with known names.

@@ -28,9 +28,9 @@ public final class NdjsonTranscoder {
     public static final int MAX_LINE_BYTES = 2 << 20;
 
     /// The protobuf of a line, together with copies of nested values, is less than this many times as long as the line.
-    private static final int MAX_GROWTH = 16;
+    static final int MAX_GROWTH = 16;
 
-    private static final String NO_OBJECT = "is not a JSON object of at most " + MAX_LINE_BYTES + " bytes";
+    static final String NO_OBJECT = "is not a JSON object of at most " + MAX_LINE_BYTES + " bytes";
 
     /// Longer than the name of any member of an OTLP request.
     private static final int MAX_OTLP_NAME_BYTES = 20;
@@ -155,11 +155,7 @@ public final class NdjsonTranscoder {
     }
 
     private int endOfLine(int from) {
-        int to = from;
-        while (to < end && text[to] != '\n') {
-            to++;
-        }
-        return to;
+        return JsonText.endOfLine(text, from, end);
     }
 
     /// Moves forward to `position`, which may be on a later line.

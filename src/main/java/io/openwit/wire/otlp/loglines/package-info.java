@@ -5,6 +5,8 @@
 /// 3. [LogLine] reads one JSON object. [LogFields] finds its time, level and body by the names in [LogNames], and the
 ///    other members become attributes.
 /// 4. [LogTimes] and [LogSeverities] read the forms in which loggers write times and levels.
+/// 5. [BulkTranscoder] reads the lines of Elasticsearch's clients, and [LokiTranscoder] and [LokiJsonTranscoder] those
+///    of Loki's.
 @NullMarked
 package io.openwit.wire.otlp.loglines;
 

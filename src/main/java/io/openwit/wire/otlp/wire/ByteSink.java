@@ -180,6 +180,16 @@ public final class ByteSink {
         length += 8;
     }
 
+    /// Writes a whole field with a number, which has 8 bytes or is a varint, as the tag says.
+    public void putNumber(int tag, long value) throws MalformedRequestException {
+        putTag(tag);
+        if ((tag & 7) == 0) {
+            putVarint(value);
+        } else {
+            putFixed64(value);
+        }
+    }
+
     /// Reserves room for a message's length; [#closeMessage] fills it in.
     ///
     /// @return where the message begins

@@ -319,6 +319,22 @@ public final class JsonText {
         return i;
     }
 
+    /// The position of the next line feed from `from` on, or `end`.
+    public static int endOfLine(byte[] text, int from, int end) {
+        int i = from;
+        for (; i <= end - 8; i += 8) {
+            long others = LittleEndian.getLong(text, i) ^ '\n' * ONES;
+            long feeds = others - ONES & ~others & HIGH_BITS;
+            if (feeds != 0) {
+                return i + (Long.numberOfTrailingZeros(feeds) >>> 3);
+            }
+        }
+        while (i < end && text[i] != '\n') {
+            i++;
+        }
+        return i;
+    }
+
     /// Marks the bytes of a word that are not plain characters by their highest bit. Only the lowest mark is exact: a
     /// borrow can set further marks above it.
     ///

@@ -66,6 +66,17 @@ public final class Wire {
     /// Takes what [#prefetch] reads, so that the compiler keeps the reads.
     private int prefetched;
 
+    private final String expected;
+
+    public Wire() {
+        this("an OTLP request");
+    }
+
+    /// @param expected what the bytes should be, for messages
+    public Wire(String expected) {
+        this.expected = expected;
+    }
+
     /// @param body followed by [Bytes#SLACK] readable bytes after `end`
     public void open(byte[] body, int end, int length) {
         buf = body;
@@ -370,7 +381,7 @@ public final class Wire {
     }
 
     public MalformedRequestException malformed(String what, int at) {
-        return new MalformedRequestException("not an OTLP request: " + what
+        return new MalformedRequestException("not " + expected + ": " + what
                 + (at <= requestEnd ? ", at byte " + at : ""));
     }
 }

@@ -1,0 +1,43 @@
+package io.openwit.wire.otlp.loglines;
+
+import io.openwit.wire.columnar.bytes.LittleEndian;
+import io.openwit.wire.otlp.loglines.LogNames.Name;
+import io.openwit.wire.otlp.wire.JsonMembers;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/// Caches what [LogNames] says about keys, because the lines of a request repeat them. Not thread-safe.
+final class LogKeys {
+    private static final int SLOT_BITS = 9;
+    private static final Key UNKNOWN = key("", new byte[0]);
+
+    private final @Nullable Key[] slots = new Key[1 << SLOT_BITS];
+
+    /// @param plain the result of [LogNames#plain] for `object` and `written`
+    /// @param isOrdinary whether the key tells nothing about its line
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    record Key(String object, byte[] written, String plain, @Nullable Name name, boolean isOrdinary) {}
+
+    /// @param object as in [LogNames#plain]
+    Key of(String object, byte[] from, int at, int length) {
+        if (length == 0 || length > LogNames.MAX_BYTES) {
+            return UNKNOWN;
+        }
+        long tail = length > Long.BYTES ? LittleEndian.getLong(from, at + length - Long.BYTES) : 0;
+        long hash = JsonMembers.head(from, at, length) + 31 * tail + object.hashCode();
+        int slot = (int) (hash * 0x9E3779B97F4A7C15L >>> (Long.SIZE - SLOT_BITS));
+        Key key = slots[slot];
+        if (key == null
+                || !Arrays.equals(key.written, 0, key.written.length, from, at, at + length)
+                || !key.object.equals(object)) {
+            key = key(object, Arrays.copyOfRange(from, at, at + length));
+            slots[slot] = key;
+        }
+        return key;
+    }
+
+    private static Key key(String object, byte[] written) {
+        String plain = LogNames.plain(object, written, 0, written.length);
+        return new Key(object, written, plain, LogNames.find(plain), LogNames.isOrdinary(plain));
+    }
+}
