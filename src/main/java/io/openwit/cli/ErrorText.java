@@ -28,6 +28,7 @@ final class ErrorText {
             new Page("docs/recovery.md", "openwit (archive restore|wal replay|lake repair)"),
             new Page("docs/dead-letters.md", "deadletter|openwit deadletter"),
             new Page("docs/personal-data.md#erase-a-tenant", "openwit erase"),
+            new Page("docs/load-a-file.md", "openwit import"),
             new Page("docs/sql.md", "openwit query"),
             new Page("docs/troubleshooting.md#the-node-does-not-start", "openwit run"),
             new Page("docs/reference/configuration.md", "(?!openwit)"));

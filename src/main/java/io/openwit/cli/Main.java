@@ -46,6 +46,7 @@ public final class Main implements Runnable {
     private static final List<Class<?>> COMMANDS = List.of(
             DemoCommand.class,
             RunCommand.class,
+            ImportCommand.class,
             LoadCommand.class,
             TopCommand.class,
             QueryCommand.class,

@@ -5,6 +5,7 @@
 /// | `client` | the calls to the admin port |
 /// | `terminal` | progress bars, and the screens of `top` and `tail` |
 /// | `load` | generated OTLP, sent with a record of what was acknowledged |
+/// | `files` | the files of `import`, cut into requests |
 /// | `bench` | the benchmarks, and a whole node with its load in this process |
 /// | `demo` | the demo, and the Kafka broker that it starts |
 @NullMarked

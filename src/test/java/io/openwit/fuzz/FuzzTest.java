@@ -2,6 +2,7 @@ package io.openwit.fuzz;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.cli.files.ImportTarget;
 import io.openwit.guards.Effort;
 import io.openwit.wire.columnar.read.SealedRowsTarget;
 import io.openwit.wire.otlp.ProtobufTarget;
@@ -26,6 +27,7 @@ class FuzzTest {
         PROTOBUF(ProtobufTarget.class, ProtobufTarget::fuzzerTestOneInput),
         JSON(JsonTarget.class, JsonTarget::fuzzerTestOneInput),
         NDJSON(NdjsonTarget.class, NdjsonTarget::fuzzerTestOneInput),
+        IMPORT(ImportTarget.class, ImportTarget::fuzzerTestOneInput),
         SEALED(SealedRowsTarget.class, SealedRowsTarget::fuzzerTestOneInput);
 
         final Class<?> type;

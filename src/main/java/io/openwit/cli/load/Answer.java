@@ -1,12 +1,22 @@
 package io.openwit.cli.load;
 
+import java.util.Optional;
+
 /// The answer to one attempt to send a request.
 public sealed interface Answer {
     /// The server accepted the request, except for the rejected rows.
     ///
     /// @param rejected 0 or more
     /// @param why empty if no row was rejected
-    record Acknowledged(long rejected, String why) implements Answer {}
+    /// @param taken empty if the server does not tell
+    record Acknowledged(long rejected, String why, Optional<Taken> taken) implements Answer {
+        public Acknowledged(long rejected, String why) {
+            this(rejected, why, Optional.empty());
+        }
+    }
+
+    /// The rows that were new, and those that the server had already.
+    record Taken(long accepted, long duplicate) {}
 
     /// The request was not acknowledged, or its result is unknown. The same bytes can be sent again.
     ///

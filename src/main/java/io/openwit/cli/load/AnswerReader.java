@@ -1,5 +1,7 @@
 package io.openwit.cli.load;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.Any;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
@@ -8,8 +10,10 @@ import com.google.rpc.RetryInfo;
 import java.io.IOException;
 import java.util.List;
 
-/// Reads what an OTLP server answers in protobuf: export responses and `google.rpc.Status`. Unknown fields are skipped.
+/// Reads what an OTLP server answers: export responses and `google.rpc.Status`. Unknown fields are skipped.
 final class AnswerReader {
+    private static final ObjectMapper JSON = new ObjectMapper();
+
     /// @param retryDelayNanos of the first RetryInfo; -1 if there is none
     record Status(String message, long retryDelayNanos) {}
 
@@ -26,6 +30,18 @@ final class AnswerReader {
         List<ByteString> messages = partial.getField(2).getLengthDelimitedList();
         return new Answer.Acknowledged(
                 counts.isEmpty() ? 0 : counts.getLast(), messages.isEmpty() ? "" : messages.getLast().toStringUtf8());
+    }
+
+    /// Reads the response to log lines.
+    static Answer.Acknowledged exportResponseInJson(byte[] bytes) throws IOException {
+        JsonNode part = JSON.readTree(bytes).path("partialSuccess");
+        return new Answer.Acknowledged(part.path("rejectedLogRecords").asLong(), part.path("errorMessage").asText());
+    }
+
+    /// The message of a status, or the whole of any other JSON.
+    static String messageInJson(byte[] bytes) throws IOException {
+        JsonNode status = JSON.readTree(bytes);
+        return status.path("message").asText(status.toString());
     }
 
     /// @throws IOException the bytes are not a status, or its delay is out of bounds

@@ -3,6 +3,7 @@ package io.openwit.cli.load;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import com.google.common.primitives.Longs;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.net.Hosts;
@@ -27,11 +28,12 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.zip.GZIPOutputStream;
 
-/// OTLP/HTTP with protobuf bodies over HTTP/1.1 with keep-alive. Opens one connection for each request in flight.
+/// OTLP/HTTP over HTTP/1.1 with keep-alive. Opens one connection for each request in flight.
 ///
 /// Source: OTLP specification, "OTLP/HTTP Response", for the answers after which a request can be sent again.
 final class HttpSender implements Sender {
     private static final String PROTOBUF = "application/x-protobuf";
+    private static final String JSON = "application/json";
     private static final int MAX_RESPONSE_BYTES = 4 << 20;
     private static final int MAX_REASON_CHARS = 300;
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
@@ -65,11 +67,12 @@ final class HttpSender implements Sender {
             return Answer.Again.unanswered("unknown host: " + e.getMessage());
         }
         HttpRequest.Builder builder = HttpRequest.newBuilder(address)
-                .header("Content-Type", PROTOBUF)
+                .header("Content-Type", request.isLines() ? "application/x-ndjson" : PROTOBUF)
                 .POST(new BorrowedBody(request.gzip() ? gzip(request.body()) : request.body()));
         if (request.gzip()) {
             builder.header("Content-Encoding", "gzip");
         }
+        request.key().ifPresent(key -> builder.header("Idempotency-Key", key).header("X-OpenWit-Count-Rows", "true"));
         token.ifPresent(value -> builder.header("authorization", "Bearer " + value));
         request.tenant().ifPresent(tenant -> builder.header(Export.TENANT_HEADER, tenant.value()));
         CompletableFuture<HttpResponse<byte[]>> response = client.sendAsync(
@@ -105,7 +108,7 @@ final class HttpSender implements Sender {
         int code = response.statusCode();
         if (code / 100 == 2) {
             try {
-                return AnswerReader.exportResponse(response.body());
+                return acknowledged(response);
             } catch (IOException e) {
                 return Answer.Again.unanswered(code + " with an undecodable response: " + FailureText.of(e));
             }
@@ -116,6 +119,22 @@ final class HttpSender implements Sender {
             return new Answer.Again(retryAfterNanos(retryAfter, clocks.wallNanos()), code == 429 || code == 503, why);
         }
         return new Answer.Refused(why);
+    }
+
+    private static Answer acknowledged(HttpResponse<byte[]> response) throws IOException {
+        Answer.Acknowledged body = hasType(response, JSON)
+                ? AnswerReader.exportResponseInJson(response.body())
+                : AnswerReader.exportResponse(response.body());
+        return new Answer.Acknowledged(body.rejected(), body.why(), rows(response, "Accepted")
+                .flatMap(accepted -> rows(response, "Duplicate").map(known -> new Answer.Taken(accepted, known))));
+    }
+
+    private static Optional<Long> rows(HttpResponse<?> response, String kind) {
+        return response.headers().firstValue("X-OpenWit-Rows-" + kind).map(Longs::tryParse);
+    }
+
+    private static boolean hasType(HttpResponse<?> response, String type) {
+        return response.headers().firstValue("Content-Type").orElse("").startsWith(type);
     }
 
     /// Reads both forms of RFC 9110: seconds, and a date.
@@ -142,9 +161,9 @@ final class HttpSender implements Sender {
             return "";
         }
         String text = new String(body, UTF_8);
-        if (response.headers().firstValue("Content-Type").orElse("").startsWith(PROTOBUF)) {
+        if (hasType(response, PROTOBUF) || hasType(response, JSON)) {
             try {
-                text = AnswerReader.status(body).message();
+                text = hasType(response, JSON) ? AnswerReader.messageInJson(body) : AnswerReader.status(body).message();
             } catch (IOException e) {
                 text = "undecodable status: " + FailureText.of(e);
             }

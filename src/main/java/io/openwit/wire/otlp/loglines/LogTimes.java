@@ -163,6 +163,11 @@ final class LogTimes {
 
     /// Converts a text, which is a date and a time, or a number.
     static long ofText(String written) {
+        return ofText(written, ZoneOffset.UTC);
+    }
+
+    /// @param local the zone of a time that names none
+    static long ofText(String written, ZoneId local) {
         String text = written.strip();
         if (text.startsWith("[") && text.endsWith("]")) {
             text = text.substring(1, text.length() - 1); // Apache
@@ -176,12 +181,12 @@ final class LogTimes {
         }
         Matcher matcher = YEAR_FIRST.matcher(text);
         if (matcher.matches()) {
-            return nanos(matcher, Integer.parseInt(matcher.group("month")));
+            return nanos(matcher, Integer.parseInt(matcher.group("month")), local);
         }
         matcher = DAY_FIRST.matcher(MONTH_FIRST.matcher(text).replaceFirst("$2 $1 $3$6 $4$5"));
         if (matcher.matches()) {
             int month = MONTHS.indexOf(matcher.group("month").toLowerCase(Locale.ROOT));
-            return month % 3 == 0 ? nanos(matcher, month / 3 + 1) : NONE;
+            return month % 3 == 0 ? nanos(matcher, month / 3 + 1, local) : NONE;
         }
         return ofNumber(text.startsWith("/") ? DOT_NET.matcher(text).replaceFirst("$1") : text);
     }
@@ -230,7 +235,7 @@ final class LogTimes {
         return number;
     }
 
-    private static long nanos(Matcher matcher, int month) {
+    private static long nanos(Matcher matcher, int month, ZoneId local) {
         try {
             String second = matcher.group("second");
             int seconds = second == null ? 0 : Integer.parseInt(second);
@@ -243,7 +248,7 @@ final class LogTimes {
                     Integer.parseInt(matcher.group("minute")),
                     seconds - leap);
             String zone = matcher.group("zone");
-            ZoneId id = zone == null || zone.equalsIgnoreCase("z") ? ZoneOffset.UTC : ZoneId.of(zone, ZONES);
+            ZoneId id = zone == null ? local : zone.equalsIgnoreCase("z") ? ZoneOffset.UTC : ZoneId.of(zone, ZONES);
             long whole = time.atZone(id).toEpochSecond() + leap;
             String fraction = matcher.group("fraction");
             long nanos = fraction == null ? 0 : Long.parseLong((fraction + "000000000").substring(0, 9));

@@ -1,0 +1,170 @@
+package io.openwit.cli;
+
+import io.openwit.base.disk.BlockInput;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
+import io.openwit.base.model.Signal;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.ExitCode;
+import io.openwit.base.process.SystemClocks;
+import io.openwit.cli.files.ChunkUpload;
+import io.openwit.cli.files.FileImport;
+import io.openwit.cli.files.InputFile;
+import io.openwit.cli.load.LoadOptions;
+import io.openwit.cli.load.Sender;
+import io.openwit.cli.terminal.ProgressBar;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// `import`.
+@Command(
+        name = "import",
+        description = {
+            "Sends files of any size to a node: OTLP JSON, log lines in JSON, and text.",
+            "Exit code 0 if every file was read to its end and no row was rejected."
+        })
+final class ImportCommand extends Subcommand {
+    /// Scheme, host, port and path. The path of a signal is dropped, because people copy it from their exporters.
+    private static final Pattern URL = Pattern.compile(
+            "(https?://)?([\\w.-]+|\\[[^\\]]+])(:\\d{1,5})?(/[^?#]*?)??(?:/v1/(?:logs|traces|metrics))?/?");
+
+    @Parameters(paramLabel = "FILE", arity = "1..*",
+            description = "Plain, or compressed with gzip or zstd; - is standard input.")
+    private List<String> files = List.of();
+
+    @Option(names = "--url", paramLabel = "URL", defaultValue = "http://127.0.0.1:4318",
+            description = "The OTLP/HTTP port of a node. Default: ${DEFAULT-VALUE}")
+    private String url;
+
+    @Option(names = "--token", paramLabel = "T", description = "With authentication: the token of the tenant.")
+    private @Nullable String token;
+
+    @Option(names = "--signal", paramLabel = "logs|traces|metrics",
+            description = "Stops reading a file at a row of another signal. Default: all signals are sent.")
+    private @Nullable String signal;
+
+    @Option(names = "--service", paramLabel = "NAME", description = "The service of log lines that name none.")
+    private @Nullable String service;
+
+    @Option(names = "--zone", paramLabel = "ZONE", defaultValue = "UTC",
+            description = "The zone of times without one, such as Europe/Berlin or +02:00. Default: ${DEFAULT-VALUE}")
+    private String zone;
+
+    @Option(names = "--raw", description = "Makes each line of text a row, and reads no time or level from it.")
+    private boolean isRaw;
+
+    @Option(names = "--name", paramLabel = "NAME",
+            description = "The name by which a repeated import of one FILE is recognised. Default: the host and the"
+                    + " real path; for a pipe, a new name.")
+    private @Nullable String name;
+
+    @Mixin
+    private TlsOptions tls = new TlsOptions();
+
+    private final Clocks clocks = new SystemClocks();
+
+    @Override
+    public Integer call() throws CommandException, IOException {
+        FileImport.Options options = new FileImport.Options(
+                checked(() -> Optional.ofNullable(signal).map(Signal::ofLabel)),
+                Optional.ofNullable(service), zone(), isRaw);
+        List<InputFile> inputs = inputs();
+        try (Sender sender = Sender.open(target(), clocks, Thread::startVirtualThread);
+                ProgressBar bar = openBar("importing", ProgressBar.Unit.BYTES)) {
+            bar.expect(() -> inputs.stream().mapToLong(InputFile::bytes).sum());
+            ChunkUpload upload = new ChunkUpload(sender, url, clocks, this::warn);
+            Thread onSignal = Thread.ofPlatform().unstarted(() -> say("interrupted; " + upload.summary()));
+            Runtime.getRuntime().addShutdownHook(onSignal);
+            try {
+                boolean isWhole = true;
+                for (InputFile input : inputs) {
+                    isWhole &= send(input, options, upload, bar);
+                }
+                return isWhole && !upload.hasRejected() ? ExitCode.DONE : ExitCode.FAILED;
+            } finally {
+                Runtime.getRuntime().removeShutdownHook(onSignal);
+                say(upload.summary());
+            }
+        }
+    }
+
+    private ZoneId zone() throws CommandException {
+        try {
+            return ZoneId.of(zone).normalized();
+        } catch (DateTimeException e) {
+            throw CommandException.usage("--zone must be like Europe/Berlin or +02:00: " + zone, e);
+        }
+    }
+
+    private List<InputFile> inputs() throws CommandException {
+        if (name != null && files.size() > 1) {
+            throw CommandException.usage("--name names one file, so import each file with a command of its own");
+        }
+        List<InputFile> inputs = new ArrayList<>();
+        for (String file : files) {
+            try {
+                inputs.add(InputFile.of(file, Instant.EPOCH.plusNanos(clocks.wallNanos())));
+            } catch (IOException e) {
+                throw CommandException.usage("nothing was sent: " + FailureText.of(e), e);
+            }
+        }
+        return inputs;
+    }
+
+    private LoadOptions target() throws CommandException {
+        Matcher parts = URL.matcher(url);
+        if (!parts.matches()) {
+            throw CommandException.usage("--url must be http://HOST:PORT or https://HOST:PORT, and may have a path");
+        }
+        String scheme = Objects.toString(parts.group(1), "http://");
+        String port = Objects.toString(parts.group(3), scheme.equals("http://") ? ":80" : ":443");
+        String address = scheme + parts.group(2) + port + Objects.toString(parts.group(4), "");
+        LoadOptions target = checked("--url: ", () -> LoadOptions.to(address, LoadOptions.Protocol.HTTP));
+        return checked(() -> Optional.ofNullable(token).map(target::token).orElse(target)).tls(tls.read());
+    }
+
+    /// @return whether the file was read to its end
+    private boolean send(InputFile input, FileImport.Options options, ChunkUpload upload, ProgressBar bar)
+            throws CommandException {
+        upload.begin(input.label());
+        String itsName = Optional.ofNullable(name).or(input::name).orElseGet(() -> {
+            // Equal bytes from a pipe may be other events, so only the user can call them a repeat.
+            String fresh = UUID.randomUUID().toString();
+            tell("To import this input again without storing rows twice, add --name " + fresh);
+            return fresh;
+        });
+        try (InputStream in = input.open()) {
+            FileImport.run(counting(in, bar), itsName, input.written(), options, upload);
+            return true;
+        } catch (IOException e) {
+            tell("openwit: " + input.label() + ": " + FailureText.of(e).replace("the body ", "the file "));
+            return false;
+        }
+    }
+
+    private static InputStream counting(InputStream in, ProgressBar bar) {
+        return new BlockInput() {
+            @Override
+            public int read(byte[] out, int offset, int count) throws IOException {
+                int read = in.read(out, offset, count);
+                bar.add(Math.max(read, 0));
+                return read;
+            }
+        };
+    }
+}

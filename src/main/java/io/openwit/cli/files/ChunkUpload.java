@@ -1,0 +1,144 @@
+package io.openwit.cli.files;
+
+import io.openwit.base.model.Backoff;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.process.CommandException;
+import io.openwit.cli.load.Answer;
+import io.openwit.cli.load.Export;
+import io.openwit.cli.load.Sender;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+
+/// Sends the requests of an import one after the other, each until it is acknowledged, and counts their rows. One
+/// thread uses it; any thread may ask for the [#summary].
+public final class ChunkUpload implements FileImport.Target {
+    /// A cluster recognises a retry at another ingest node for this long.
+    private static final Duration RETRY_TIME = Duration.ofMinutes(5);
+
+    /// Applies until the first answer, because the address is probably wrong.
+    private static final Duration FIRST_RETRY_TIME = Duration.ofSeconds(3);
+
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
+
+    /// For each file, of rejections and of warnings.
+    private static final int MAX_MESSAGES = 10;
+
+    private final Sender sender;
+    private final String url;
+    private final Clocks clocks;
+    private final Consumer<String> messages;
+    private final AtomicLong accepted = new AtomicLong();
+    private final AtomicLong duplicate = new AtomicLong();
+    private final AtomicLong rejected = new AtomicLong();
+    private final Set<String> warnings = new HashSet<>();
+    private volatile boolean isCounted = true;
+    private boolean hasAnswered;
+    private String file = "";
+    private long rejections;
+
+    public ChunkUpload(Sender sender, String url, Clocks clocks, Consumer<String> messages) {
+        this.sender = sender;
+        this.url = url;
+        this.clocks = clocks;
+        this.messages = messages;
+    }
+
+    /// Names the file for the next messages.
+    public void begin(String label) {
+        file = label;
+        rejections = 0;
+        warnings.clear();
+    }
+
+    @Override
+    public void send(Export request, long line) throws CommandException {
+        long start = clocks.monotonicNanos();
+        for (int failures = 0;; failures++) {
+            switch (attempt(request, line)) {
+                case Answer.Acknowledged answer -> {
+                    count(answer, line);
+                    return;
+                }
+                case Answer.Refused(String why) -> {
+                    // Only a single row makes a request this large.
+                    if (!why.startsWith("413") || request.body().remaining() <= 2 * Chunks.BYTES) {
+                        throw stopped(line, why);
+                    }
+                    reject(line, "a row is larger than the server allows for a request");
+                    return;
+                }
+                case Answer.Again again -> {
+                    hasAnswered |= again.throttled();
+                    long pause = Math.max(again.delayNanos(), Backoff.USUAL.pauseNanos(failures));
+                    Duration limit = hasAnswered ? RETRY_TIME : FIRST_RETRY_TIME;
+                    if (clocks.monotonicNanos() - start + pause > limit.toNanos()) {
+                        throw stopped(line, again.why());
+                    }
+                    warn(line, "trying again: " + again.why());
+                    clocks.pause(pause);
+                }
+            }
+        }
+    }
+
+    private Answer attempt(Export request, long line) throws CommandException {
+        try {
+            return sender.send(request, REQUEST_TIMEOUT.toNanos());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw stopped(line, "interrupted");
+        }
+    }
+
+    private CommandException stopped(long line, String why) {
+        return CommandException.failed(file + ':' + line + ": cannot send to " + url + ": " + why);
+    }
+
+    private void count(Answer.Acknowledged answer, long line) {
+        hasAnswered = true;
+        answer.taken().ifPresentOrElse(rows -> {
+            accepted.addAndGet(rows.accepted());
+            duplicate.addAndGet(rows.duplicate());
+        }, () -> isCounted = false);
+        String notice = "in the request that begins here: " + answer.why();
+        if (answer.rejected() > 0) {
+            rejected.addAndGet(answer.rejected() - 1);
+            reject(line, notice);
+        } else if (!answer.why().isEmpty()) {
+            warn(line, notice);
+        }
+    }
+
+    @Override
+    public void reject(long line, String why) {
+        rejected.incrementAndGet();
+        if (++rejections <= MAX_MESSAGES) {
+            messages.accept(file + ':' + line + ": rejected: " + why);
+        } else if (rejections == MAX_MESSAGES + 1) {
+            messages.accept(file + ": further rejected rows are only counted");
+        }
+    }
+
+    @Override
+    public void warn(long line, String what) {
+        if (warnings.size() < MAX_MESSAGES && warnings.add(what)) {
+            messages.accept(file + ':' + line + ": " + what);
+        }
+    }
+
+    public boolean hasRejected() {
+        return rejected.get() > 0;
+    }
+
+    public String summary() {
+        return isCounted
+                ? String.format(Locale.ROOT, "rows: %,d accepted, %,d duplicate, %,d rejected",
+                        accepted.get(), duplicate.get(), rejected.get())
+                : String.format(Locale.ROOT, "rows: %,d rejected; the server does not count accepted and duplicate"
+                        + " rows, and may store a repeated import again", rejected.get());
+    }
+}

@@ -1,0 +1,86 @@
+package io.openwit.cli.files;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.hash.Hashing;
+import io.openwit.base.model.Signal;
+import io.openwit.base.process.CommandException;
+import io.openwit.cli.load.Export;
+import io.openwit.wire.otlp.wire.ByteSink;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/// Packs the rows of one file into requests, and names each with an `Idempotency-Key`. Not thread-safe.
+///
+/// The cuts depend only on the rows, so another run makes the same requests. A key covers the file's name and all
+/// requests of its kind so far. Equal rows therefore match only at the same place of the same file.
+final class Chunks {
+    /// Half of the lowest limit that a node can have. A change makes a repeated import store its rows again.
+    static final int BYTES = 512 << 10;
+
+    private final String name;
+    private final Optional<Signal> expected;
+    private final FileImport.Target target;
+    private final Map<Kind, Chunk> open = new LinkedHashMap<>();
+
+    private record Kind(Signal signal, boolean isLines) {}
+
+    private final class Chunk {
+        final ByteArrayOutputStream body = new ByteArrayOutputStream();
+        String key = name;
+        long firstLine;
+    }
+
+    Chunks(String name, Optional<Signal> expected, FileImport.Target target) {
+        this.name = name;
+        this.expected = expected;
+        this.target = target;
+    }
+
+    /// @param continues whether the node joins this line to the one before, which it can do only within a request
+    void addLine(String text, long line, boolean continues) throws IOException, CommandException {
+        byte[] bytes = (text + '\n').getBytes(ISO_8859_1);
+        add(new Kind(Signal.LOGS, true), bytes, bytes.length, line, continues ? 2 * BYTES : BYTES);
+    }
+
+    /// Requests in protobuf that follow each other are one request.
+    void addRequest(Signal signal, ByteSink protobuf, long line) throws IOException, CommandException {
+        add(new Kind(signal, false), protobuf.array(), protobuf.length(), line, BYTES);
+    }
+
+    private void add(Kind kind, byte[] bytes, int length, long line, int limit) throws IOException, CommandException {
+        if (kind.signal != expected.orElse(kind.signal)) {
+            throw new IOException("line " + line + " has " + kind.signal.label() + ", which --signal does not name");
+        }
+        Chunk chunk = open.computeIfAbsent(kind, _ -> new Chunk());
+        if (chunk.body.size() + length > limit) {
+            send(kind, chunk);
+        }
+        if (chunk.body.size() == 0) {
+            chunk.firstLine = line;
+        }
+        chunk.body.write(bytes, 0, length);
+    }
+
+    void finish() throws CommandException {
+        for (Map.Entry<Kind, Chunk> entry : open.entrySet()) {
+            send(entry.getKey(), entry.getValue());
+        }
+    }
+
+    private void send(Kind kind, Chunk chunk) throws CommandException {
+        byte[] body = chunk.body.toByteArray();
+        chunk.body.reset();
+        if (body.length > 0) {
+            chunk.key = Hashing.sha256().newHasher().putString(chunk.key, UTF_8).putBytes(body).hash().toString();
+            Optional<String> key = Optional.of("import-" + chunk.key);
+            target.send(new Export(kind.signal, Optional.empty(), ByteBuffer.wrap(body), false, kind.isLines, key),
+                    chunk.firstLine);
+        }
+    }
+}

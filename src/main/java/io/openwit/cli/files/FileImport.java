@@ -1,0 +1,171 @@
+package io.openwit.cli.files;
+
+import io.openwit.base.model.FailureText;
+import io.openwit.base.model.Signal;
+import io.openwit.base.process.CommandException;
+import io.openwit.cli.load.Export;
+import io.openwit.wire.otlp.loglines.LineDefaults;
+import io.openwit.wire.otlp.loglines.LineHeads;
+import io.openwit.wire.otlp.loglines.NdjsonTranscoder;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.Optional;
+
+/// Reads one file, and tells OTLP, log lines in JSON and text apart. It decides for each line, because programs mix
+/// them. Not thread-safe.
+public final class FileImport {
+    private static final String BLANK = " \t\r\0";
+    private static final String BYTE_ORDER_MARK = "\357\273\277";
+
+    /// An OTLP request names its signal within so many bytes.
+    private static final int START_BYTES = 1 << 10;
+
+    private final TextWindow in;
+    private final Target target;
+    private final LineDefaults defaults;
+    private final Chunks chunks;
+    private final TextRows text;
+    private final OtlpPieces otlp;
+
+    /// @param signal the only signal that the file may have
+    /// @param service of log lines that name none
+    /// @param zone of times that name none
+    /// @param isRaw whether each line of text is a row without a time and a level
+    public record Options(Optional<Signal> signal, Optional<String> service, ZoneId zone, boolean isRaw) {}
+
+    /// Takes what a file yields, with the number of the line where it begins.
+    public interface Target {
+        /// @throws CommandException the import cannot go on
+        void send(Export request, long line) throws CommandException;
+
+        /// Counts a row that cannot be sent.
+        void reject(long line, String why);
+
+        void warn(long line, String what);
+    }
+
+    private FileImport(InputStream plain, String name, Instant written, Options options, Target target) {
+        in = new TextWindow(plain);
+        this.target = target;
+        defaults = new LineDefaults(options.service, options.zone);
+        chunks = new Chunks(name, options.signal, target);
+        text = new TextRows(new LineHeads(options.zone, written), defaults.serviceMember(), options.isRaw, chunks);
+        otlp = new OtlpPieces(chunks, target);
+    }
+
+    /// @param name as [InputFile#name]
+    /// @param written as [InputFile#written]
+    /// @throws IOException the file cannot be read to its end; the rows before the fault have been sent
+    public static void run(InputStream raw, String name, Instant written, Options options, Target target)
+            throws IOException, CommandException {
+        try (InputStream plain = InputFile.text(raw)) {
+            FileImport file = new FileImport(plain, name, written, options, target);
+            try {
+                file.read();
+            } catch (IOException e) {
+                file.finish();
+                throw new IOException("stopped at line " + file.in.line() + ": " + FailureText.of(e), e);
+            }
+            file.finish();
+        }
+    }
+
+    private void finish() throws IOException, CommandException {
+        text.finishRow();
+        chunks.finish();
+    }
+
+    private void read() throws IOException, CommandException {
+        // A file has NULs after `copytruncate`, and files that were joined have a byte order mark in the middle.
+        while (in.skipAll("\0") != TextWindow.END) {
+            if (in.look(BYTE_ORDER_MARK.length()).equals(BYTE_ORDER_MARK)) {
+                in.skip(BYTE_ORDER_MARK.length());
+            }
+            int indent = in.behind(BLANK, 0);
+            if ((indent == 0 || !text.isOpen()) && isJson(indent)) {
+                text.finishRow();
+                in.skip(indent);
+                json();
+            } else {
+                textLine();
+            }
+        }
+    }
+
+    /// Whether an object or an array of objects begins so far ahead, and is not the start of a sentence.
+    private boolean isJson(int ahead) throws IOException {
+        int first = in.peek(ahead);
+        if (first != '{' && first != '[') {
+            return false;
+        }
+        int second = in.behind(JsonExtent.SPACE, ahead + 1);
+        if (first == '[' && in.peek(second) == '{') {
+            return isJson(second);
+        }
+        if ((first == '{' ? "\"}" : "]").indexOf(in.peek(second)) < 0) {
+            return in.peek(second) == TextWindow.END;
+        }
+        int length = JsonExtent.length(in, ahead, Chunks.BYTES);
+        int next = length < 0 ? TextWindow.END : in.peek(in.behind(BLANK, ahead + length));
+        return next == TextWindow.END || "\n,]{[".indexOf(next) >= 0;
+    }
+
+    private void textLine() throws IOException, CommandException {
+        int length = in.lineLength();
+        if (length > NdjsonTranscoder.MAX_LINE_BYTES) {
+            text.finishRow();
+            target.reject(in.line(), "a line has more than " + (NdjsonTranscoder.MAX_LINE_BYTES >> 20) + " MiB");
+        } else {
+            text.add(in.take(length > 0 && in.peek(length - 1) == '\r' ? length - 1 : length), in.line());
+        }
+        in.skipLine();
+    }
+
+    private void json() throws IOException, CommandException {
+        long line = in.line();
+        boolean isWhole = true;
+        if (in.peek(0) == '{') {
+            isWhole = value();
+        } else {
+            in.skip(1);
+            while (isWhole && in.skipAll(JsonExtent.SPACE + ',') != ']') {
+                line = in.line();
+                isWhole = value();
+            }
+        }
+        if (isWhole) {
+            in.skipAll(BLANK + ",]");
+            return;
+        }
+        long last;
+        do {
+            last = in.line();
+            in.skipLine();
+        } while (" \t\r\n\"}]".indexOf(in.peek(0)) >= 0);
+        target.reject(line, "the JSON is cut off or damaged, and is skipped to the end of line " + last);
+    }
+
+    /// @return false if the value is broken
+    private boolean value() throws IOException, CommandException {
+        long line = in.line();
+        int length = JsonExtent.length(in, 0, TextWindow.MAX_ROW_BYTES);
+        if (length == JsonExtent.BROKEN) {
+            return false;
+        }
+        boolean isObject = in.peek(0) == '{';
+        String start = in.look(length < 0 ? START_BYTES : Math.min(length, START_BYTES));
+        Optional<Signal> signal = isObject ? OtlpPieces.findSignal(start) : Optional.empty();
+        if (signal.isPresent()) {
+            return otlp.read(signal.get(), in);
+        } else if (isObject && length > 0) {
+            chunks.addLine(defaults.addTo(in.take(length)), line, false);
+        } else if (JsonExtent.skip(in)) {
+            target.reject(line, isObject ? TextWindow.TOO_LARGE : "an element of the array is not an object");
+        } else {
+            return false;
+        }
+        return true;
+    }
+}

@@ -1,0 +1,173 @@
+package io.openwit.wire.otlp.loglines;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// Finds the time and the level in a line of text. Immutable.
+///
+/// | form | example |
+/// |---|---|
+/// | syslog | `<34>1 2026-01-31T14:05:06Z host su - - - failed`, `<34>Jan 31 14:05:06 host su: failed` |
+/// | time and level, in either order | `2026-01-31 14:05:06,123 [main] WARN slow`, `[WARN] 2026/01/31 14:05:06 slow` |
+/// | access log | `10.0.0.1 - - [31/Jan/2026:14:05:06 +0000] "GET / HTTP/1.1" 200 5` |
+/// | logfmt | `ts=2026-01-31T14:05:06Z level=warn msg=slow` |
+///
+/// Source: RFC 5424; RFC 3164; Apache HTTP Server, "Log Files".
+public final class LineHeads {
+    /// The level is one of the first words behind the time, after a thread, a process or a logger.
+    private static final int MAX_WORDS = 4;
+
+    /// No time or level is longer.
+    static final int MAX_VALUE_CHARS = 100;
+
+    /// The longest distance between two 29ths of February.
+    private static final int MAX_YEARS_BACK = 8;
+
+    private static final String CLOCK = "\\d\\d:\\d\\d:\\d\\d(?:[.,]\\d{1,12})?";
+    private static final String OFFSET = "(?:[Zz]\\b| ?[+-]\\d\\d:?\\d\\d\\b|[+-]\\d\\d\\b| [+-]\\d\\d(?= \\[))?";
+
+    /// Any other word behind a time belongs to the message.
+    private static final String ZONE = " (?:UTC|GMT|MSK|[CEW]ES?T|[EMP]ST|[ECMP]DT|(?:B|J|K|SA)ST|(?:AE|NZ)[SD]T)\\b";
+
+    private static final String DAY = "[A-Z][a-z]{2} {1,2}\\d\\d? ";
+    private static final Pattern TIME = Pattern.compile(
+            "\\s*+(?:\\[?(?<level>[A-Za-z]{1,11}+) *+[\\]:,]?\\s*+)??[\\[\"]?(?:[A-Z][a-z]{2},? )??(?:(?<time>"
+                    + "(?:\\d{4}[-/.]\\d\\d[-/.]\\d\\d[Tt ]|\\d\\d?[ /-][A-Za-z]{3}[ /-]\\d{4}[ :]|" + DAY + "\\d{4} )"
+                    + CLOCK + OFFSET + "(?:" + ZONE + "(?:[+-]\\d\\d:?\\d\\d)?)?"
+                    + "|" + DAY + CLOCK + "(?:" + ZONE + ")? 20\\d\\d(?![\\w.-]))"
+                    + "|(?<yearless>" + DAY + CLOCK + "))(?! ?[AP]M\\b|[.,]?\\d)");
+    private static final Pattern PRIORITY = Pattern.compile("(?:\\d{1,5} )?<(1[0-8]\\d|19[01]|\\d\\d?)>(?:1 )?");
+    private static final Pattern ACCESS = Pattern.compile(
+            "(?:\\S++ ){3,6}?\\[(\\d\\d/[^\\]]{17,30})] \"(?:[^\"\\\\]++|\\\\.)*+\" (\\d)\\d\\d\\b", Pattern.DOTALL);
+    private static final Pattern PAIR = Pattern.compile(
+            "\\G\\s*+([^\\s=\"]++)(?:=(?:\"((?:[^\"\\\\]++|\\\\.)*+)\"|(\\S*+)))?", Pattern.DOTALL);
+    private static final Pattern WORD = Pattern.compile(
+            "\\[(?:\\w*+:)? *+([^\\[\\]]*+)]|(?:level=|\\w++\\.(?=[A-Z]++:))?(\\w[\\w.@/#=-]*+)");
+    private static final Pattern HOST_AND_PROCESS = Pattern.compile(" [a-z][\\w.-]*+ [\\w./-]++\\[\\d++]:");
+    private static final Pattern COLOUR = Pattern.compile("\u001b\\[[\\d;]*+m");
+
+    /// Levels of some logger that are mostly ordinary words.
+    private static final Set<String> ORDINARY = Set.of("log", "note", "config", "success", "fine", "information");
+
+    private static final List<String> SYSLOG_LEVELS =
+            List.of("emerg", "alert", "crit", "err", "warning", "notice", "info", "debug");
+
+    private final ZoneId zone;
+    private final LocalDate end;
+
+    /// @param nanos since 1970; 0 if the line has no time
+    /// @param level a name that [LogSeverities] knows; empty if the line has none
+    public record Head(long nanos, String level) {
+        public static final Head NONE = new Head(LogTimes.NONE, "");
+    }
+
+    /// @param zone of the times that name none
+    /// @param written when the last line was written. A time without a year lies in the year before it
+    public LineHeads(ZoneId zone, Instant written) {
+        this.zone = zone;
+        // Leaves room for a wrong zone.
+        end = LocalDate.ofInstant(written, ZoneOffset.UTC).plusDays(2);
+    }
+
+    public Head read(String written) {
+        String line = written.indexOf('\u001b') < 0 ? written : COLOUR.matcher(written).replaceAll("");
+        Matcher priority = PRIORITY.matcher(line);
+        if (priority.lookingAt()) {
+            String level = SYSLOG_LEVELS.get(Integer.parseInt(priority.group(1)) % SYSLOG_LEVELS.size());
+            return new Head(ofTime(line.substring(priority.end())).nanos, level);
+        }
+        Head head = ofTime(line);
+        if (head.nanos != LogTimes.NONE) {
+            return head;
+        }
+        Matcher access = ACCESS.matcher(line);
+        if (access.lookingAt()) {
+            String level = access.group(2).equals("5") ? "ERROR" : access.group(2).equals("4") ? "WARN" : "INFO";
+            return new Head(LogTimes.ofText(access.group(1), zone), level);
+        }
+        return ofPairs(line);
+    }
+
+    private Head ofTime(String line) {
+        Matcher time = TIME.matcher(line);
+        if (!time.lookingAt()) {
+            return Head.NONE;
+        }
+        String before = time.group("level");
+        if (before != null && LogSeverities.ofName(before) <= 0) {
+            return Head.NONE;
+        }
+        String whole = time.group("time");
+        long nanos = whole == null ? withYear(time.group("yearless")) : LogTimes.ofText(whole, zone);
+        return new Head(nanos, before == null ? levelBehind(line, time.end()) : before);
+    }
+
+    private long withYear(String time) {
+        for (int year = end.getYear(); year >= end.getYear() - MAX_YEARS_BACK; year--) {
+            long nanos = LogTimes.ofText(time + ' ' + year, zone);
+            if (nanos != LogTimes.NONE && TimeUnit.NANOSECONDS.toDays(nanos) < end.toEpochDay()) {
+                return nanos;
+            }
+        }
+        return LogTimes.NONE;
+    }
+
+    /// A word counts as the level if it is in capitals, comes first, or is marked as in `[warn]` and `level=warn`.
+    private static String levelBehind(String line, int from) {
+        Matcher sender = HOST_AND_PROCESS.matcher(line).region(from, line.length());
+        Matcher words = WORD.matcher(line).region(sender.lookingAt() ? sender.end() : from, line.length());
+        for (int i = 0; i < MAX_WORDS && words.find(); i++) {
+            String word = words.group(words.start(1) < 0 ? 2 : 1).strip();
+            String small = word.toLowerCase(Locale.ROOT);
+            boolean isMarked = word.length() < words.end() - words.start();
+            boolean standsOut = word.equals(word.toUpperCase(Locale.ROOT)) || (i == 0 && !ORDINARY.contains(small));
+            if ((isMarked || (standsOut && word.length() > 2)) && !small.equals("http")
+                    && word.chars().allMatch(Character::isLetter) && LogSeverities.ofName(word) > 0) {
+                return word;
+            }
+        }
+        return "";
+    }
+
+    private Head ofPairs(String line) {
+        long nanos = LogTimes.NONE;
+        int timeRank = Integer.MAX_VALUE;
+        String level = "";
+        for (Matcher pair = PAIR.matcher(line); pair.find();) {
+            String value = pair.group(pair.start(2) < 0 ? 3 : 2);
+            if (value == null && pair.start() == 0) {
+                break;
+            }
+            LogNames.Name name = findName(pair.group(1));
+            if (value == null || value.length() > MAX_VALUE_CHARS || name == null) {
+                continue;
+            }
+            if (name.field() == LogNames.Field.TIME && name.rank() < timeRank) {
+                long time = LogTimes.ofText(value, zone);
+                if (time != LogTimes.NONE) {
+                    nanos = time;
+                    timeRank = name.rank();
+                }
+            } else if (name.field() == LogNames.Field.SEVERITY && !name.guarded() && level.isEmpty()) {
+                level = LogSeverities.ofName(value) > 0 ? value : "";
+            }
+        }
+        return new Head(nanos, level);
+    }
+
+    static LogNames.@Nullable Name findName(String key) {
+        byte[] bytes = key.getBytes(ISO_8859_1);
+        return LogNames.find(LogNames.plain("", bytes, 0, bytes.length));
+    }
+}

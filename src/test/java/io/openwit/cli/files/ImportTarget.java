@@ -1,0 +1,101 @@
+package io.openwit.cli.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.opentelemetry.proto.logs.v1.LogRecord;
+import io.opentelemetry.proto.logs.v1.LogsData;
+import io.openwit.base.model.Signal;
+import io.openwit.base.process.CommandException;
+import io.openwit.cli.load.Export;
+import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.otlp.loglines.NdjsonTranscoder;
+import io.openwit.wire.otlp.wire.ByteSink;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+
+/// Keeps what a file yields. Also the fuzzing target: treats any bytes as a file to import.
+public final class ImportTarget implements FileImport.Target {
+    static final FileImport.Options USUAL =
+            new FileImport.Options(Optional.empty(), Optional.empty(), ZoneOffset.UTC, false);
+    static final FileImport.Options SHOP =
+            new FileImport.Options(Optional.empty(), Optional.of("shöp"), ZoneOffset.ofHours(1), false);
+
+    final List<Export> requests = new ArrayList<>();
+    final List<String> faults = new ArrayList<>();
+
+    /// @param step most bytes of a read
+    static ImportTarget of(byte[] file, String name, FileImport.Options options, int step) throws CommandException {
+        ImportTarget target = new ImportTarget();
+        InputStream in = new ByteArrayInputStream(file) {
+            @Override
+            public synchronized int read(byte[] out, int offset, int length) {
+                return super.read(out, offset, Math.min(length, step));
+            }
+        };
+        try {
+            FileImport.run(in, name, Instant.parse("2026-02-10T00:00:00Z"), options, target);
+        } catch (IOException e) {
+            target.faults.add(e.getMessage());
+        }
+        return target;
+    }
+
+    /// @throws AssertionError the requests depend on how the bytes arrive
+    public static void fuzzerTestOneInput(byte[] input) throws CommandException {
+        ImportTarget whole = of(input, "a", SHOP, Integer.MAX_VALUE);
+
+        assertThat(of(input, "a", SHOP, 3).requests).isEqualTo(whole.requests);
+    }
+
+    @Override
+    public void send(Export request, long line) {
+        requests.add(request);
+    }
+
+    @Override
+    public void reject(long line, String why) {
+        faults.add(line + ": " + why);
+    }
+
+    @Override
+    public void warn(long line, String what) {
+        faults.add(what);
+    }
+
+    List<String> keys() {
+        return requests.stream().map(request -> request.key().orElseThrow()).toList();
+    }
+
+    /// All requests of a signal as one, as the node reads them.
+    byte[] protobuf(Signal signal) throws MalformedRequestException {
+        ByteSink out = new ByteSink(ByteSink.MAX_BYTES);
+        for (Export request : requests.stream().filter(each -> each.signal() == signal).toList()) {
+            byte[] body = request.body().array();
+            if (request.isLines()) {
+                new NdjsonTranscoder().toProtobuf(body, 0, body.length, out, new ReadResult());
+            } else {
+                out.put(body, 0, body.length);
+            }
+        }
+        return Arrays.copyOf(out.array(), out.length());
+    }
+
+    List<LogRecord> logs() throws Exception {
+        return LogsData.parseFrom(protobuf(Signal.LOGS)).getResourceLogsList().stream()
+                .flatMap(resource -> resource.getScopeLogsList().stream())
+                .flatMap(scope -> scope.getLogRecordsList().stream())
+                .toList();
+    }
+
+    List<String> bodies() throws Exception {
+        return logs().stream().map(row -> row.getBody().getStringValue()).toList();
+    }
+}
