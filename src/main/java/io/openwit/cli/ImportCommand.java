@@ -22,7 +22,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -70,7 +69,7 @@ final class ImportCommand extends Subcommand {
 
     @Option(names = "--name", paramLabel = "NAME",
             description = "The name by which a repeated import of one FILE is recognised. Default: the host and the"
-                    + " real path; for a pipe, a new name.")
+                    + " real path; for a pipe without times, a new name.")
     private @Nullable String name;
 
     @Mixin
@@ -142,12 +141,7 @@ final class ImportCommand extends Subcommand {
     private boolean send(InputFile input, FileImport.Options options, ChunkUpload upload, ProgressBar bar)
             throws CommandException {
         upload.begin(input.label());
-        String itsName = Optional.ofNullable(name).or(input::name).orElseGet(() -> {
-            // Equal bytes from a pipe may be other events, so only the user can call them a repeat.
-            String fresh = UUID.randomUUID().toString();
-            tell("To import this input again without storing rows twice, add --name " + fresh);
-            return fresh;
-        });
+        String itsName = Optional.ofNullable(name).or(input::name).orElse("");
         try (InputStream in = input.open()) {
             FileImport.run(counting(in, bar), itsName, input.written(), options, upload);
             return true;

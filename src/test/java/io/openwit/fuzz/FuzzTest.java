@@ -6,6 +6,7 @@ import io.openwit.cli.files.ImportTarget;
 import io.openwit.guards.Effort;
 import io.openwit.wire.columnar.read.SealedRowsTarget;
 import io.openwit.wire.otlp.ProtobufTarget;
+import io.openwit.wire.otlp.foreign.ForeignTarget;
 import io.openwit.wire.otlp.json.JsonTarget;
 import io.openwit.wire.otlp.loglines.NdjsonTarget;
 import java.nio.file.Files;
@@ -28,6 +29,7 @@ class FuzzTest {
         JSON(JsonTarget.class, JsonTarget::fuzzerTestOneInput),
         NDJSON(NdjsonTarget.class, NdjsonTarget::fuzzerTestOneInput),
         IMPORT(ImportTarget.class, ImportTarget::fuzzerTestOneInput),
+        FOREIGN(ForeignTarget.class, ForeignTarget::fuzzerTestOneInput),
         SEALED(SealedRowsTarget.class, SealedRowsTarget::fuzzerTestOneInput);
 
         final Class<?> type;

@@ -17,6 +17,8 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Iterator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -97,16 +99,25 @@ class ImportTest {
     }
 
     @Test
-    void standardInputIsARepeatOnlyUnderTheSameName() throws Exception {
-        String name = piped("-").errors().replaceAll("(?s).*--name (\\S+).*", "$1");
+    void standardInputWithoutTimesIsARepeatOnlyUnderTheSameName() throws Exception {
+        String name = piped("backup done", "-").errors().replaceAll("(?s).*--name (\\S+).*", "$1");
 
-        assertThat(piped("-").out()).contains("1 accepted");
-        assertThat(piped("-", "--name", name).out()).contains("0 accepted, 1 duplicate");
+        assertThat(piped("backup done", "-").out()).contains("1 accepted");
+        assertThat(piped("backup done", "-", "--name", name).out()).contains("0 accepted, 1 duplicate");
     }
 
-    private static Ended piped(String... arguments) throws Exception {
+    @Test
+    void standardInputWithTimesIsARepeatWhateverEndsItsLines() throws Exception {
+        Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+        String lines = now + " INFO begun\n" + now.plusSeconds(1) + " INFO done\n";
+
+        assertThat(piped(lines, "-").out()).contains("2 accepted");
+        assertThat(piped(lines.replace('\n', '\r'), "-").out()).contains("0 accepted, 2 duplicate");
+    }
+
+    private static Ended piped(String text, String... arguments) throws Exception {
         InputStream before = System.in;
-        System.setIn(new ByteArrayInputStream("backup done".getBytes(UTF_8)));
+        System.setIn(new ByteArrayInputStream(text.getBytes(UTF_8)));
         try {
             return run(arguments);
         } finally {

@@ -23,7 +23,9 @@ final class Chunks {
     /// Half of the lowest limit that a node can have. A change makes a repeated import store its rows again.
     static final int BYTES = 512 << 10;
 
-    private final String name;
+    /// Empty for a pipe, until its first request is sent.
+    private String name;
+
     private final Optional<Signal> expected;
     private final FileImport.Target target;
     private final Map<Kind, Chunk> open = new LinkedHashMap<>();
@@ -32,7 +34,7 @@ final class Chunks {
 
     private final class Chunk {
         final ByteArrayOutputStream body = new ByteArrayOutputStream();
-        String key = name;
+        String key = "";
         long firstLine;
     }
 
@@ -67,17 +69,19 @@ final class Chunks {
         chunk.body.write(bytes, 0, length);
     }
 
-    void finish() throws CommandException {
+    void finish() throws IOException, CommandException {
         for (Map.Entry<Kind, Chunk> entry : open.entrySet()) {
             send(entry.getKey(), entry.getValue());
         }
     }
 
-    private void send(Kind kind, Chunk chunk) throws CommandException {
+    private void send(Kind kind, Chunk chunk) throws IOException, CommandException {
         byte[] body = chunk.body.toByteArray();
         chunk.body.reset();
         if (body.length > 0) {
-            chunk.key = Hashing.sha256().newHasher().putString(chunk.key, UTF_8).putBytes(body).hash().toString();
+            name = name.isEmpty() ? PipeName.of(kind.signal, kind.isLines, body, target) : name;
+            String before = name + '\0' + chunk.key;
+            chunk.key = Hashing.sha256().newHasher().putString(before, UTF_8).putBytes(body).hash().toString();
             Optional<String> key = Optional.of("import-" + chunk.key);
             target.send(new Export(kind.signal, Optional.empty(), ByteBuffer.wrap(body), false, kind.isLines, key),
                     chunk.firstLine);

@@ -8,6 +8,7 @@ import io.openwit.door.Compression;
 import io.openwit.wire.otlp.answer.BinaryData;
 import io.openwit.wire.otlp.wire.ByteSink;
 import java.io.FileInputStream;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -49,7 +50,7 @@ public record InputFile(String label, Optional<String> name, long bytes, Instant
     }
 
     /// Other machines have files with the same path. The kernel is asked first, because the resolver may take seconds.
-    private static String host() throws IOException {
+    static String host() throws IOException {
         String name = OperatingSystem.CURRENT.kernelText("sys/kernel/hostname").strip();
         return name.isEmpty() ? InetAddress.getLocalHost().getHostName() : name;
     }
@@ -69,10 +70,26 @@ public record InputFile(String label, Optional<String> name, long bytes, Instant
             whole.unread(start);
             Compression compression = Compression.ofStart(start, start.length);
             if (compression == Compression.IDENTITY || layer == Compression.MAX_LAYERS) {
-                return inUtf8(whole, Arrays.copyOf(start, start.length + ByteSink.SLACK_BYTES), start.length);
+                InputStream text = inUtf8(whole, Arrays.copyOf(start, start.length + ByteSink.SLACK_BYTES), start.length);
+                String sample = new String(start, StandardCharsets.ISO_8859_1);
+                return sample.strip().contains("\r") && !sample.contains("\n") ? withLineFeeds(text) : text;
             }
             in = compression.decompress(whole);
         }
+    }
+
+    /// For a file whose lines end with a carriage return alone.
+    private static InputStream withLineFeeds(InputStream text) {
+        return new FilterInputStream(text) {
+            @Override
+            public int read(byte[] out, int offset, int count) throws IOException {
+                int read = super.read(out, offset, count);
+                for (int i = offset; i < offset + read; i++) {
+                    out[i] = out[i] == '\r' ? (byte) '\n' : out[i];
+                }
+                return read;
+            }
+        };
     }
 
     private static InputStream inUtf8(InputStream in, byte[] start, int length) throws IOException {

@@ -7,6 +7,7 @@
 /// 4. [LogTimes] and [LogSeverities] read the forms in which loggers write times and levels.
 /// 5. [BulkTranscoder] reads the lines of Elasticsearch's clients, and [LokiTranscoder] and [LokiJsonTranscoder] those
 ///    of Loki's.
+/// 6. [LineHeads] and [LineDefaults] give the lines of a file their time, level and service, for `import`.
 @NullMarked
 package io.openwit.wire.otlp.loglines;
 
