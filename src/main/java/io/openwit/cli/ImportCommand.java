@@ -4,6 +4,7 @@ import io.openwit.base.disk.BlockInput;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
@@ -53,6 +54,9 @@ final class ImportCommand extends Subcommand {
     @Option(names = "--token", paramLabel = "T", description = "With authentication: the token of the tenant.")
     private @Nullable String token;
 
+    @Option(names = "--tenant", paramLabel = "T", description = "Without authentication: the tenant of the rows.")
+    private @Nullable String tenant;
+
     @Option(names = "--signal", paramLabel = "logs|traces|metrics",
             description = "Stops reading a file at a row of another signal. Default: all signals are sent.")
     private @Nullable String signal;
@@ -82,11 +86,12 @@ final class ImportCommand extends Subcommand {
         FileImport.Options options = new FileImport.Options(
                 checked(() -> Optional.ofNullable(signal).map(Signal::ofLabel)),
                 Optional.ofNullable(service), zone(), isRaw);
+        Optional<TenantId> owner = checked(() -> Optional.ofNullable(tenant).map(TenantId::new));
         List<InputFile> inputs = inputs();
         try (Sender sender = Sender.open(target(), clocks, Thread::startVirtualThread);
                 ProgressBar bar = openBar("importing", ProgressBar.Unit.BYTES)) {
             bar.expect(() -> inputs.stream().mapToLong(InputFile::bytes).sum());
-            ChunkUpload upload = new ChunkUpload(sender, url, clocks, this::warn);
+            ChunkUpload upload = new ChunkUpload(sender, url, owner, clocks, this::warn);
             Thread onSignal = Thread.ofPlatform().unstarted(() -> say("interrupted; " + upload.summary()));
             Runtime.getRuntime().addShutdownHook(onSignal);
             try {

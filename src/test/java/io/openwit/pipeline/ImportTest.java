@@ -113,6 +113,7 @@ class ImportTest {
 
         assertThat(piped(lines, "-").out()).contains("2 accepted");
         assertThat(piped(lines.replace('\n', '\r'), "-").out()).contains("0 accepted, 2 duplicate");
+        assertThat(piped(lines, "-", "--tenant", "other").out()).contains("2 accepted");
     }
 
     private static Ended piped(String text, String... arguments) throws Exception {

@@ -2,6 +2,7 @@ package io.openwit.cli.files;
 
 import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.load.Answer;
 import io.openwit.cli.load.Export;
@@ -9,6 +10,7 @@ import io.openwit.cli.load.Sender;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -24,11 +26,14 @@ public final class ChunkUpload implements FileImport.Target {
 
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
 
+    private static final String CHECK_URL = "; --url needs the HTTP port, usually 4318, and https if that has TLS";
+
     /// For each file, of rejections and of warnings.
     private static final int MAX_MESSAGES = 10;
 
     private final Sender sender;
     private final String url;
+    private final Optional<TenantId> tenant;
     private final Clocks clocks;
     private final Consumer<String> messages;
     private final AtomicLong accepted = new AtomicLong();
@@ -40,9 +45,10 @@ public final class ChunkUpload implements FileImport.Target {
     private String file = "";
     private long rejections;
 
-    public ChunkUpload(Sender sender, String url, Clocks clocks, Consumer<String> messages) {
+    public ChunkUpload(Sender sender, String url, Optional<TenantId> tenant, Clocks clocks, Consumer<String> messages) {
         this.sender = sender;
         this.url = url;
+        this.tenant = tenant;
         this.clocks = clocks;
         this.messages = messages;
     }
@@ -76,7 +82,7 @@ public final class ChunkUpload implements FileImport.Target {
                     long pause = Math.max(again.delayNanos(), Backoff.USUAL.pauseNanos(failures));
                     Duration limit = hasAnswered ? RETRY_TIME : FIRST_RETRY_TIME;
                     if (clocks.monotonicNanos() - start + pause > limit.toNanos()) {
-                        throw stopped(line, again.why());
+                        throw stopped(line, again.why() + (hasAnswered ? "" : CHECK_URL));
                     }
                     warn(line, "trying again: " + again.why());
                     clocks.pause(pause);
@@ -87,7 +93,8 @@ public final class ChunkUpload implements FileImport.Target {
 
     private Answer attempt(Export request, long line) throws CommandException {
         try {
-            return sender.send(request, REQUEST_TIMEOUT.toNanos());
+            Export own = new Export(request.signal(), tenant, request.body(), false, request.isLines(), request.key());
+            return sender.send(own, REQUEST_TIMEOUT.toNanos());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw stopped(line, "interrupted");
@@ -104,7 +111,8 @@ public final class ChunkUpload implements FileImport.Target {
             accepted.addAndGet(rows.accepted());
             duplicate.addAndGet(rows.duplicate());
         }, () -> isCounted = false);
-        String notice = "in the request that begins here: " + answer.why();
+        String notice = "in the request that begins here: "
+                + answer.why().replace("check the charset in Content-Type", "convert the file to UTF-8");
         if (answer.rejected() > 0) {
             rejected.addAndGet(answer.rejected() - 1);
             reject(line, notice);
@@ -128,6 +136,11 @@ public final class ChunkUpload implements FileImport.Target {
         if (warnings.size() < MAX_MESSAGES && warnings.add(what)) {
             messages.accept(file + ':' + line + ": " + what);
         }
+    }
+
+    @Override
+    public void timeless(long line) {
+        warn(line, "no time was recognised, so this row and others like it are dated at their arrival");
     }
 
     public boolean hasRejected() {

@@ -44,6 +44,9 @@ public final class FileImport {
         void reject(long line, String why);
 
         void warn(long line, String what);
+
+        /// Notes a line of text for which no time is known.
+        default void timeless(long line) {}
     }
 
     private FileImport(InputStream plain, String name, Instant written, Options options, Target target) {
@@ -51,7 +54,8 @@ public final class FileImport {
         this.target = target;
         defaults = new LineDefaults(options.service, options.zone);
         chunks = new Chunks(name, options.signal, target);
-        text = new TextRows(new LineHeads(options.zone, written), defaults.serviceMember(), options.isRaw, chunks);
+        text = new TextRows(new LineHeads(options.zone, written), defaults.serviceMember(), options.isRaw, chunks,
+                target);
         otlp = new OtlpPieces(chunks, target);
     }
 
@@ -108,6 +112,9 @@ public final class FileImport {
             return in.peek(second) == TextWindow.END;
         }
         int length = JsonExtent.length(in, ahead, Chunks.BYTES);
+        if (text.isOpen() && (length == JsonExtent.BROKEN || first == '[')) {
+            return false; // among text, such a line is a part of a message
+        }
         int next = length < 0 ? TextWindow.END : in.peek(in.behind(BLANK, ahead + length));
         return next == TextWindow.END || "\n,]{[".indexOf(next) >= 0;
     }
@@ -124,27 +131,31 @@ public final class FileImport {
     }
 
     private void json() throws IOException, CommandException {
-        long line = in.line();
-        boolean isWhole = true;
-        if (in.peek(0) == '{') {
-            isWhole = value();
-        } else {
-            in.skip(1);
-            while (isWhole && in.skipAll(JsonExtent.SPACE + ',') != ']') {
-                line = in.line();
-                isWhole = value();
+        boolean isArray = in.peek(0) == '[';
+        in.skip(isArray ? 1 : 0);
+        for (boolean more = true; more && in.skipAll(JsonExtent.SPACE + ',') != ']'; more = isArray) {
+            long line = in.line();
+            long column = in.column();
+            if (!value() && (skipBroken(line, column) != '{' || !isArray)) {
+                return;
             }
         }
-        if (isWhole) {
-            in.skipAll(BLANK + ",]");
-            return;
-        }
-        long last;
-        do {
-            last = in.line();
+        in.skipAll(BLANK + ",]");
+    }
+
+    /// Skips the lines that belong to a broken value by their indentation or their first character.
+    ///
+    /// @return the first character of the next line
+    private int skipBroken(long line, long column) throws IOException {
+        while (true) {
+            long last = in.line();
             in.skipLine();
-        } while (" \t\r\n\"}]".indexOf(in.peek(0)) >= 0);
-        target.reject(line, "the JSON is cut off or damaged, and is skipped to the end of line " + last);
+            int indent = in.behind(BLANK, 0);
+            if (indent <= column && "\n\"}]".indexOf(in.peek(indent)) < 0) {
+                target.reject(line, "the JSON is cut off or damaged, and is skipped to the end of line " + last);
+                return in.peek(indent);
+            }
+        }
     }
 
     /// @return false if the value is broken

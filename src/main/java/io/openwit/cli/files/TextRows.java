@@ -19,6 +19,12 @@ final class TextRows {
             + "|goroutine \\d++ \\[|created by \\S|[\\w/-]++\\.[\\w./()*-]{1,200}\\([^()]*+\\)$"
             + "|[Ss]tack (?:back)?trace:|#\\d++ [/{]");
 
+    /// Lines that begin a trace only in a log with times: JavaScript's error, and the name of a function in Go.
+    private static final Pattern WEAK_TRACE = Pattern.compile("Error: |[\\w/-]++\\.[\\w./()*-]{1,200}$");
+
+    /// The message of an exception can have any lines. So many of them in a row stay with their trace.
+    private static final int MAX_LOOSE_LINES = 10;
+
     /// The node reads the lines of container runtimes itself. `P` marks a line that the next one continues.
     private static final Pattern CONTAINER = Pattern.compile("\\d{4}-\\S{15,30} std(?:out|err) ([PF])(?:[ :]|$)");
 
@@ -26,17 +32,22 @@ final class TextRows {
     private final String serviceMember;
     private final boolean isRaw;
     private final Chunks chunks;
+    private final FileImport.Target target;
     private final StringBuilder body = new StringBuilder();
     private Head head = Head.NONE;
     private long firstLine;
     private long lastLine;
     private boolean isPartial;
 
-    TextRows(LineHeads heads, String serviceMember, boolean isRaw, Chunks chunks) {
+    /// How many more lines of any form the row takes.
+    private int looseLines;
+
+    TextRows(LineHeads heads, String serviceMember, boolean isRaw, Chunks chunks, FileImport.Target target) {
         this.heads = heads;
         this.serviceMember = serviceMember;
         this.isRaw = isRaw;
         this.chunks = chunks;
+        this.target = target;
     }
 
     /// Whether a row waits for more lines.
@@ -61,17 +72,27 @@ final class TextRows {
             body.repeat('\n', (int) (line - lastLine));
         } else {
             finishRow();
-            head = continues ? head : own;
+            if (!continues) {
+                // A line without a time happened at about the time of the line before.
+                head = new Head(own.nanos() == 0 ? head.nanos() : own.nanos(), own.level());
+                looseLines = 0;
+            }
+            if (head.nanos() == 0 && !isRaw) {
+                target.timeless(line);
+            }
             firstLine = line;
         }
         body.append(text);
         lastLine = line;
     }
 
-    /// The message of an exception can have any lines, so a trace behind a line with a time lasts until the next time.
     private boolean isOfTrace(String text) {
-        return (head.nanos() != 0 && (lastLine > firstLine || text.startsWith("Error: ")))
-                || TRACE.matcher(text).lookingAt();
+        boolean isTimed = head.nanos() != 0;
+        if (TRACE.matcher(text).lookingAt() || (isTimed && WEAK_TRACE.matcher(text).lookingAt())) {
+            looseLines = isTimed ? MAX_LOOSE_LINES : 0;
+            return true;
+        }
+        return looseLines-- > 0;
     }
 
     void finishRow() throws IOException, CommandException {

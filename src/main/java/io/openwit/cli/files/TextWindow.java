@@ -24,6 +24,7 @@ final class TextWindow {
     private boolean hasEnded;
     private long position;
     private long line = 1;
+    private long column;
 
     TextWindow(InputStream in) {
         this.in = in;
@@ -35,6 +36,10 @@ final class TextWindow {
 
     long line() {
         return line;
+    }
+
+    long column() {
+        return column;
     }
 
     /// The byte so far ahead, or [#END]. The window grows to twice that distance, so the caller limits it.
@@ -91,7 +96,8 @@ final class TextWindow {
     /// Skips bytes that [#peek] has seen.
     void skip(int count) {
         for (int i = 0; i < count; i++) {
-            line += bytes[at++] == '\n' ? 1 : 0;
+            column = bytes[at++] == '\n' ? 0 : column + 1;
+            line += column == 0 ? 1 : 0;
         }
         position += count;
     }

@@ -44,7 +44,7 @@ public record PresentedToken(String text, boolean isBasic) {
         if (apiKey != null) {
             // Elasticsearch's clients send `id:key` in base64, or the text that the user has given them.
             PresentedToken decoded = inBasic(apiKey, true);
-            return decoded == null ? new PresentedToken(apiKey, true) : decoded;
+            return decoded == null ? new PresentedToken(apiKey.substring(apiKey.indexOf(':') + 1), true) : decoded;
         }
         String basic = after(BASIC, authorization);
         return basic == null ? null : inBasic(basic, false);

@@ -40,6 +40,7 @@ final class FileImportTest {
         "java.io.IOException: two\nlines\n\tat a.B.c(B.java:1)\nCaused by: a.Fault\n\t... 3 more",
         "Traceback (most recent call last):\n  File \"a.py\", line 1\n    {\"a\": 1}\nKeyError: 'b'",
         "\ngoroutine 1 [running]:\nmain.main()\n\t/a/main.go:5 +0x1d",
+        "main.main\n\t/a.go:5",
         "Error: boom\n    at f (a.js:1:1)"
     })
     void aStackTraceStaysWithItsLine(String trace) throws Exception {
@@ -55,6 +56,25 @@ final class FileImportTest {
 
         assertThat(String.join("\n", read.bodies())).isEqualTo(text);
         assertThat(read.logs()).extracting(LogRecord::getSeverityNumberValue).containsExactly(17, 17, 17);
+    }
+
+    @Test
+    void aTraceEndsAtALevelOrAfterSomeOtherLinesWhichKeepItsTime() throws Exception {
+        ImportTarget read = read(LINE + "\n  a\nINFO: own\n  b" + "\nother".repeat(12));
+
+        assertThat(read.bodies())
+                .containsExactly(LINE + "\n  a", "INFO: own\n  b" + "\nother".repeat(10), "other", "other");
+        assertThat(read.logs()).extracting(LogRecord::getTimeUnixNano).containsOnly(1_769_868_306_000_000_000L);
+    }
+
+    @Test
+    void brokenJsonTakesNoOtherRowWithIt() throws Exception {
+        ImportTarget array = read("[\n  {\n    \"msg\": \"a\n  },\n  {\n    \"msg\": \"b\"\n  }\n]\n");
+
+        assertThat(array.faults).hasSize(1);
+        assertThat(array.bodies()).containsExactly("b");
+        assertThat(read(LINE + "\n{\"a\": \"cut\n\tat a\n[]").bodies())
+                .containsExactly(LINE, "{\"a\": \"cut\n\tat a\n[]");
     }
 
     @Test

@@ -55,7 +55,8 @@ class DialectsTest extends DialectFixture {
     @EnumSource
     void theTokenMayBeAPasswordOrAnApiKey(Sender sender) throws Exception {
         String encoded = Base64.getEncoder().encodeToString(json("id:" + DoorFixture.TOKEN));
-        for (String credentials : List.of("Basic " + encoded, "ApiKey " + encoded, "ApiKey " + DoorFixture.TOKEN)) {
+        for (String credentials : List.of("Basic " + encoded, "ApiKey " + encoded, "ApiKey " + DoorFixture.TOKEN,
+                "ApiKey id:" + DoorFixture.TOKEN)) {
             assertThat(oneRow(sender, "Authorization", credentials, "X-Scope-OrgID", "acme").statusCode())
                     .isBetween(200, 204);
             assertThat(behind.rows()).isOne();

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import java.time.Instant;
 import java.time.LocalDate;
+import java.time.Month;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.List;
@@ -21,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 /// | syslog | `<34>1 2026-01-31T14:05:06Z host su - - - failed`, `<34>Jan 31 14:05:06 host su: failed` |
 /// | time and level, in either order | `2026-01-31 14:05:06,123 [main] WARN slow`, `[WARN] 2026/01/31 14:05:06 slow` |
 /// | access log | `10.0.0.1 - - [31/Jan/2026:14:05:06 +0000] "GET / HTTP/1.1" 200 5` |
+/// | klog | `W0131 14:05:06.123456 1 main.go:7] slow` |
+/// | a level without a date | `WARNING:root:slow`, `14:05:06.123 [main] WARN slow` |
 /// | logfmt | `ts=2026-01-31T14:05:06Z level=warn msg=slow` |
 ///
 /// Source: RFC 5424; RFC 3164; Apache HTTP Server, "Log Files".
@@ -47,6 +50,9 @@ public final class LineHeads {
                     + CLOCK + OFFSET + "(?:" + ZONE + "(?:[+-]\\d\\d:?\\d\\d)?)?"
                     + "|" + DAY + CLOCK + "(?:" + ZONE + ")? 20\\d\\d(?![\\w.-]))"
                     + "|(?<yearless>" + DAY + CLOCK + "))(?! ?[AP]M\\b|[.,]?\\d)");
+    private static final Pattern KLOG = Pattern.compile("([IWEF])(0[1-9]|1[0-2])(\\d\\d " + CLOCK + ") ");
+    private static final List<String> KLOG_LEVELS = List.of("INFO", "WARN", "ERROR", "FATAL");
+    private static final Pattern DATELESS = Pattern.compile("(?:[\\d/-]{5,8} )?" + CLOCK + " |\\[?([A-Z]{4,8})[]: ]");
     private static final Pattern PRIORITY = Pattern.compile("(?:\\d{1,5} )?<(1[0-8]\\d|19[01]|\\d\\d?)>(?:1 )?");
     private static final Pattern ACCESS = Pattern.compile(
             "(?:\\S++ ){3,6}?\\[(\\d\\d/[^\\]]{17,30})] \"(?:[^\"\\\\]++|\\\\.)*+\" (\\d)\\d\\d\\b", Pattern.DOTALL);
@@ -95,6 +101,16 @@ public final class LineHeads {
         if (access.lookingAt()) {
             String level = access.group(2).equals("5") ? "ERROR" : access.group(2).equals("4") ? "WARN" : "INFO";
             return new Head(LogTimes.ofText(access.group(1), zone), level);
+        }
+        Matcher klog = KLOG.matcher(line);
+        if (klog.lookingAt()) {
+            String month = Month.of(Integer.parseInt(klog.group(2))).name().substring(0, 3);
+            return new Head(withYear(month + ' ' + klog.group(3)), KLOG_LEVELS.get("IWEF".indexOf(klog.group(1))));
+        }
+        Matcher dateless = DATELESS.matcher(line);
+        if (dateless.lookingAt()) {
+            String word = dateless.group(1);
+            return new Head(LogTimes.NONE, word == null ? levelBehind(line, dateless.end()) : levelBehind(word, 0));
         }
         return ofPairs(line);
     }

@@ -48,6 +48,9 @@ final class LineHeadsTest {
             2026-01-31 14:05:06 config loaded                           ; 2026-01-31T13:05:06Z     ;
             2026-01-31 02:05:06.123 PM INFO x                           ;                          ;
             2026-02-31 14:05:06 INFO no such day                        ;                          ;
+            E0131 14:05:06.123456       1 a.go:1] x                     ; 2026-01-31T13:05:06.123456Z ; ERROR
+            14:05:06.123 [main] WARN x                                  ;                          ; WARN
+            WARNING:root:x                                              ;                          ; WARNING
             expires 2026-01-31 14:05:06 at level=error                  ;                          ;
             """)
     void aLineGetsItsTimeAndLevel(String line, Instant time, String level) {
