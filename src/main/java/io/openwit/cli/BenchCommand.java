@@ -11,7 +11,9 @@ import io.openwit.cli.bench.BenchDirectory;
 import io.openwit.cli.bench.BenchTable;
 import io.openwit.cli.bench.Benchmark.Setup;
 import io.openwit.cli.bench.DecodeBench;
+import io.openwit.cli.bench.DoorsBench;
 import io.openwit.cli.bench.KafkaBench;
+import io.openwit.cli.bench.PeersBench;
 import io.openwit.cli.bench.PipelineBench;
 import io.openwit.cli.bench.SteadyLoad;
 import io.openwit.cli.bench.TenantsBench;
@@ -41,6 +43,7 @@ import picocli.CommandLine.ParameterException;
             BenchCommand.Pipeline.class,
             BenchCommand.Tenants.class,
             BenchCommand.Kafka.class,
+            BenchCommand.Doors.class,
             BenchPeersCommand.class
         })
 final class BenchCommand extends Subcommand {
@@ -114,6 +117,19 @@ final class BenchCommand extends Subcommand {
                 }
             }
             return ExitCode.DONE;
+        }
+
+        /// The script that starts a node in a process of its own.
+        final Path preparedScript() throws CommandException, IOException, InterruptedException {
+            Path script = PeersBench.findScript();
+            progress("making the AOT cache if it is missing");
+            String pid = Long.toString(ProcessHandle.current().pid());
+            ProcessBuilder prepare = new ProcessBuilder(script.toString(), "prepare", "--for", pid);
+            prepare.redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.DISCARD);
+            if (prepare.start().waitFor() != 0) {
+                progress("OpenWit runs without an AOT cache; `" + script + " prepare` says why");
+            }
+            return script;
         }
 
         /// Benchmarks overflow windows and leave segments unread on purpose, so warnings would only disturb.
@@ -248,6 +264,26 @@ final class BenchCommand extends Subcommand {
             try (TenantsBench bench = new TenantsBench(setup, Main.class)) {
                 print(bench.run());
             }
+        }
+    }
+
+    /// `bench doors`.
+    @Command(
+            name = "doors",
+            description = {
+                "Measures a node's CPU time for the same log records as OTLP, Loki push and Elasticsearch bulk, and for"
+                        + " a sample of Prometheus remote write.",
+                "A request has 1,000 records, or 2,000 series with ten labels and one sample. The CPU time counts as in"
+                        + " bench peers. Takes about three minutes, and up to 8 GiB of the disk."
+            })
+    static final class Doors extends DiskBench {
+        Doors() {
+            super(4);
+        }
+
+        @Override
+        void measure(Setup setup) throws CommandException, IOException, InterruptedException {
+            print(new DoorsBench(setup).run(preparedScript()));
         }
     }
 

@@ -94,14 +94,7 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
         if (chart != null && (Files.isDirectory(chart) || !Files.isWritable(chart.toAbsolutePath().getParent()))) {
             throw CommandException.usage("--chart " + chart + " cannot be written");
         }
-        Path script = PeersBench.findScript();
-        progress("making the AOT cache if it is missing");
-        ProcessBuilder prepare =
-                new ProcessBuilder(script.toString(), "prepare", "--for", Long.toString(ProcessHandle.current().pid()));
-        if (prepare.redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.DISCARD).start().waitFor() != 0) {
-            progress("OpenWit runs without an AOT cache; `" + script + " prepare` says why");
-        }
-        PeersReport report = new PeersBench(setup, plan, script).run();
+        PeersReport report = new PeersBench(setup, plan, preparedScript()).run();
         out().print(report.markdown());
         out().flush();
         if (chart != null) {

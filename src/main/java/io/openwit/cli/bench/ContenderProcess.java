@@ -89,7 +89,7 @@ final class ContenderProcess implements AutoCloseable {
         return LoadOptions.to("127.0.0.1:" + port(protocol) + contender.pathPrefix(), protocol);
     }
 
-    private int port(Protocol protocol) {
+    int port(Protocol protocol) {
         return protocol == Protocol.GRPC ? ports.grpc() : ports.http();
     }
 

@@ -17,10 +17,10 @@ import java.util.stream.Stream;
 /// has a new process. The load generator and the sink run in this process, so their CPU time does not count.
 public final class PeersBench extends Benchmark {
     private static final Duration REHEARSAL = Duration.ofSeconds(3);
-    private static final Duration STALL_LIMIT = Duration.ofSeconds(30);
+    static final Duration STALL_LIMIT = Duration.ofSeconds(30);
 
     /// A generous estimate of how fast the files of a node grow.
-    private static final long BYTES_PER_SECOND = 64 << 20;
+    static final long BYTES_PER_SECOND = 64 << 20;
 
     private final PeersPlan plan;
     private final Path script;
@@ -45,7 +45,7 @@ public final class PeersBench extends Benchmark {
                 .map(relative -> jar.resolveSibling(relative).normalize())
                 .filter(script -> Files.isRegularFile(script) && Files.isExecutable(script))
                 .findFirst()
-                .orElseThrow(() -> CommandException.usage("bench peers must be started by the script openwit"));
+                .orElseThrow(() -> CommandException.usage("the benchmark must be started by the script openwit"));
     }
 
     public PeersReport run() throws CommandException, IOException, InterruptedException {

@@ -132,7 +132,7 @@ final class ShapeMeter {
     }
 
     /// Returns the CPU time of the process when it has come to rest.
-    private CpuTime awaitRest() throws CommandException, IOException, InterruptedException {
+    CpuTime awaitRest() throws CommandException, IOException, InterruptedException {
         long began = System.nanoTime();
         CpuTime used = process.cpuTime();
         int calmLooks = 0;

@@ -49,6 +49,14 @@ final class KeyValues {
         out.nested(field, mark);
     }
 
+    /// Writes a label of Prometheus or Loki: `{ name = 1, value = 2 }`.
+    static void label(WireWriter out, int field, String name, String value) {
+        int mark = out.mark();
+        out.string(2, value.getBytes(UTF_8));
+        out.string(1, name.getBytes(UTF_8));
+        out.nested(field, mark);
+    }
+
     /// Closes an attribute whose text has already been written since `mark`.
     static void text(WireWriter out, int field, byte[] key, int mark) {
         out.nested(1, mark);
