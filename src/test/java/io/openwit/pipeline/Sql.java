@@ -16,11 +16,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /// Queries a node's storage over HTTP, as `openwit query` does.
-record Sql(URI admin, String token, HttpClient http) {
+public record Sql(URI admin, String token, HttpClient http) {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    Sql(URI admin, String token) {
+    public Sql(URI admin, String token) {
         this(admin, token, HTTP);
     }
 
@@ -37,7 +37,7 @@ record Sql(URI admin, String token, HttpClient http) {
     }
 
     /// The rows as JSON objects.
-    List<JsonNode> rows(String sql) throws IOException, InterruptedException {
+    public List<JsonNode> rows(String sql) throws IOException, InterruptedException {
         HttpResponse<String> response = send(sql);
         if (response.statusCode() != 200) {
             throw new IOException(sql + " answered " + response.statusCode() + ": " + response.body());
