@@ -64,7 +64,7 @@ final class LogLevel {
     boolean take(Name name, String written, boolean isText) {
         Kind found;
         int read;
-        if (NUMBER.matcher(written).matches()) {
+        if (isNumber(written)) {
             read = Integer.parseInt(written);
             found = LogSeverities.ofNumber(read, name.scale()) == LogSeverities.UNKNOWN ? Kind.NONE : Kind.NUMBER;
             inWindows = name.equals(LogNames.LEVEL) ? LogSeverities.ofNumber(read, Scale.WINDOWS) : inWindows;
@@ -89,11 +89,15 @@ final class LogLevel {
 
     /// Takes a severity number of OpenTelemetry, or the name of one.
     boolean takeNumber(String written) {
-        int number = NUMBER.matcher(written).matches()
+        int number = isNumber(written)
                 ? LogSeverities.ofNumber(Integer.parseInt(written), Scale.OTEL)
                 : LogSeverities.ofName(written);
         explicit = Math.max(number, 0);
         return number != LogSeverities.UNKNOWN;
+    }
+
+    private static boolean isNumber(String written) {
+        return !written.isEmpty() && written.charAt(0) <= '9' && NUMBER.matcher(written).matches();
     }
 
     /// The rank of the level's member, as in [Name], but higher than all of them if no logger is known to use the

@@ -174,7 +174,7 @@ final class LogLine {
     /// Reads a member of the line as an attribute, and offers its value to the fields.
     private void member() throws MalformedRequestException {
         int from = attributes.length();
-        int attribute = attributes.openMessage(LogTag.ATTRIBUTES);
+        int attribute = attributes.openShort(LogTag.ATTRIBUTES);
         int key = attributes.openShort(KeyValueTag.KEY);
         json.string(attributes);
         LogKeys.Key known = keys.of("", attributes.array(), key, attributes.length() - key);
@@ -190,10 +190,11 @@ final class LogLine {
             hasArrayOfObjects |= json.take('[') && json.next() == '{';
             json.goTo(at);
         }
-        int value = attributes.openMessage(KeyValueTag.VALUE);
+        int value = attributes.openShort(KeyValueTag.VALUE);
         values.write(attributes);
-        attributes.closeMessage(value);
-        attributes.closeMessage(attribute);
+        int valueBytes = attributes.length() - value;
+        attributes.closeShort(value);
+        attributes.closeShort(attribute);
         if (known.isOrdinary()) {
             return;
         }
@@ -203,7 +204,7 @@ final class LogLine {
             mergedAt = at;
             merged = Slice.of(from, attributes.length() - from);
         }
-        Field taker = offer(name, verdict, at, attributes, Slice.of(value, attributes.length() - value));
+        Field taker = offer(name, verdict, at, attributes, Slice.of(attributes.length() - valueBytes, valueBytes));
         if (taker != null) {
             leftOut[taker.ordinal()] = Slice.of(from, attributes.length() - from);
         }

@@ -73,7 +73,9 @@ final class Series {
                 throw new MalformedRequestException(
                         "the body is remote write " + (isV2 ? "1.0" : "2.0") + ", but its Content-Type is not");
             }
-            if (field.tag() == V2_SYMBOLS) {
+            if (field.tag() == seriesTag) {
+                wire.prefetch(Slice.at(field.value()));
+            } else if (field.tag() == V2_SYMBOLS) {
                 symbols.add(field.value());
             }
         }
@@ -127,8 +129,7 @@ final class Series {
             if (isV2 && (field.tag() == LABELS || field.tag() == V2_UNPACKED_LABELS)) {
                 field.addTo(texts, VARINT);
             } else if (field.tag() == LABELS) {
-                texts.add(wire.first(NAME, field.value()));
-                texts.add(wire.first(VALUE, field.value()));
+                readLabel(field.value(), texts);
             }
         }
         if (texts.size() % 2 != 0) {
@@ -138,6 +139,22 @@ final class Series {
             texts.set(i, symbol(texts.get(i), message));
         }
         return Slice.of(rest, Slice.end(message) - rest);
+    }
+
+    private void readLabel(long message, LongList texts) throws MalformedRequestException {
+        byte[] bytes = wire.bytes();
+        int at = Slice.at(message);
+        int end = Slice.end(message);
+        // Fast path for a short name that a short value follows.
+        int value = at + 2 + bytes[at + 1];
+        if (bytes[at] == NAME && bytes[at + 1] >= 0 && value + 2 <= end && bytes[value] == VALUE
+                && value + 2 + bytes[value + 1] == end) {
+            texts.add(Slice.of(at + 2, bytes[at + 1]));
+            texts.add(Slice.of(value + 2, bytes[value + 1]));
+        } else {
+            texts.add(wire.first(NAME, message));
+            texts.add(wire.first(VALUE, message));
+        }
     }
 
     private void readMetadata(long message) throws MalformedRequestException {
