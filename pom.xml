@@ -173,6 +173,9 @@
 
     <dependency><groupId>org.jctools</groupId><artifactId>jctools-core</artifactId><version>4.0.7</version></dependency>
 
+    <!-- The operator's patterns, in linear time -->
+    <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId><version>1.8</version></dependency>
+
     <!-- The Kafka client for machines without librdkafka -->
     <dependency>
       <groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>${kafka.version}</version>
@@ -388,7 +391,7 @@
               <excludeScope>runtime</excludeScope>
               <includeGroupIds>
                 org.apache.kafka,org.apache.logging.log4j,org.scala-lang,com.typesafe.scala-logging,
-                com.dynatrace.hash4j,com.fasterxml.jackson,com.github.ben-manes.caffeine,com.google.re2j,
+                com.dynatrace.hash4j,com.fasterxml.jackson,com.github.ben-manes.caffeine,
                 com.yammer.metrics,commons-validator,net.sf.jopt-simple,net.sourceforge.argparse4j,org.bitbucket.b_c,
                 org.hdrhistogram,org.pcollections,org.yaml
               </includeGroupIds>

@@ -223,11 +223,24 @@ validation:
 normalisation:
   # keys of attributes that are not stored, such as [password, "internal.*"]; read again when the file changes
   drop: []
-  # keys of attributes whose value becomes its SHA-256, such as [user.email]; read again when the file changes
+  # keys of attributes whose value becomes its hash, such as [user.email]; read again when the file changes
   hash: []
   # whether drop and hash also reach into nested values, into a body that is a map, and into texts with JSON; read again
   # when the file changes
   nested: false
+  # file with a secret of at least 16 bytes, the same on all gateways; with it a hash is an HMAC-SHA256, and without it
+  # a SHA-256; read again when the configuration file changes
+  hash_key_file: ""
+  redact:
+    # kinds of values that are replaced in all texts of rows; read again when the file changes
+    find: []
+    # further kinds in the syntax of RE2, such as {order: 'ORD-[0-9]{8}'}; read again when the file changes
+    patterns: {}
+    # mask leaves only the kind of a value; hash adds its hash, and needs normalisation.hash_key_file; read again when
+    # the file changes
+    with: mask
+    # keys of attributes that are not redacted, such as [client.address]; read again when the file changes
+    except: []
   # new names of keys, such as {http.status_code: http.response.status_code}; read again when the file changes
   rename: {}
   # whether old names of OpenTelemetry's semantic conventions, such as http.method, become the stable ones; read again

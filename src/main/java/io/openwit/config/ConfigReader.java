@@ -74,6 +74,7 @@ public final class ConfigReader {
         Config config = new Config(reader.values.settings(), file, fileHasKeys,
                 changed -> read(file, Optional.of(changed), overrides, environment, rules));
         reader.mistakes.addAll(RenameRules.mistakes(config));
+        reader.mistakes.addAll(RedactRules.mistakes(config));
         // The rules need a value for each key.
         List<String> mistakes = reader.mistakes.isEmpty() ? rules.apply(config) : reader.mistakes;
         if (!mistakes.isEmpty()) {

@@ -1,5 +1,7 @@
 package io.openwit.config;
 
+import static io.openwit.gateway.rules.RuleSettings.HASH_KEY_FILE;
+
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.SettingsReader;
@@ -35,6 +37,10 @@ public final class RuleDraft {
         }
         Config config = base.withValuesOf(values.settings(), key -> isInDraft(key.name()));
         mistakes.addAll(RenameRules.mistakes(config));
+        mistakes.addAll(RedactRules.mistakes(config));
+        if (config.get(HASH_KEY_FILE).isPresent() && !config.get(HASH_KEY_FILE).equals(base.get(HASH_KEY_FILE))) {
+            mistakes.add(config.about(HASH_KEY_FILE) + ": a draft can name only the file that the node uses");
+        }
         if (!mistakes.isEmpty()) {
             throw new ConfigException(mistakes, config);
         }

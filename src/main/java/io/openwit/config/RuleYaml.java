@@ -32,6 +32,7 @@ public final class RuleYaml {
     private static final String NORMALISATION_EXAMPLE = """
               # drop: [password]
               # hash: [user.email]
+              # redact: {find: [email, card, iban, ip, secret]}
               # rename: {http.status_code: http.response.status_code}
             """;
 
@@ -63,9 +64,9 @@ public final class RuleYaml {
     }
 
     private <T> void key(ConfigKey<T> key, String name) {
-        if (key.equals(RuleSettings.RENAME)) {
-            entry(1, "rename", "");
-            config.all(RuleSettings.RENAME).forEach((old, renamed) -> entry(2, old, value(renamed)));
+        if (name.endsWith(">")) {
+            entry(1, name.substring(0, name.lastIndexOf('.')), "");
+            config.all(key).forEach((own, each) -> entry(2, own, value(key.type().show(each))));
         } else if (key.equals(RuleSettings.SCHEMAS)) {
             entry(1, name, "");
             config.get(RuleSettings.SCHEMAS).forEach(this::schema);

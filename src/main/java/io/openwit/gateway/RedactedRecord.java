@@ -45,7 +45,7 @@ public record RedactedRecord(Encoding encoding, byte[] value) {
     /// @param keepsHashes whether the value may have hashes already
     /// @return empty if the value can be kept as it is
     static Optional<RedactedRecord> of(byte[] value, RowRules rules, ReaderLimits limits, boolean keepsHashes) {
-        if (!rules.normalisation().hasSecrets()) {
+        if (!rules.normalisation().hasSecrets() && !rules.normalisation().redaction().isOn()) {
             return Optional.empty();
         }
         byte[] content = value;

@@ -1,6 +1,8 @@
 package io.openwit.gateway;
 
 import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Metrics;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.otlp.OtlpReader;
 import io.openwit.wire.otlp.answer.ReadResult;
@@ -66,6 +68,9 @@ final class SizeLimitedReader {
             readInPieces(narrower, signal, bytes, length, reading);
         }
         last.count();
+        Metrics metrics = shared.telemetry().metrics();
+        TenantId tenant = reading.pending().request().caller().tenant();
+        last.forEachHit((kind, hits) -> metrics.redactions.labelValues(metrics.tenant(tenant), kind).inc(hits));
         if (last != usual) {
             last.publish();
         }

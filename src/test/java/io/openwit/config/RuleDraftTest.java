@@ -46,6 +46,7 @@ class RuleDraftTest {
                       drop: ["internal.*"]
                       hash: [%2$s, "*"]
                       nested: true
+                      redact: {find: [ip, card], patterns: {order: ' ORD-\\d{8}$'}, except: [%2$s]}
                       semantic_conventions: true
                       keys: snake_case
                       rename:
@@ -86,6 +87,9 @@ class RuleDraftTest {
             normalisation.drop: ["${PATH:-a}"] | variables are not read here
             normalisation.dorp: [a]            | unknown key normalisation.dorp
             normalisation.rename: {a: a}       | normalisation.rename.a renames the key to itself
+            normalisation.redact.with: hash    | normalisation.redact.with is hash, which needs
+            normalisation.redact.patterns.a: ( | normalisation.redact.patterns.a is not a valid pattern of RE2: missing
+            normalisation.hash_key_file: key   | normalisation.hash_key_file: a draft can name only
             normalisation.drop: [*]            | not YAML
             normalisation.drop: &a [*a]        | more than 64 levels
             """)

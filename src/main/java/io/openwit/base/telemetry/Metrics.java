@@ -128,6 +128,11 @@ public final class Metrics {
             TENANT,
             SIGNAL,
             new Label("reason", "a reason for repaired rows"));
+    public final Counter redactions = counter(
+            "openwit_redactions_total", "values",
+            "Values that normalisation.redact has replaced in requests, including retries",
+            TENANT,
+            new Label("kind", "a built-in kind, or the name of a pattern"));
     public final Counter requestsRefused = counter(
             "openwit_requests_refused_total", "requests",
             "Requests rejected or throttled as a whole",

@@ -6,7 +6,9 @@ import com.sun.management.ThreadMXBean;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.otlp.find.Sensitive;
 import io.openwit.wire.otlp.rules.Normalisation;
+import io.openwit.wire.otlp.rules.Redaction;
 import io.openwit.wire.otlp.rules.RowRules;
 import io.openwit.wire.otlp.rules.RowSchema;
 import io.openwit.wire.otlp.rules.RowSchema.Declared;
@@ -21,7 +23,9 @@ import java.util.Locale;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -62,9 +66,13 @@ public record DecodeBench(Duration time, Consumer<String> progress) {
                 reading.nanos, 1e9 / reading.nanos)
                 .target(format("<= %,.0f ns", target), reading.nanos <= target);
         table.add("  allocated", "%.2f B a row", reading.bytes).target("<= 1 B", reading.bytes <= 1);
-        double rules = nanosOfRules(signal, requests);
+        double rules = nanosOfRules(signal, requests, DecodeBench::rules);
         table.add("  more with 20 declared and 20 renamed attributes", "%.0f ns of CPU time a row", rules)
                 .target("<= 60 ns", rules <= 60);
+        Normalisation all = Normalisation.NONE.with(Optional.empty(), Redaction.of(Set.of(Sensitive.values())));
+        double redaction = nanosOfRules(signal, requests, _ -> new RowRules(Optional.empty(), false, all));
+        table.add("  more with all built-in kinds of redact", "%,.0f ns of CPU time a row", redaction)
+                .target("<= 1,000 ns", redaction <= 1_000);
         table.add("  compressed with LZ4", "%,.0f ns a row", sealing.nanos);
         table.add("  compressed, of " + format("%,.0f B of OTLP a row", otlp / ROWS), "%.1f times smaller",
                 otlp / sealed.rows().remaining());
@@ -89,10 +97,10 @@ public record DecodeBench(Duration time, Consumer<String> progress) {
     /// because the speed of a shared machine changes from second to second.
     ///
     /// @param requests of the load generator
-    private double nanosOfRules(Signal signal, byte[][] requests) {
+    private double nanosOfRules(Signal signal, byte[][] requests, Function<List<SeenKey>, RowRules> rules) {
         BenchBatches.Decoder plain = new BenchBatches.Decoder(signal, RowRules.NONE);
         plain.read(requests);
-        BenchBatches.Decoder ruled = new BenchBatches.Decoder(signal, rules(plain.seen.keys()));
+        BenchBatches.Decoder ruled = new BenchBatches.Decoder(signal, rules.apply(plain.seen.keys()));
         double nanos = afterWarmUp(() -> {
             LongSummaryStatistics added = new LongSummaryStatistics();
             cost(() -> added.accept(read(ruled, requests) - read(plain, requests)));

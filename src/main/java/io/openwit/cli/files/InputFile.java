@@ -70,7 +70,8 @@ public record InputFile(String label, Optional<String> name, long bytes, Instant
             whole.unread(start);
             Compression compression = Compression.ofStart(start, start.length);
             if (compression == Compression.IDENTITY || layer == Compression.MAX_LAYERS) {
-                InputStream text = inUtf8(whole, Arrays.copyOf(start, start.length + ByteSink.SLACK_BYTES), start.length);
+                InputStream text =
+                        inUtf8(whole, Arrays.copyOf(start, start.length + ByteSink.SLACK_BYTES), start.length);
                 String sample = new String(start, StandardCharsets.ISO_8859_1);
                 return sample.strip().contains("\r") && !sample.contains("\n") ? withLineFeeds(text) : text;
             }

@@ -112,6 +112,7 @@ public final class ConfigRules {
         rules.memory();
         rules.mistakes.addAll(TlsRules.mistakes(config));
         rules.mistakes.addAll(TokenRules.mistakes(config));
+        rules.mistakes.addAll(RuleSections.mistakes(config));
         rules.mistakes.addAll(OutputRules.mistakes(config));
         rules.mistakes.addAll(GossipRules.mistakes(config));
         rules.mistakes.addAll(LakeRules.mistakes(config));

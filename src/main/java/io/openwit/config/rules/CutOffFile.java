@@ -1,13 +1,7 @@
 package io.openwit.config.rules;
 
-import static io.openwit.gateway.rules.RuleSettings.DROP;
-import static io.openwit.gateway.rules.RuleSettings.HASH;
-import static io.openwit.gateway.rules.RuleSettings.NESTED;
-
 import io.openwit.base.keys.Config;
-import java.util.HashSet;
 import java.util.Optional;
-import java.util.Set;
 
 /// Recognises a configuration file whose writer has stopped before the end. The beginning of a YAML file is usually
 /// valid YAML, so the parser finds no mistake.
@@ -37,12 +31,6 @@ final class CutOffFile {
                     .filter(setting -> !RuleSections.KEYS_OF_RULES.contains(setting.key()))
                     .count();
         }
-
-        private Set<String> secrets() {
-            Set<String> secrets = new HashSet<>(config.get(DROP));
-            secrets.addAll(config.get(HASH));
-            return secrets;
-        }
     }
 
     /// Says why the changed content seems to be cut off; empty if it seems complete.
@@ -53,16 +41,10 @@ final class CutOffFile {
         if (inForce.lastLine().equals(END)) {
             return Optional.of("it has lost its last line");
         }
-        if (!letsSecretsThrough(inForce, changed)) {
+        if (!RuleSections.hidesMore(inForce.config, changed.config)) {
             return Optional.empty();
         }
-        return unusualEnd(inForce, changed).map(end -> "it drops or hashes less than before, and " + end);
-    }
-
-    private static boolean letsSecretsThrough(Content inForce, Content changed) {
-        Set<String> secrets = inForce.secrets();
-        boolean losesNested = inForce.config.get(NESTED) && !changed.config.get(NESTED);
-        return !changed.secrets().containsAll(secrets) || (losesNested && !secrets.isEmpty());
+        return unusualEnd(inForce, changed).map(end -> "it drops, hashes or redacts less than before, and " + end);
     }
 
     private static Optional<String> unusualEnd(Content inForce, Content changed) {

@@ -18,7 +18,13 @@ import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
 import io.openwit.follower.output.OtlpAddress;
 import io.openwit.follower.output.OutputEntry;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.find.KeyHint;
 import io.openwit.wire.otlp.rules.Normalisation;
+import io.openwit.wire.otlp.rules.Redaction;
+import io.openwit.wire.otlp.rules.Redactor;
+import io.openwit.wire.otlp.rules.TextHashes;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,8 +65,21 @@ final class OutputWarnings {
         for (String key : entry.all(EXCLUDE).keySet()) {
             changeOf(key, RuleSections.normalisation(config)).ifPresent(change -> warnings.add(
                     entry.where(EXCLUDE, key) + "select.exclude sees rows after normalisation, which " + change));
+            if (isRedacted(key, String.valueOf(entry.all(EXCLUDE).get(key)), config)) {
+                warnings.add(entry.where(EXCLUDE, key) + "select.exclude sees rows after normalisation, which redacts"
+                        + " a listed value of " + key + ": add the key to normalisation.redact.except");
+            }
         }
         return warnings;
+    }
+
+    private static boolean isRedacted(String key, String values, Config config) {
+        Redactor redactor = new Redactor(new TextHashes());
+        Redaction rules = RuleSections.redaction(config);
+        redactor.rules(rules);
+        byte[] text = values.getBytes(StandardCharsets.UTF_8);
+        return RenameRules.matching(key, rules.except()).isEmpty()
+                && redactor.finds(text, Slice.of(0, text.length), KeyHint.of(key));
     }
 
     private static Optional<String> changeOf(String key, Normalisation rules) {

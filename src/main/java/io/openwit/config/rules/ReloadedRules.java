@@ -21,6 +21,8 @@ import java.util.logging.Logger;
 /// values that they had at the start.
 public final class ReloadedRules {
     private static final Logger LOG = Logger.getLogger(ReloadedRules.class.getName());
+    private static final String OLD_ROWS = "rules apply on arrival: the backlog for storage and outputs, and all that"
+            + " was stored before a rule was added, still have the old values";
 
     /// The configuration with which the node was started.
     private final Config started;
@@ -32,6 +34,9 @@ public final class ReloadedRules {
     public ReloadedRules(Config started) {
         this.started = started;
         inForce = new Content("", started);
+        if (RuleSections.redaction(started).isOn()) {
+            LOG.info(OLD_ROWS); // the node does not know which rules it had before its start
+        }
     }
 
     /// Reads the rules. A loop has to step the result, which reads them again when the file changes.
@@ -48,13 +53,16 @@ public final class ReloadedRules {
         Config changed = started.withContent(contents.getFirst());
         Content content = new Content(new String(contents.getFirst(), UTF_8), changed);
         checkComplete(content);
+        RuleBook book = RuleSections.read(started.withValuesOf(changed, RuleSections.KEYS_OF_RULES::contains));
+        if (RuleSections.hidesMore(changed, inForce.config())) {
+            LOG.warning(OLD_ROWS);
+        }
         inForce = content;
         SortedSet<String> others = started.differences(changed);
         others.removeIf(RuleSections::isReloaded);
         if (!others.isEmpty()) {
             LOG.log(Level.WARNING, "changed keys take effect after a restart: {0}", String.join(", ", others));
         }
-        RuleBook book = RuleSections.book(changed);
         if (before.isPresent() && !book.hasRulesOf(before.get())) {
             RuleSections.warnings(changed).forEach(LOG::warning);
         }

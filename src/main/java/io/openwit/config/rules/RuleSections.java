@@ -2,8 +2,13 @@ package io.openwit.config.rules;
 
 import static io.openwit.gateway.rules.RuleSettings.DROP;
 import static io.openwit.gateway.rules.RuleSettings.HASH;
+import static io.openwit.gateway.rules.RuleSettings.HASH_KEY_FILE;
 import static io.openwit.gateway.rules.RuleSettings.KEYS;
 import static io.openwit.gateway.rules.RuleSettings.NESTED;
+import static io.openwit.gateway.rules.RuleSettings.REDACT_EXCEPT;
+import static io.openwit.gateway.rules.RuleSettings.REDACT_FIND;
+import static io.openwit.gateway.rules.RuleSettings.REDACT_PATTERNS;
+import static io.openwit.gateway.rules.RuleSettings.REDACT_WITH;
 import static io.openwit.gateway.rules.RuleSettings.RENAME;
 import static io.openwit.gateway.rules.RuleSettings.SCHEMAS;
 import static io.openwit.gateway.rules.RuleSettings.SEMANTIC_CONVENTIONS;
@@ -11,22 +16,31 @@ import static io.openwit.gateway.rules.RuleSettings.TYPE_CONFLICTS;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.reload.MistakenFileException;
+import io.openwit.config.RedactRules;
 import io.openwit.config.RenameRules;
 import io.openwit.gateway.rules.RuleBook;
+import io.openwit.gateway.rules.RuleSettings;
 import io.openwit.gateway.rules.RuleSettings.OnConflict;
 import io.openwit.gateway.rules.StableNames;
+import io.openwit.wire.otlp.find.UserPattern;
 import io.openwit.wire.otlp.rules.Normalisation;
+import io.openwit.wire.otlp.rules.Redaction;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /// Makes the gateway's rules for rows from the configuration.
 public final class RuleSections {
     /// The keys that take effect when the file changes. All others need a restart.
     static final Set<ConfigKey<?>> KEYS_OF_RULES =
-            Set.of(SCHEMAS, TYPE_CONFLICTS, DROP, HASH, NESTED, RENAME, SEMANTIC_CONVENTIONS, KEYS);
+            Set.of(SCHEMAS, TYPE_CONFLICTS, DROP, HASH, NESTED, RENAME, SEMANTIC_CONVENTIONS, KEYS, HASH_KEY_FILE,
+                    REDACT_FIND, REDACT_PATTERNS, REDACT_WITH, REDACT_EXCEPT);
 
     private RuleSections() {}
 
@@ -35,11 +49,57 @@ public final class RuleSections {
         return KEYS_OF_RULES.stream().anyMatch(key -> key.matches(name));
     }
 
+    /// @throws IllegalArgumentException the key of hashes has become unreadable since the configuration was checked
     public static RuleBook book(Config config) {
-        return new RuleBook(
-                config.get(SCHEMAS), config.get(TYPE_CONFLICTS) == OnConflict.REJECT, normalisation(config));
+        try {
+            return read(config);
+        } catch (MistakenFileException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
     }
 
+    static RuleBook read(Config config) throws MistakenFileException {
+        Normalisation all = normalisation(config).with(RedactRules.readKey(config), redaction(config));
+        return new RuleBook(
+                config.get(SCHEMAS), config.get(TYPE_CONFLICTS) == OnConflict.REJECT, all);
+    }
+
+    static List<String> mistakes(Config config) {
+        try {
+            RedactRules.readKey(config);
+            return List.of();
+        } catch (MistakenFileException e) {
+            return List.of(config.about(HASH_KEY_FILE) + ": " + e.getMessage());
+        }
+    }
+
+    static Redaction redaction(Config config) {
+        List<String> except = new ArrayList<>(config.get(REDACT_EXCEPT));
+        if (config.get(SEMANTIC_CONVENTIONS)) {
+            addOtherNames(except);
+        }
+        SortedMap<String, UserPattern> patterns = new TreeMap<>();
+        config.all(REDACT_PATTERNS).forEach((name, written) -> patterns.put(name, UserPattern.of(written)));
+        boolean hashes = config.get(REDACT_WITH) == RuleSettings.Replacement.HASH;
+        return new Redaction(Set.copyOf(config.get(REDACT_FIND)), patterns, hashes, except);
+    }
+
+    /// Whether one configuration keeps a value out of storage that the other may store, or hash without a key.
+    static boolean hidesMore(Config one, Config other) {
+        Set<String> keys = secretKeys(one);
+        return !secretKeys(other).containsAll(keys)
+                || (one.get(NESTED) && !other.get(NESTED) && !keys.isEmpty())
+                || (one.get(HASH_KEY_FILE).isPresent() && other.get(HASH_KEY_FILE).isEmpty())
+                || redaction(one).hidesMoreThan(redaction(other));
+    }
+
+    private static Set<String> secretKeys(Config config) {
+        Set<String> keys = new HashSet<>(config.get(DROP));
+        keys.addAll(config.get(HASH));
+        return keys;
+    }
+
+    /// The rules that go by keys.
     static Normalisation normalisation(Config config) {
         List<String> drop = new ArrayList<>(config.get(DROP));
         List<String> hash = new ArrayList<>(config.get(HASH));
@@ -50,8 +110,17 @@ public final class RuleSections {
         return new Normalisation(drop, hash, rename, config.get(KEYS), config.get(NESTED));
     }
 
-    /// Says what `drop` and `hash` leave in, unless the operator has decided that with `nested`.
     static List<String> warnings(Config config) {
+        List<String> warnings = new ArrayList<>(aboutNested(config));
+        if (!config.get(HASH).isEmpty() && config.get(HASH_KEY_FILE).isEmpty()) {
+            warnings.add(config.about(HASH) + " has no key, so a list of likely values reverses its hashes: set "
+                    + HASH_KEY_FILE.name());
+        }
+        return warnings;
+    }
+
+    /// Says what `drop` and `hash` leave in, unless the operator has decided that with `nested`.
+    private static List<String> aboutNested(Config config) {
         ConfigKey<List<String>> set = config.get(DROP).isEmpty() ? HASH : DROP;
         if (config.get(set).isEmpty() || !config.where(NESTED).isEmpty()) {
             return List.of();

@@ -101,7 +101,8 @@ final class BulkDialect extends Dialect {
         // After `"errors":true`, Fluent Bit sends the stored documents again as well.
         boolean tellsErrors = !head.isFrom("Fluent-Bit");
         return new Plan(
-                Encoding.FOREIGN, bulk, declared, true, accepted -> items(bulk, tellsErrors && accepted.rejected() > 0));
+                Encoding.FOREIGN, bulk, declared, true,
+                accepted -> items(bulk, tellsErrors && accepted.rejected() > 0));
     }
 
     /// Filebeat reads the items by position. Fluent Bit and Vector search the text, so it has this order and no blanks.

@@ -12,11 +12,16 @@ import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.KeySection;
 import io.openwit.base.keys.Settings;
 import io.openwit.base.keys.ValueType;
+import io.openwit.base.keys.YamlValue;
+import io.openwit.wire.otlp.find.Sensitive;
+import io.openwit.wire.otlp.find.UserPattern;
 import io.openwit.wire.otlp.rules.Normalisation.KeyCase;
 import io.openwit.wire.otlp.rules.ReaderLimits;
 import io.openwit.wire.otlp.rules.TenantSchema;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /// The keys for the validation and normalisation of rows.
@@ -28,6 +33,9 @@ public final class RuleSettings {
             .where(text -> !text.isEmpty() && text.matches("[^*]*\\*?"));
     private static final ValueType<String> NEW_KEY =
             ValueType.ofText("the new name of the key", text -> text, text -> text).where(text -> !text.isEmpty());
+
+    private static final ValueType<String> PATTERN =
+            new ValueType<>("a regular expression in single quotes", (value, _) -> pattern(value), text -> text, false);
 
     public static final ConfigKey<Integer> MAX_ATTRIBUTES = SECTION.key(
             "validation.max_attributes", integer(1, 65_536), 1024,
@@ -65,11 +73,28 @@ public final class RuleSettings {
             "keys of attributes that are not stored, such as [password, \"internal.*\"]; read again when the file changes");
     public static final ConfigKey<List<String>> HASH = SECTION.key(
             "normalisation.hash", list(ATTRIBUTE_KEY), List.of(),
-            "keys of attributes whose value becomes its SHA-256, such as [user.email]; read again when the file changes");
+            "keys of attributes whose value becomes its hash, such as [user.email]; read again when the file changes");
     public static final ConfigKey<Boolean> NESTED = SECTION.key(
             "normalisation.nested", BOOLEAN, false,
             "whether drop and hash also reach into nested values, into a body that is a map, and into texts with"
                     + " JSON; read again when the file changes");
+    public static final ConfigKey<Optional<Path>> HASH_KEY_FILE = SECTION.key(
+            "normalisation.hash_key_file", ValueType.optional(ValueType.PATH), Optional.empty(),
+            "file with a secret of at least 16 bytes, the same on all gateways; with it a hash is an HMAC-SHA256, and"
+                    + " without it a SHA-256; read again when the configuration file changes");
+    public static final ConfigKey<List<Sensitive>> REDACT_FIND = SECTION.key(
+            "normalisation.redact.find", list(choice(Sensitive.class)), List.of(),
+            "kinds of values that are replaced in all texts of rows; read again when the file changes");
+    public static final ConfigKey<String> REDACT_PATTERNS = SECTION.key(
+            "normalisation.redact.patterns.<name>", PATTERN, "",
+            "further kinds in the syntax of RE2, such as {order: 'ORD-[0-9]{8}'}; read again when the file changes");
+    public static final ConfigKey<Replacement> REDACT_WITH = SECTION.key(
+            "normalisation.redact.with", choice(Replacement.class), Replacement.MASK,
+            "mask leaves only the kind of a value; hash adds its hash, and needs normalisation.hash_key_file; read"
+                    + " again when the file changes");
+    public static final ConfigKey<List<String>> REDACT_EXCEPT = SECTION.key(
+            "normalisation.redact.except", list(ATTRIBUTE_KEY), List.of(),
+            "keys of attributes that are not redacted, such as [client.address]; read again when the file changes");
     public static final ConfigKey<String> RENAME = SECTION.key(
             "normalisation.rename.<key>", NEW_KEY, "",
             "new names of keys, such as {http.status_code: http.response.status_code}; read again when the file changes");
@@ -93,7 +118,25 @@ public final class RuleSettings {
         REJECT
     }
 
+    /// `normalisation.redact.with`.
+    public enum Replacement {
+        MASK,
+        HASH
+    }
+
     private RuleSettings() {}
+
+    private static String pattern(YamlValue value) {
+        if (!(value instanceof YamlValue.Text(String text, _)) || text.isEmpty()) {
+            throw new IllegalArgumentException();
+        }
+        try {
+            UserPattern.of(text);
+            return text;
+        } catch (IllegalArgumentException e) {
+            throw new ValueType.WrongValueException("is not a valid pattern of RE2: " + e.getMessage());
+        }
+    }
 
     /// The limits for one row.
     public static ReaderLimits limits(Settings keys) {

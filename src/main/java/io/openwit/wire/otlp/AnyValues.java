@@ -8,6 +8,8 @@ import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.columnar.bytes.Utf8;
 import io.openwit.wire.otlp.answer.MendReason;
+import io.openwit.wire.otlp.find.KeyHint;
+import io.openwit.wire.otlp.rules.Secrets;
 import io.openwit.wire.otlp.rules.Secrets.Verdict;
 import io.openwit.wire.otlp.rules.TextHashes;
 import io.openwit.wire.otlp.wire.Decimals;
@@ -311,14 +313,7 @@ public final class AnyValues {
     /// Writes the open value as JSON. It is neither an array nor a kvlist.
     private void plain(Bytes text, @Nullable Verdict owner) {
         switch (letter) {
-            case 's' -> {
-                Bytes redacted = row.redacted(content, owner, row.maxValueBytes());
-                if (redacted == null) {
-                    quoted(content, row.maxValueBytes(), text);
-                } else {
-                    quoted(redacted.array(), Slice.of(0, redacted.size()), row.maxValueBytes(), text);
-                }
-            }
+            case 's' -> string(content, owner, text);
             case 'i' -> decimals.put(content, text);
             case 'b' -> put(content != 0 ? TRUE : FALSE, text);
             case 'x' -> {
@@ -347,7 +342,9 @@ public final class AnyValues {
             findEntry(entry, depth + 1);
             push();
         }
-        boolean asPairs = sortEntries(first);
+        // Keys may be equal after their replacements.
+        boolean redactsKeys = owner != null && owner.hint() != KeyHint.EXCEPTED && findsInKeys(first);
+        boolean asPairs = sortEntries(first) || redactsKeys;
         fingerprint.add((long) (VALUE_TAG | 'k') << 32, entryCount - first);
         put(asPairs ? KV_OPEN : OBJECT_OPEN, text);
         int firstAt = text.size();
@@ -363,7 +360,7 @@ public final class AnyValues {
                 text.put((byte) '[');
             }
             row.add(KEY_TAG, entries[2 * i]);
-            quoted(entries[2 * i], row.maxValueBytes(), text);
+            string(entries[2 * i], redactsKeys ? Secrets.KEPT : null, text);
             text.put((byte) (asPairs ? ',' : ':'));
             if (verdict != null && verdict.isHashed()) {
                 renderHash(entries[2 * i + 1], depth + 1, text);
@@ -378,6 +375,24 @@ public final class AnyValues {
         }
         put(asPairs ? KV_CLOSE : OBJECT_CLOSE, text);
         entryCount = first;
+    }
+
+    private boolean findsInKeys(int first) {
+        for (int i = first; i < entryCount && row.redactor.isOn(); i++) {
+            if (row.redactor.finds(wire.bytes(), entries[2 * i], KeyHint.NONE)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void string(long value, @Nullable Verdict owner, Bytes text) {
+        Bytes redacted = row.redacted(value, owner, row.maxValueBytes());
+        if (redacted == null) {
+            quoted(value, row.maxValueBytes(), text);
+        } else {
+            quoted(redacted.array(), Slice.of(0, redacted.size()), row.maxValueBytes(), text);
+        }
     }
 
     private void push() throws LargeRequestException {

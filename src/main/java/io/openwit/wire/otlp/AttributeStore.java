@@ -138,10 +138,9 @@ final class AttributeStore {
         byte letter = letters[at];
         byte target = keyList.names().target(place);
         boolean isUsual = letter == 's' || letter == 'i' || letter == 'd';
-        Secrets secrets = row.rules.secrets();
-        Verdict owner = secrets.reachesIntoValues() && mayHaveKeys(letters, contents, at, count)
-                ? secrets.inside(keyList.texts()[keyList.at(place)])
-                : null;
+        // A string that the schema has made a number must stay one.
+        boolean isSearched = row.rules.secrets().reachesIntoValues() && (target == 0 || target == 's');
+        Verdict owner = isSearched ? ownerOfSecrets(keyList.texts()[keyList.at(place)], at, count) : null;
         if (!isUsual
                 || owner != null
                 || group.isCut
@@ -178,13 +177,17 @@ final class AttributeStore {
         }
     }
 
-    private boolean mayHaveKeys(byte[] letters, long[] contents, int at, int count) {
-        for (int i = at; i < at + count; i++) {
-            if (letters[i] == 's' && row.mayHaveKeys(contents[i])) {
-                return true;
+    /// As `Secrets.inside`; null if none of the strings has a secret in it.
+    private @Nullable Verdict ownerOfSecrets(String key, int at, int count) {
+        Verdict owner = row.rules.secrets().inside(key);
+        for (int i = at; i < at + count && owner != null; i++) {
+            long text = table.contents[i];
+            if (table.letters[i] == 's'
+                    && (row.mayHaveKeys(text) || row.redactor.finds(wire.bytes(), text, owner.hint()))) {
+                return owner;
             }
         }
-        return false;
+        return null;
     }
 
     /// Whether values of a type are stored with another text than they were received.

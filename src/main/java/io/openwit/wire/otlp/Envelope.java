@@ -12,6 +12,7 @@ import io.openwit.wire.columnar.MapColumn;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.otlp.answer.MendReason;
+import io.openwit.wire.otlp.find.KeyHint;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
 import io.openwit.wire.otlp.wire.Tags.EntityRefTag;
 import io.openwit.wire.otlp.wire.Tags.ResourceTag;
@@ -235,8 +236,8 @@ final class Envelope {
     void storeScope(Columns columns) {
         EnvelopeColumns out = columns.envelope();
         long mendedBefore = columns.mendedTexts();
-        row.append(out.scopeName, name);
-        row.append(out.scopeVersion, version);
+        row.names.append(out.scopeName, name, KeyHint.NONE);
+        row.names.append(out.scopeVersion, version, KeyHint.TECHNICAL);
         scope.store(out.scope, out.scopeTypes, out.scopeDropped, out.scopeSchemaUrl);
         if (columns.mendedTexts() != mendedBefore) {
             scope.mends |= MendReason.UTF8.bit();
@@ -331,7 +332,7 @@ final class Envelope {
             } else {
                 droppedCounts.appendNull();
             }
-            row.append(urls, url);
+            row.names.append(urls, url, KeyHint.NONE);
         }
     }
 }

@@ -8,6 +8,7 @@ import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.otlp.answer.MendReason;
+import io.openwit.wire.otlp.rules.Secrets;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
 import io.openwit.wire.otlp.wire.OtlpMessages;
 import io.openwit.wire.otlp.wire.Tags.LogTag;
@@ -15,6 +16,7 @@ import io.openwit.wire.otlp.wire.Tags.ValueTag;
 import io.openwit.wire.otlp.wire.Wire;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /// Reads log records into rows. Not thread-safe.
 ///
@@ -296,11 +298,11 @@ final class LogReader extends RowReader {
         long all = Column.all(count);
         out.observedTime.appendTimes(observed, 0, count);
         out.severity.append(severity, 0, all, count);
-        out.severityText.append(bytes, severityText, count, severities);
+        row.names.append(out.severityText, severityText, count, severities);
         out.traceId.append(bytes, trace, 0, row.ids(trace, 0, count, 16), count);
         out.spanId.append(bytes, span, 0, row.ids(span, 0, count, 8), count);
         out.flags.append(flags, 0, all, count);
-        out.eventName.append(bytes, event, count, events);
+        row.names.append(out.eventName, event, count, events);
         out.droppedAttributes.append(dropped, 0, all, count);
         if (out.mendedTexts() != mendedBefore) {
             noteMended(count);
@@ -324,7 +326,7 @@ final class LogReader extends RowReader {
     /// Whether one of the bodies, which are all strings, must be searched for secrets.
     private boolean mayHaveSecrets(int count) {
         for (int i = 0; i < count && row.rules.secrets().reachesIntoValues(); i++) {
-            if (row.mayHaveKeys(body[i])) {
+            if (row.redactor.isOn() || row.mayHaveKeys(body[i])) {
                 return true;
             }
         }
@@ -333,13 +335,14 @@ final class LogReader extends RowReader {
 
     /// Adds the bodies as received to the fingerprints, and stores them.
     private void storeBodies(LogColumns out, int count) {
+        Secrets.Verdict owner = row.rules.secrets().insideBody();
         for (int i = 0; i < count; i++) {
             byte kind = letter[i];
             long content = body[i];
             fingerprint.resume(rows.high[i], rows.low[i]);
             if (kind == 's') {
                 row.add(AnyValues.TEXT_TAG, content);
-                storeText(out, i);
+                storeText(out, i, owner);
                 out.bodyType.appendNull();
             } else if (kind == NO_BODY) {
                 out.body.appendNull();
@@ -360,8 +363,8 @@ final class LogReader extends RowReader {
         }
     }
 
-    private void storeText(LogColumns out, int i) {
-        Bytes redacted = row.redacted(body[i], row.rules.secrets().insideBody(), row.maxValueBytes());
+    private void storeText(LogColumns out, int i, Secrets.@Nullable Verdict owner) {
+        Bytes redacted = row.redacted(body[i], owner, row.maxValueBytes());
         if (redacted == null) {
             out.body.append(wire.bytes(), Slice.at(body[i]), row.kept((byte) 's', body[i]));
             return;

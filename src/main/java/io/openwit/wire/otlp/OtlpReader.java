@@ -17,6 +17,7 @@ import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
 import io.openwit.wire.otlp.wire.Tags.EntryTag;
 import io.openwit.wire.otlp.wire.Tags.RequestTag;
 import io.openwit.wire.otlp.wire.Wire;
+import java.util.function.ObjLongConsumer;
 
 /// Reads OTLP export requests from protobuf bytes directly into columns, without an object for each message or row.
 ///
@@ -118,7 +119,7 @@ public final class OtlpReader {
     ///
     /// @param seen counts the attributes of their rows, after [#count] and [#publish]
     public void rules(RowRules rules, SeenKeys seen) {
-        row.rules.set(rules);
+        row.rules(rules);
         row.judge.rules(row.rules.ofRows(), seen);
     }
 
@@ -130,6 +131,11 @@ public final class OtlpReader {
     /// Adds what was counted to the counters of the tenants. It costs as much as reading a row.
     public void publish() {
         row.judge.publish();
+    }
+
+    /// Passes on how many values of each kind were redacted in the request that was read last.
+    public void forEachHit(ObjLongConsumer<String> counter) {
+        row.redactor.forEachHit(counter);
     }
 
     /// How well the times of the rows identify the request that was read last.
@@ -188,6 +194,7 @@ public final class OtlpReader {
         int end = offset + length;
         row.judge.forget();
         row.times.clear();
+        row.redactor.clear();
         wire.open(body, end, length);
         rows.open(reader, target, result, offset, length);
         try {
@@ -197,6 +204,10 @@ public final class OtlpReader {
                 resourceEntry(signal, reader, Slice.at(entry), Slice.end(entry));
             }
             rows.store();
+            row.redactor.checkGrowth();
+            if (row.redactor.hasCut()) {
+                result.advise("a redacted text was too long, and was truncated");
+            }
         } finally {
             rows.close();
             wire.close();

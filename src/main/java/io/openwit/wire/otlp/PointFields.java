@@ -155,7 +155,7 @@ final class PointFields {
     }
 
     /// Stores the points, without their metadata, attributes and exemplars.
-    void store(PointColumns out, byte[] bytes, int rows) {
+    void store(PointColumns out, NameColumns names, int rows) {
         long counted = 0;
         long exponential = 0;
         long temporal = 0;
@@ -171,9 +171,9 @@ final class PointFields {
             sums |= pointKind == MetricKind.SUM ? bit : 0;
             monotonics |= monotonic[i] ? bit : 0;
         }
-        out.name.append(bytes, name, 0, rows);
-        out.unit.append(bytes, unit, 0, rows);
-        out.description.append(bytes, description, 0, rows);
+        names.append(out.name, name, 0, rows);
+        names.append(out.unit, unit, 0, rows);
+        names.append(out.description, description, 0, rows);
         out.type.append(NAMES, typeNames, 0, rows);
         out.temporality.append(temporality, 0, temporal, rows);
         out.monotonic.append(monotonics, sums, rows);

@@ -307,7 +307,7 @@ final class PointReader extends RowReader {
         out.exemplars.list.append(exemplars.ends, withExemplars, count);
         keepTimes(points.start, count);
         keepTimes(points.time, count);
-        points.store(out, wire.bytes(), count);
+        points.store(out, row.names, count);
         if (out.mendedTexts() != mendedBefore) {
             noteMended(count);
         }

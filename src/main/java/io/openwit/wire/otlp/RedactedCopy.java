@@ -3,6 +3,7 @@ package io.openwit.wire.otlp;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.find.KeyHint;
 import io.openwit.wire.otlp.rules.KeyRule;
 import io.openwit.wire.otlp.rules.KeyRules;
 import io.openwit.wire.otlp.rules.ReaderLimits;
@@ -44,7 +45,7 @@ final class RedactedCopy {
     }
 
     void rules(RowRules next, boolean keepsHashes) {
-        row.rules.set(next);
+        row.rules(next);
         row.hashedValues.hashes.keepHashes(keepsHashes);
     }
 
@@ -70,10 +71,12 @@ final class RedactedCopy {
     /// Copies a line that is not valid JSON. The secrets are removed as far as their keys can be recognised.
     void line(byte[] text, long line, int maxBytes, ByteArrayOutputStream out) {
         Secrets secrets = row.rules.secrets();
-        Bytes redacted = secrets.isEmpty()
+        Bytes rest = secrets.isEmpty()
                 ? null
                 : RedactedJson.ofRefused(
                         secrets, row.hashedValues.hashes, text, Slice.at(line), Slice.end(line), maxBytes);
+        row.redactor.clear();
+        Bytes redacted = row.redacted(text, line, rest, KeyHint.NONE, maxBytes);
         if (redacted == null) {
             out.write(text, Slice.at(line), Slice.length(line));
         } else {
@@ -93,6 +96,10 @@ final class RedactedCopy {
             values.text(tag, wire.slice(Wire.behind(head), end), Secrets.KEPT, out);
             return;
         }
+        if (row.redactor.isOn() && message == null && (tag & 7) == 2) {
+            name(type, tag, wire.slice(Wire.behind(head), end), out);
+            return;
+        }
         if (message == null || (message == OtlpMessages.ANY_VALUE && ofBody == null)) {
             out.put(wire.bytes(), from, end - from);
             return;
@@ -107,6 +114,15 @@ final class RedactedCopy {
             int start = out.openMessage(tag);
             message(message, content, inside, out);
             out.closeMessage(start);
+        }
+    }
+
+    /// Copies a field that has a length and is not a message. An unknown one is left out, as it may be a text.
+    private void name(MessageType type, int tag, long content, ByteSink out) throws MalformedRequestException {
+        Field field = type.field(tag >>> 3);
+        if (field != null) {
+            KeyHint hint = field.kind() == OtlpMessages.Kind.STRING ? KeyHint.of(field.name()) : KeyHint.EXCEPTED;
+            values.put(tag, content, row.redactor.of(row.wire.bytes(), content, hint, ByteSink.MAX_BYTES), out);
         }
     }
 
@@ -160,7 +176,8 @@ final class RedactedCopy {
                     : new Verdict(
                             names.entry(place) == KeyList.LEFT_OUT,
                             KeyRule.isHashed(names.target(place)),
-                            rules.secrets().of(key).paths());
+                            rules.secrets().of(key).paths(),
+                            rules.secrets().of(key).hint());
         }
         return verdicts;
     }

@@ -2,6 +2,7 @@ package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.find.KeyHint;
 import io.openwit.wire.otlp.rules.Secrets.Verdict;
 import io.openwit.wire.otlp.rules.TextHashes;
 import io.openwit.wire.otlp.wire.ByteSink;
@@ -10,6 +11,7 @@ import io.openwit.wire.otlp.wire.Tags.ArrayTag;
 import io.openwit.wire.otlp.wire.Tags.KeyValueTag;
 import io.openwit.wire.otlp.wire.Tags.ValueTag;
 import io.openwit.wire.otlp.wire.Wire;
+import org.jspecify.annotations.Nullable;
 
 /// Copies AnyValues in protobuf without the secrets in them, for [RedactedCopy]. Not thread-safe.
 final class RedactedValues {
@@ -29,7 +31,8 @@ final class RedactedValues {
     /// @param verdict on its key; it is not dropped
     void entry(int tag, Verdict verdict, int depth, ByteSink out) throws MalformedRequestException {
         int start = out.openShort(tag);
-        out.putField(KeyValueTag.KEY, wire.bytes(), values.key);
+        KeyHint ofKey = depth == 1 || verdict.hint() == KeyHint.EXCEPTED ? KeyHint.EXCEPTED : KeyHint.NONE;
+        put(KeyValueTag.KEY, values.key, row.redactor.of(wire.bytes(), values.key, ofKey, ByteSink.MAX_BYTES), out);
         if (verdict.isHashed() && values.letter != 'n') {
             hash(out);
         } else {
@@ -74,7 +77,12 @@ final class RedactedValues {
 
     /// Writes a field with a string.
     void text(int tag, long content, Verdict owner, ByteSink out) throws MalformedRequestException {
-        Bytes redacted = row.redacted(content, owner, ByteSink.MAX_BYTES);
+        put(tag, content, row.redacted(content, owner, ByteSink.MAX_BYTES), out);
+    }
+
+    /// Writes a field with its redacted content, if there is one.
+    void put(int tag, long content, @Nullable Bytes redacted, ByteSink out) throws MalformedRequestException {
+        row.redactor.checkGrowth();
         if (redacted == null) {
             out.putField(tag, wire.bytes(), content);
         } else {

@@ -13,12 +13,16 @@ import io.openwit.wire.columnar.bytes.Utf8;
 import io.openwit.wire.otlp.answer.MendReason;
 import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.otlp.answer.RequestTimes;
+import io.openwit.wire.otlp.find.KeyHint;
 import io.openwit.wire.otlp.rules.ReaderLimits;
 import io.openwit.wire.otlp.rules.ReaderRules;
 import io.openwit.wire.otlp.rules.RedactedJson;
+import io.openwit.wire.otlp.rules.Redactor;
+import io.openwit.wire.otlp.rules.RowRules;
 import io.openwit.wire.otlp.rules.Secrets.Verdict;
 import io.openwit.wire.otlp.wire.Wire;
 import io.openwit.wire.otlp.wire.WireCheck;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// State that the readers of one request share: the wire, the limits, and the findings about the current row. Not
@@ -41,6 +45,8 @@ final class RowState {
 
     final RowJudge judge;
     final HashedValues hashedValues = new HashedValues(this);
+    final Redactor redactor = new Redactor(hashedValues.hashes);
+    final NameColumns names = new NameColumns(this);
 
     final RequestTimes times = new RequestTimes();
 
@@ -87,6 +93,12 @@ final class RowState {
         check = new WireCheck(wire, limits.maxDepth());
         values = new AnyValues(this);
         judge = new RowJudge(this);
+    }
+
+    void rules(RowRules next) {
+        rules.set(next);
+        hashedValues.hashes.key(next.normalisation().hashKey());
+        redactor.rules(next.normalisation().redaction());
     }
 
     int maxValueBytes() {
@@ -306,22 +318,35 @@ final class RowState {
         return letter == 's' ? cutText(wire.bytes(), Slice.at(content), limit) : limit;
     }
 
-    /// Whether a string of the request may have members of JSON.
+    /// Whether a string of the request may have members of JSON that the rules look for.
     boolean mayHaveKeys(long text) {
-        return RedactedJson.mayHaveKeys(wire.bytes(), Slice.at(text), Slice.end(text));
+        return rules.secrets().searchesJson()
+                && RedactedJson.mayHaveKeys(wire.bytes(), Slice.at(text), Slice.end(text));
     }
 
-    /// Returns a string of the request without the secrets of the JSON in it; null if it has none.
+    /// Returns a string of the request without the secrets in it; null if it has none.
     ///
     /// @param owner as from [io.openwit.wire.otlp.rules.Secrets#inside]
     /// @param maxBytes a longer result is incomplete
     @Nullable
     Bytes redacted(long text, @Nullable Verdict owner, int maxBytes) {
-        return owner == null || !mayHaveKeys(text)
-                ? null
-                : RedactedJson.of(
-                        rules.secrets(), hashedValues.hashes, owner, wire.bytes(), Slice.at(text), Slice.end(text),
-                        maxBytes);
+        if (owner == null) {
+            return null;
+        }
+        // The redactor must see the whole of a value that the limit will cut.
+        Bytes rest = !mayHaveKeys(text) ? null : RedactedJson.of(
+                rules.secrets(), hashedValues.hashes, owner, wire.bytes(), Slice.at(text), Slice.end(text),
+                redactor.isOn() ? Redactor.MAX_TEXT_BYTES : maxBytes);
+        return redacted(wire.bytes(), text, rest, owner.hint(), maxBytes);
+    }
+
+    /// Applies the redactor to a text, or to what `drop` and `hash` have left of it.
+    @Nullable
+    Bytes redacted(byte[] bytes, long text, @Nullable Bytes rest, KeyHint hint, int maxBytes) {
+        if (rest == null) {
+            return redactor.of(bytes, text, hint, maxBytes);
+        }
+        return Objects.requireNonNullElse(redactor.of(rest.array(), Slice.of(0, rest.size()), hint, maxBytes), rest);
     }
 
     /// Number of bytes that are stored of a result of [#redacted].

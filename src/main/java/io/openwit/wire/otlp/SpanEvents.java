@@ -67,7 +67,7 @@ final class SpanEvents extends InnerRows {
         for (int from = 0; from < count; from += Column.BLOCK) {
             int some = Math.min(Column.BLOCK, count - from);
             out.time.appendTimes(time, from, some);
-            out.name.append(wire.bytes(), name, from, some);
+            row.names.append(out.name, name, from, some);
             out.dropped.append(dropped, from, Column.all(some), some);
         }
         out.structs.append(count);

@@ -80,7 +80,7 @@ final class SpanLinks extends InnerRows {
             int some = Math.min(Column.BLOCK, count - from);
             out.traceId.append(bytes, trace, from, row.ids(trace, from, some, 16), some);
             out.spanId.append(bytes, span, from, row.ids(span, from, some, 8), some);
-            out.traceState.append(bytes, state, from, row.texts(state, from, some), some);
+            row.names.append(out.traceState, state, from, some);
             out.flags.append(flags, from, Column.all(some), some);
             out.dropped.append(dropped, from, Column.all(some), some);
         }

@@ -251,9 +251,9 @@ final class SpanReader extends RowReader {
         out.traceId.append(bytes, trace, 0, all, count);
         out.spanId.append(bytes, span, 0, all, count);
         out.parentSpanId.append(bytes, parent, 0, row.ids(parent, 0, count, 8), count);
-        out.traceState.append(bytes, state, 0, row.texts(state, 0, count), count);
+        row.names.append(out.traceState, state, 0, count);
         out.flags.append(flags, 0, all, count);
-        out.name.append(bytes, name, count, names);
+        row.names.append(out.name, name, count, names);
         out.kind.append(kind, 0, all, count);
         keepTimes(start, count);
         keepTimes(finish, count);

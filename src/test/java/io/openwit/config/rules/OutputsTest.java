@@ -380,16 +380,19 @@ class OutputsTest {
                 outputs:
                   - {name: x, otlp.endpoint: "http://b:4317", signals: logs, max_lag_bytes: 1GiB}
                   - {name: y, flight.endpoint: b, signals: traces, tenants: shop, on_lag: gap,
-                     select.exclude: {a: 1, b: 1, c: 1, http.status_code: 200}}
+                     select.exclude: {a: 1, b: 1, c: 1, d: 10.0.0.1, http.status_code: 200}}
                 archive.enabled: false
+                normalisation.redact.find: [ip]
                 """);
 
         assertThat(ConfigRules.warnings(config, Instant.now())).satisfiesExactly(
+                warning -> assertThat(warning).contains("normalisation.hash has no key"),
                 warning -> assertThat(warning).contains(":4: outputs[x]: ", "port 4317, which usually takes gRPC"),
                 warning -> assertThat(warning).contains("max_lag_bytes has no effect"),
                 warning -> assertThat(warning).contains("outputs[y]: ", "skipped rows are lost"),
                 warning -> assertThat(warning).contains(":6: outputs[y]: ", "drops a"),
                 warning -> assertThat(warning).contains("hashes b"),
+                warning -> assertThat(warning).contains("redacts a listed value of d"),
                 warning -> assertThat(warning).contains("write http.response.status_code"),
                 warning -> assertThat(warning).contains("no output takes traces of other tenants or metrics"));
     }

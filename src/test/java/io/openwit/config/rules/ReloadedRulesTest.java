@@ -92,6 +92,17 @@ class ReloadedRulesTest {
     }
 
     @Test
+    void aShortKeyOrAFileThatIsCutOffBeforeRedactLeavesTheOldRulesInForce() throws Exception {
+        change("normalisation:\n  drop: [a]\n  redact:\n    find: [ip]\n");
+
+        change("normalisation:\n  drop: [a]\n  redact:\n");
+        assertThat(telemetry.alarms().standing().get("config-file")).contains("redacts less");
+        change("normalisation.hash_key_file: " + Files.writeString(directory.resolve("key"), "short") + "\n");
+        assertThat(telemetry.alarms().standing().get("config-file")).contains(":1: ", "fewer than 16 bytes");
+        assertThat(current().normalisation().redaction().isOn()).isTrue();
+    }
+
+    @Test
     void changedRulesTakeEffectWithoutARestart() throws Exception {
         assertThat(current().normalisation().drop()).containsExactly("a");
 

@@ -76,7 +76,8 @@ class DialectsTest extends DialectFixture {
     @ParameterizedTest
     @EnumSource
     void aFormOfAForeignPageIsRefused(Sender sender) throws Exception {
-        assertAnswer(oneRow(sender, "Origin", "https://a.example", "Content-Type", "multipart/form-data"), 403, "pages");
+        assertAnswer(oneRow(sender, "Origin", "https://a.example", "Content-Type", "multipart/form-data"), 403,
+                "pages");
     }
 
     @ParameterizedTest

@@ -59,7 +59,7 @@ final class LetterTrial {
                 Function.identity());
         List<String> notes = verdicts(result);
         if (letter.hasHashes()) {
-            notes.add("The dead letter was kept without the values that `drop` and `hash` hide. No draft brings them"
+            notes.add("The dead letter was kept without the values that the rules hide. No draft brings them"
                     + " back.");
         }
         present.differences(drafted).stream()

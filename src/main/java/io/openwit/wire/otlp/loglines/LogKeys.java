@@ -18,7 +18,8 @@ final class LogKeys {
     /// @param isOrdinary whether the key tells nothing about its line
     @SuppressWarnings("ArrayRecordComponent") // never compared
     record Key(
-            String object, byte[] written, long head, long tail, String plain, @Nullable Name name, boolean isOrdinary) {}
+            String object, byte[] written, long head, long tail, String plain, @Nullable Name name,
+            boolean isOrdinary) {}
 
     /// @param object as in [LogNames#plain]
     Key of(String object, byte[] from, int at, int length) {

@@ -87,7 +87,8 @@ final class NativeHistogram {
                 case TIME -> timeMillis = field.value();
                 case BOUNDS | I64, BOUNDS | LEN -> field.addTo(bounds, I64);
                 case START -> startMillis = field.value();
-                default -> {}
+                default -> {
+                }
             }
         }
         return isStale() || (isCounter && positive.expand() && negative.expand() && fitsSchema());

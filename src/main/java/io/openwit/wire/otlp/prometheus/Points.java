@@ -102,7 +102,8 @@ final class Points {
                 case SAMPLE_VALUE -> value = field.value();
                 case SAMPLE_TIME -> millis = field.value();
                 case SAMPLE_START -> start = field.value();
-                default -> {}
+                default -> {
+                }
             }
         }
         openPoint(series.type == OpenMetric.COUNTER ? MetricKind.SUM : MetricKind.GAUGE, false);

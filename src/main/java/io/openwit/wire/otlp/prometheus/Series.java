@@ -163,7 +163,8 @@ final class Series {
                 case TYPE -> type = field.value();
                 case HELP -> help = symbol(field.value(), message);
                 case UNIT -> unit = symbol(field.value(), message);
-                default -> {}
+                default -> {
+                }
             }
         }
     }

@@ -39,7 +39,7 @@ final class EditedText implements TextEdits {
     }
 
     private Bytes copyUntil(int position) {
-        Bytes to = out == null ? new Bytes(256) : out;
+        Bytes to = out == null ? new Bytes(Math.min(end - copied + 16, 1 << 10)) : out;
         out = to;
         to.put(text, copied, Math.clamp(maxBytes + 1L - to.size(), 0, position - copied));
         return to;

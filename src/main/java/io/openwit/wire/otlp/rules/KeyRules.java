@@ -43,7 +43,8 @@ public final class KeyRules {
 
     /// Whether values of some keys must not be stored as received.
     public boolean removesValues() {
-        return !secrets.isEmpty() || (schema != null && schema.unknown() == Unknown.DROP);
+        return !secrets.isEmpty() || secrets.reachesIntoValues()
+                || (schema != null && schema.unknown() == Unknown.DROP);
     }
 
     /// Whether a row is rejected if a key has another type than it had first.

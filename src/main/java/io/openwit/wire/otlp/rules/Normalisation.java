@@ -3,6 +3,8 @@ package io.openwit.wire.otlp.rules;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import javax.crypto.SecretKey;
 
 /// How the gateway changes the attributes of rows before it stores them: drop, hash, rename, letter case, in this
 /// order. A row's fingerprint is taken before, so that a change of the rules hides no duplicate.
@@ -11,8 +13,10 @@ import java.util.Map;
 /// @param hash keys whose value becomes the hexadecimal SHA-256 of its text; a `*` at the end as in `drop`
 /// @param rename new names by old ones; already includes the stable semantic conventions, if they are switched on
 /// @param nested whether `drop` and `hash` also apply inside values and bodies
+/// @param hashKey with it, each hash is an HMAC
 public record Normalisation(
-        List<String> drop, List<String> hash, Map<String, String> rename, KeyCase keys, boolean nested) {
+        List<String> drop, List<String> hash, Map<String, String> rename, KeyCase keys, boolean nested,
+        Optional<SecretKey> hashKey, Redaction redaction) {
     public static final Normalisation NONE = new Normalisation(List.of(), List.of(), Map.of(), KeyCase.KEEP);
 
     /// Letter case of the stored keys.
@@ -36,9 +40,19 @@ public record Normalisation(
         rename = Map.copyOf(rename);
     }
 
+    /// Creates rules that go by keys alone.
+    public Normalisation(
+            List<String> drop, List<String> hash, Map<String, String> rename, KeyCase keys, boolean nested) {
+        this(drop, hash, rename, keys, nested, Optional.empty(), Redaction.NONE);
+    }
+
     /// Creates rules that leave the inside of values as it is.
     public Normalisation(List<String> drop, List<String> hash, Map<String, String> rename, KeyCase keys) {
         this(drop, hash, rename, keys, false);
+    }
+
+    public Normalisation with(Optional<SecretKey> key, Redaction inTexts) {
+        return new Normalisation(drop, hash, rename, keys, nested, key, inTexts);
     }
 
     /// The name under which a key is stored.

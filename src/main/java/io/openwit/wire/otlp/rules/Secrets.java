@@ -1,5 +1,6 @@
 package io.openwit.wire.otlp.rules;
 
+import io.openwit.wire.otlp.find.KeyHint;
 import io.openwit.wire.otlp.wire.JsonText;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,13 +29,21 @@ public final class Secrets {
     private final Patterns dropped;
     private final Patterns hashed;
     private final boolean isEmpty;
+    private final Patterns excepted;
+    private final boolean redacts;
+    private final boolean searchesJson;
     private final boolean reachesIntoValues;
     private final Map<String, Verdict> known = new HashMap<>();
 
     /// What happens to the value of a key.
     ///
     /// @param paths the beginnings of listed paths that lead into the value; each ends with a dot
-    public record Verdict(boolean isDropped, boolean isHashed, List<String> paths) {
+    /// @param hint for the [Redactor]
+    public record Verdict(boolean isDropped, boolean isHashed, List<String> paths, KeyHint hint) {
+        public Verdict(boolean isDropped, boolean isHashed, List<String> paths) {
+            this(isDropped, isHashed, paths, KeyHint.NONE);
+        }
+
         public boolean isSecret() {
             return isDropped || isHashed;
         }
@@ -67,7 +76,10 @@ public final class Secrets {
         dropped = Patterns.of(normalisation.drop(), normalisation);
         hashed = Patterns.of(normalisation.hash(), normalisation);
         isEmpty = !normalisation.hasSecrets();
-        reachesIntoValues = !isEmpty && (normalisation.nested() || rules.areForLines());
+        excepted = Patterns.of(normalisation.redaction().except(), normalisation);
+        redacts = normalisation.redaction().isOn();
+        searchesJson = !isEmpty && (normalisation.nested() || rules.areForLines());
+        reachesIntoValues = searchesJson || redacts;
     }
 
     /// Whether no value is dropped or hashed.
@@ -86,9 +98,14 @@ public final class Secrets {
         return reachesIntoValues;
     }
 
+    /// Whether keys are looked for in the JSON of texts.
+    public boolean searchesJson() {
+        return searchesJson;
+    }
+
     /// The verdict on the key of an attribute.
     public Verdict of(String key) {
-        if (isEmpty) {
+        if (isEmpty && !redacts) {
             return KEPT;
         }
         if (key.length() > MAX_KNOWN_LENGTH) {
@@ -107,7 +124,13 @@ public final class Secrets {
 
     /// The verdict on a key inside a nested value.
     public Verdict ofMember(Verdict owner, String key) {
-        return !isNested() ? KEPT : atAnyDepth(owner, key);
+        Verdict verdict = !isNested() ? KEPT : atAnyDepth(owner, key);
+        if (!redacts) {
+            return verdict;
+        }
+        // Only attributes are excepted, each with all that is in it.
+        KeyHint hint = owner.hint == KeyHint.EXCEPTED ? owner.hint : KeyHint.of(key);
+        return new Verdict(verdict.isDropped, verdict.isHashed, verdict.paths, hint);
     }
 
     /// As [#ofMember], but the key itself counts whatever `nested` says.
@@ -150,7 +173,10 @@ public final class Secrets {
                 .filter(path -> isNested() && (dropped.beginWith(path) || hashed.beginWith(path)))
                 .distinct()
                 .toList();
-        return new Verdict(names.stream().anyMatch(dropped::match), names.stream().anyMatch(hashed::match), paths);
+        KeyHint hint = names.stream().anyMatch(excepted::match) ? KeyHint.EXCEPTED : KeyHint.of(withoutNumber(key));
+        return new Verdict(
+                names.stream().anyMatch(dropped::match), names.stream().anyMatch(hashed::match), paths,
+                redacts ? hint : KeyHint.NONE);
     }
 
     private List<String> namesOf(String key) {

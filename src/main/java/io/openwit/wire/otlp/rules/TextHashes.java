@@ -5,16 +5,22 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.columnar.bytes.Utf8;
+import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import javax.crypto.Mac;
+import javax.crypto.SecretKey;
 
-/// Computes the lower-case hexadecimal SHA-256 of texts. The hashes of the latest texts are cached, because most texts
-/// repeat. Not thread-safe.
+/// Computes the lower-case hexadecimal SHA-256 of texts, or with a key their HMAC-SHA256. The hashes of the latest
+/// texts are cached, because most texts repeat. Not thread-safe.
 public final class TextHashes {
     /// Number of hexadecimal digits of a hash.
     public static final int LENGTH = 64;
+
+    public static final String HMAC = "HmacSHA256";
 
     private static final int SLOTS = 1024;
 
@@ -23,7 +29,8 @@ public final class TextHashes {
 
     private static final byte[] NOTHING = {};
 
-    private final MessageDigest digest;
+    private Optional<SecretKey> key = Optional.empty();
+    private UnaryOperator<byte[]> function = functionOf(key);
 
     /// Whether strings that already are hashes are kept as they are.
     private boolean keepsHashes;
@@ -34,13 +41,29 @@ public final class TextHashes {
     private final byte[][] hashes = new byte[SLOTS][];
 
     public TextHashes() {
-        try {
-            digest = MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
-        }
         Arrays.fill(texts, NOTHING);
         Arrays.fill(hashes, NOTHING);
+    }
+
+    public void key(Optional<SecretKey> next) {
+        if (!next.equals(key)) {
+            key = next;
+            function = functionOf(next);
+            Arrays.fill(hashes, NOTHING);
+        }
+    }
+
+    private static UnaryOperator<byte[]> functionOf(Optional<SecretKey> key) {
+        try {
+            if (key.isEmpty()) {
+                return MessageDigest.getInstance("SHA-256")::digest;
+            }
+            Mac mac = Mac.getInstance(HMAC);
+            mac.init(key.get());
+            return mac::doFinal;
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("every Java platform has SHA-256 and its HMAC", e);
+        }
     }
 
     /// Sets whether strings that already have the form of a hash are kept. That is right only for requests whose values
@@ -70,6 +93,10 @@ public final class TextHashes {
         return isKept(padded, Slice.of(0, value.length)) ? padded : of(padded, 0, value.length);
     }
 
+    String hex(byte[] value) {
+        return new String(of(Arrays.copyOf(value, value.length + Bytes.SLACK), 0, value.length), 0, LENGTH, US_ASCII);
+    }
+
     /// Returns the hash of a text. Invalid UTF-8 is mended first, as it is for a text that is stored.
     ///
     /// @return [#LENGTH] digits, followed by [Bytes#SLACK] bytes; must not be changed
@@ -87,12 +114,10 @@ public final class TextHashes {
     }
 
     private byte[] hash(byte[] source, int from, int length) {
-        if (Utf8.isValid(source, from, length)) {
-            digest.update(source, from, length);
-        } else {
-            digest.update(Utf8.mended(source, from, length));
-        }
-        byte[] hex = HexFormat.of().formatHex(digest.digest()).getBytes(US_ASCII);
+        byte[] text = Utf8.isValid(source, from, length)
+                ? Arrays.copyOfRange(source, from, from + length)
+                : Utf8.mended(source, from, length);
+        byte[] hex = HexFormat.of().formatHex(function.apply(text)).getBytes(US_ASCII);
         return Arrays.copyOf(hex, LENGTH + Bytes.SLACK);
     }
 

@@ -1,0 +1,65 @@
+package io.openwit.wire.otlp;
+
+import io.openwit.wire.columnar.DictColumn;
+import io.openwit.wire.columnar.TextKeys;
+import io.openwit.wire.columnar.Utf8Column;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.otlp.find.KeyHint;
+import org.jspecify.annotations.Nullable;
+
+/// Stores the texts of rows that are not values, such as names, with the replacements of the redactor. Each is a
+/// slice of the request, and an empty one becomes null. Not thread-safe.
+record NameColumns(RowState row) {
+    void append(DictColumn column, long text, KeyHint hint) {
+        Bytes redacted = redacted(text, hint);
+        if (redacted == null) {
+            row.append(column, text);
+        } else {
+            column.append(redacted.array(), 0, row.kept(redacted));
+        }
+    }
+
+    void append(DictColumn column, long[] texts, int count, TextKeys keys) {
+        if (areClean(texts, 0, count)) {
+            column.append(row.wire.bytes(), texts, count, keys);
+        } else {
+            append(column, texts, 0, count);
+        }
+    }
+
+    void append(DictColumn column, long[] texts, int from, int count) {
+        if (areClean(texts, from, count)) {
+            column.append(row.wire.bytes(), texts, from, count);
+            return;
+        }
+        for (int i = from; i < from + count; i++) {
+            append(column, texts[i], KeyHint.NONE);
+        }
+    }
+
+    void append(Utf8Column column, long[] texts, int from, int count) {
+        int step = areClean(texts, from, count) ? count : 1;
+        for (int i = from; i < from + count; i += step) {
+            Bytes redacted = step > 1 ? null : redacted(texts[i], KeyHint.NONE);
+            if (redacted == null) {
+                column.append(row.wire.bytes(), texts, i, row.texts(texts, i, step), step);
+            } else {
+                column.append(redacted.array(), 0, row.kept(redacted));
+            }
+        }
+    }
+
+    private @Nullable Bytes redacted(long text, KeyHint hint) {
+        return row.redactor.of(row.wire.bytes(), text, hint, row.maxValueBytes());
+    }
+
+    private boolean areClean(long[] texts, int from, int count) {
+        for (int i = from; i < from + count && row.redactor.isOn(); i++) {
+            boolean isNew = i == from || texts[i] != texts[i - 1];
+            if (isNew && row.redactor.finds(row.wire.bytes(), texts[i], KeyHint.NONE)) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

@@ -1,0 +1,96 @@
+package io.openwit.wire.otlp.find;
+
+import java.util.Locale;
+import java.util.regex.Pattern;
+
+/// Marks card numbers and IBANs whose check digits are right. Each method returns as [Clue#follow] does.
+final class AccountNumbers {
+    /// The prefixes and lengths of the large networks. A tenth of all numbers pass the check digit alone.
+    private static final Pattern ISSUED = Pattern.compile("4\\d{12}|3(?:0[0-5]|[689]\\d)\\d{11}|3[47]\\d{13}"
+            + "|(?=4|5[1-5]|220[0-4]|22[2-9]|2[3-6]|27[01]|2720|35[2-8]|50[123]|5893|6011|6[25]|64[4-9]|6304|67[56])"
+            + "\\d{16}(?:\\d{3})?");
+
+    /// The groups in which cards are written. 19 digits without groups are rather an id of 64 bits.
+    private static final int[][] LAYOUTS =
+            {{16}, {15}, {14}, {13}, {4, 4, 4, 4, 3}, {4, 4, 4, 4}, {4, 4, 4, 3}, {4, 4, 4, 2}, {4, 6, 5}, {4, 6, 4}};
+
+    /// Each country with the length of its IBANs. Source: SWIFT's IBAN registry.
+    private static final String COUNTRIES = """
+            AD24 AE23 AL28 AT20 AZ28 BA20 BE16 BG22 BH22 BI27 BR29 BY28 CH21 CR22 CY28 CZ24 DE22 DJ27 DK18 DO28 EE20
+            EG29 ES24 FI18 FK18 FO18 FR27 GB22 GE22 GI23 GL18 GR27 GT28 HR21 HU28 IE22 IL23 IQ23 IS26 IT27 JO30 KW30
+            KZ20 LB28 LC32 LI21 LT20 LU20 LV21 LY25 MC27 MD24 ME22 MK19 MN20 MR27 MT31 MU30 NI28 NL18 NO15 OM23 PK24
+            PL28 PS29 PT25 QA29 RO24 RS22 RU33 SA24 SC31 SD18 SE24 SI19 SK24 SM27 SO23 ST25 SV28 TL23 TN24 TR26 UA29
+            VA22 VG24 XK20""";
+
+    private AccountNumbers() {}
+
+    static int card(Text text, int from) {
+        if (!text.isDigit(from + 12) || (text.isIn(from - 1, ".-") && text.isDigit(from - 2))) {
+            return 0;
+        }
+        for (int[] layout : LAYOUTS) {
+            int end = endOf(layout, text, from);
+            String digits = end == 0 ? "" : text.string(from, end).replace(" ", "").replace("-", "");
+            if (end > 0 && passesLuhn(digits) && ISSUED.matcher(digits).matches() && !KeyHint.isTechnical(text, from)) {
+                return text.mark(from, end, Sensitive.CARD.ordinal());
+            }
+        }
+        return 0;
+    }
+
+    private static int endOf(int[] layout, Text text, int from) {
+        int at = from;
+        for (int digits : layout) {
+            if (at > from && (!text.isIn(at, " -") || text.at(at++) != text.at(from + layout[0]))) {
+                return 0;
+            }
+            for (int i = 0; i < digits; i++) {
+                if (!text.isDigit(at++)) {
+                    return 0;
+                }
+            }
+        }
+        return text.isWord(at) || (text.at(at) == '.' && text.isDigit(at + 1)) ? 0 : at;
+    }
+
+    private static boolean passesLuhn(String digits) {
+        int sum = 0;
+        for (int i = 0; i < digits.length(); i++) {
+            int value = (digits.charAt(digits.length() - 1 - i) - '0') << (i % 2);
+            sum += value > 9 ? value - 9 : value;
+        }
+        return sum % 10 == 0;
+    }
+
+    /// Source: ISO 13616.
+    static int iban(Text text, int from) {
+        int country = COUNTRIES.indexOf(text.string(from, from + 2).toUpperCase(Locale.ROOT));
+        if (country < 0) {
+            return 0;
+        }
+        int length = Integer.parseInt(COUNTRIES, country + 2, country + 4, 10);
+        int at = from + 4;
+        int rest = 0;
+        boolean isHex = text.isHex(from) && text.isHex(from + 1);
+        boolean hasLetters = false;
+        for (int count = 4; count < length; count++, at++) {
+            at += count % 4 == 0 && text.at(at) == ' ' ? 1 : 0;
+            if (!text.isWord(at)) {
+                return 0;
+            }
+            isHex &= text.isHex(at);
+            hasLetters |= text.isLetter(at);
+            rest = append(rest, text.at(at));
+        }
+        for (int i = from; i < from + 4; i++) {
+            rest = append(rest, text.at(i));
+        }
+        boolean isId = isHex && hasLetters;
+        return rest != 1 || isId || text.isWord(at) ? 0 : text.mark(from, at, Sensitive.IBAN.ordinal());
+    }
+
+    private static int append(int rest, int character) {
+        int value = Character.digit(character, Character.MAX_RADIX);
+        return (rest * (value < 10 ? 10 : 100) + value) % 97;
+    }
+}

@@ -1,0 +1,100 @@
+package io.openwit.wire.otlp.find;
+
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Searches texts for the chosen kinds of values. Immutable.
+public final class Finder {
+    public static final int MAX_PATTERNS = 100;
+
+    private static final int HASH_DIGITS = 64;
+    private static final long ESCAPES = Clue.ESCAPE.end();
+    private static final long NUMBERS = Clue.CARD.end() | Clue.IPV4.end();
+
+    private final long clues;
+    private final boolean findsSecrets;
+    private final List<UserPattern> patterns;
+    private final List<String> names;
+
+    public Finder(Set<Sensitive> kinds, SortedMap<String, UserPattern> patterns) {
+        clues = Stream.of(Clue.values()).filter(clue -> clue.isFor(kinds)).mapToLong(Clue::end).sum();
+        findsSecrets = kinds.contains(Sensitive.SECRET);
+        this.patterns = List.copyOf(patterns.values());
+        names = Stream.concat(Stream.of(Sensitive.values()).map(Sensitive::toString), patterns.keySet().stream())
+                .toList();
+    }
+
+    /// The names of the kinds, by [Text#kind].
+    public List<String> names() {
+        return names;
+    }
+
+    /// Returns the text with marks, and without escapes; null if nothing is marked.
+    public @Nullable Text search(Text original, KeyHint hint) {
+        if (hint == KeyHint.EXCEPTED || original.length() == 0) {
+            return null;
+        }
+        Text text = original;
+        long wanted = hint == KeyHint.TECHNICAL ? clues & ~NUMBERS : clues;
+        if (!followClues(text, wanted)) {
+            text = original.unescaped();
+            followClues(text, wanted & ~ESCAPES);
+        }
+        for (int i = 0; i < patterns.size(); i++) {
+            int kind = names.size() - patterns.size() + i;
+            patterns.get(i).mark(original, text, kind);
+            if (text.length() != original.length()) {
+                patterns.get(i).mark(text, text, kind);
+            }
+        }
+        if (findsSecrets) {
+            NamedSecrets.whole(text, hint);
+        }
+        if (!text.hasMarks()) {
+            return null;
+        }
+        spareReplacements(text);
+        return text;
+    }
+
+    /// @return false if the search has stopped at an escape
+    private static boolean followClues(Text text, long wanted) {
+        byte[] bytes = text.bytes;
+        int end = text.offset + text.length();
+        long state = Clue.STARTS & Clue.PLACES[0];
+        int marked = 0;
+        for (int at = text.offset; at < end; at++) {
+            // The inner loop calls nothing, so its variables stay in registers.
+            for (; at < end; at++) {
+                state = (state << 1 | Clue.STARTS) & Clue.PLACES[bytes[at] & 0xFF];
+                if ((state & wanted) != 0) {
+                    break;
+                }
+            }
+            if ((state & wanted & ESCAPES) != 0) {
+                return false;
+            }
+            for (long found = state & wanted; found != 0 && at - text.offset >= marked; found &= found - 1) {
+                marked = Clue.OWNERS.get(Long.numberOfTrailingZeros(found)).follow(text, at - text.offset);
+            }
+        }
+        return true;
+    }
+
+    /// Leaves `<email>` and `<email:HEX>` as they are, so that a dead letter can be redacted again.
+    private void spareReplacements(Text text) {
+        for (int at = 0; at < text.length(); at++) {
+            if (text.at(at) == '<') {
+                int name = text.behindWord(at + 1, "_-");
+                int digits = text.at(name) == ':' ? text.behind(name + 1, "0123456789abcdef") : name;
+                int end = digits == name + 1 + HASH_DIGITS ? digits : name;
+                if (text.at(end) == '>' && names.contains(text.string(at + 1, name))) {
+                    text.mark(at, end + 1, -1);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,133 @@
+package io.openwit.wire.otlp;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.openwit.base.model.Signal;
+import io.openwit.guards.Effort;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.otlp.find.Sensitive;
+import io.openwit.wire.otlp.loglines.NdjsonTranscoder;
+import io.openwit.wire.otlp.rules.Normalisation;
+import io.openwit.wire.otlp.rules.ReaderLimits;
+import io.openwit.wire.otlp.rules.Redaction;
+import io.openwit.wire.otlp.rules.RowRules;
+import io.openwit.wire.otlp.rules.RowSchema;
+import io.openwit.wire.otlp.rules.RowSchema.Declared;
+import io.openwit.wire.otlp.rules.SeenKeys;
+import io.openwit.wire.otlp.wire.ByteSink;
+import io.openwit.wire.otlp.wire.LargeRequestException;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/// `normalisation.redact` in the decoder and in dead letters.
+class RedactedRowsTest {
+    private static final Redaction ALL = Redaction.of(Set.of(Sensitive.values()));
+
+    @ParameterizedTest
+    @EnumSource
+    void everyTextOfAnyRequestIsRedactedAndItsFingerprintsStay(Signal signal) throws Exception {
+        for (int round = 0; round < 60; round++) {
+            Message drawn = new DrawnOtlp(new SplittableRandom(Effort.SEED + round)).draw(signal);
+            byte[] sent = withTexts(drawn, "to ann@example.com").toByteArray();
+            Reading masked = new Reading(signal).read(withTexts(drawn, "to <email>"));
+            if (masked.result.rows() == 0) {
+                continue;
+            }
+            RejectedRows letters = new RejectedRows(ReaderLimits.DEFAULT);
+            letters.rules(rules(ALL), false);
+            byte[] letter = letters.whole(signal, Arrays.copyOf(sent, sent.length + Bytes.SLACK), sent.length, 1 << 24);
+
+            Reading redacted = reading(signal, rules(ALL)).read(sent);
+
+            assertThat(redacted.rows()).isEqualTo(masked.rows()).isEqualTo(new Reading(signal).read(letter).rows());
+            assertThat(redacted.fingerprints()).isEqualTo(new Reading(signal).read(sent).fingerprints());
+        }
+    }
+
+    /// Replaces all texts but keys and references to them.
+    private static Message withTexts(Message message, String text) {
+        Message.Builder copy = message.toBuilder();
+        message.getAllFields().forEach((field, value) -> {
+            if (field.getName().equals("key") || field.getName().equals("entity_refs")) {
+                return;
+            }
+            if (value instanceof String) {
+                copy.setField(field, text);
+            } else if (value instanceof Message inner) {
+                copy.setField(field, withTexts(inner, text));
+            } else if (field.getType() == FieldDescriptor.Type.MESSAGE) {
+                copy.setField(field, ((List<?>) value).stream().map(each -> withTexts((Message) each, text)).toList());
+            }
+        });
+        return copy.build();
+    }
+
+    @Test
+    void keysDecideWhatIsExceptedTechnicalOrSecretAsAWhole() throws Exception {
+        RowRules rules = rules(new Redaction(ALL.find(), ALL.patterns(), false, List.of("client.*")));
+
+        String row = lines(rules, """
+                {"service":"leak@a.de","client.address":"10.0.0.1","client.hops":[{"a":"10.0.0.2"}],\
+                "app.version":"1.2.3.4","db.password":"leak","n":{"apiKey":["leak"],"leak@a.de":1,"leak@b.de":2}}""")
+                .row().toString();
+
+        assertThat(row).contains("10.0.0.1", "10.0.0.2", "1.2.3.4", "[\"<email>\",1],[\"<email>\",2]")
+                .doesNotContain("leak");
+    }
+
+    @Test
+    void aStringThatTheSchemaMakesANumberStaysOne() throws Exception {
+        RowSchema schema = new RowSchema(
+                Map.of("id", new Declared(RowSchema.Type.INT, false, List.of())), RowSchema.Unknown.KEEP);
+        RowRules rules = new RowRules(Optional.of(schema), false, rules(ALL).normalisation());
+
+        assertThat(lines(rules, "{\"id\":\"4111111111111111\"}").row().toString()).contains("4111111111111111");
+    }
+
+    @Test
+    void aValueAtTheLimitOfItsTextLeavesNoBeginning() throws Exception {
+        String filling = " ".repeat(ReaderLimits.DEFAULT.maxValueBytes() - 4);
+
+        Reading read = lines(rules(ALL), "{\"message\":\"" + filling + "leak@example.com\"}");
+
+        assertThat(String.valueOf(read.row().get("body")).strip()).isEqualTo("<ema");
+        assertThat(read.result.notice()).contains("truncated");
+    }
+
+    @Test
+    void aRequestThatGrowsBeyondTheLimitIsRefused() {
+        RowRules hashing = rules(new Redaction(ALL.find(), ALL.patterns(), true, List.of()));
+
+        assertThatThrownBy(() -> lines(hashing, ("{\"message\":\"" + "::1 ".repeat(10_000) + "\"}\n").repeat(60)))
+                .isInstanceOf(LargeRequestException.class).hasMessageContaining("normalisation.redact");
+    }
+
+    private static RowRules rules(Redaction redaction) {
+        return new RowRules(Optional.empty(), false, Normalisation.NONE.with(Optional.empty(), redaction));
+    }
+
+    private static Reading reading(Signal signal, RowRules rules) {
+        Reading reading = new Reading(signal);
+        reading.reader.rules(rules, SeenKeys.NONE);
+        return reading;
+    }
+
+    private static Reading lines(RowRules rules, String text) throws MalformedRequestException {
+        ByteSink request = new ByteSink(ByteSink.MAX_BYTES);
+        new NdjsonTranscoder().toProtobuf(text.getBytes(UTF_8), 0, text.length(), request, new ReadResult());
+        return reading(Signal.LOGS, rules).read(Arrays.copyOf(request.array(), request.length()));
+    }
+}
