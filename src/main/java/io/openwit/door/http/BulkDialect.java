@@ -49,7 +49,7 @@ final class BulkDialect extends Dialect {
         return List.of(
                 new HttpPath(
                         "POST", ROOT + "/_bulk",
-                        "Takes log records as an Elasticsearch bulk request; also with `PUT`, and as `/es/INDEX/_bulk`.",
+                        "Takes log records as Elasticsearch bulk; also with `PUT`, and as `/es/INDEX/_bulk`.",
                         CALLERS,
                         "The actions `index` and `create`. The query and the media type are ignored. Other headers are"
                                 + " those of `/v1/logs`.",

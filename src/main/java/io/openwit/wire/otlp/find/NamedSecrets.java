@@ -98,7 +98,8 @@ final class NamedSecrets {
     private static boolean beginsPair(Text text, int from) {
         int end = text.behindWord(from, "_-.");
         // The names in connection strings may have two words: `;User Id=`.
-        int second = text.at(from - 1) == ';' && text.at(end) == ' ' ? text.behindWord(end + 1, "") : end;
+        boolean hasTwo = text.at(from - 1) == ';' && Character.isUpperCase(text.at(from)) && text.at(end) == ' ';
+        int second = hasTwo ? text.behindWord(end + 1, "") : end;
         return end > from && text.at(second) == '=';
     }
 }
