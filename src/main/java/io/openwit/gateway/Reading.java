@@ -1,5 +1,6 @@
 package io.openwit.gateway;
 
+import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.gateway.OpenBatch.Key;
 import io.openwit.gateway.Sections.Section;
@@ -217,9 +218,11 @@ final class Reading implements PartTarget {
         List<SectionContent> contents = new ArrayList<>(kept.size());
         kept.forEach(section -> contents.add(section.content()));
         RequestName name = needsName ? pending.identity().name(given, contents, byResource, times) : RequestName.NONE;
-        if (given != null && pending.request().record() != null) {
+        // Points of different series may be equal in dead letters, which lack the values that rules hide.
+        boolean isAmbiguous = pending.request().encoding().isRedacted() && pending.request().signal() == Signal.METRICS;
+        if (given != null && (isAmbiguous || pending.request().record() != null)) {
             // Another gateway may split the record into other pieces.
-            filled.forEach(part -> part.batch.columns().nameRows(given.high(), given.low()));
+            filled.forEach(part -> part.batch.columns().nameRows(given.high(), given.low(), isAmbiguous));
         }
         for (int i = 0; i < kept.size(); i++) {
             RequestName ofSection = name.ofPiece(kept.get(i).cuts());

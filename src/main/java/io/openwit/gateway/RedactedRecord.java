@@ -12,12 +12,14 @@ import io.openwit.wire.otlp.rules.RowRules;
 import io.openwit.wire.otlp.rules.Secrets;
 import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.Tags;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import java.util.zip.GZIPInputStream;
 
 /// The value of a refused Kafka record without the secrets of the operator's rules.
@@ -25,7 +27,7 @@ import java.util.zip.GZIPInputStream;
 /// A record is often refused because its topic is configured for another format or signal, so only its content tells
 /// what it is.
 ///
-/// @param value empty if it exceeds [#MAX_BYTES], [#MAX_CONTENT_BYTES] or [#MAX_LAYERS]
+/// @param value empty if it exceeds [#MAX_BYTES], [#MAX_CONTENT_BYTES] or [#MAX_LAYERS], or cannot be searched
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record RedactedRecord(Encoding encoding, byte[] value) {
     /// Longest redacted value. Hashes can be longer than the values that they replace.
@@ -90,6 +92,11 @@ public record RedactedRecord(Encoding encoding, byte[] value) {
                 .or(() -> ofJson(value, copies));
         if (request.isPresent()) {
             return request.map(copy -> new RedactedRecord(Encoding.PROTOBUF_REDACTED, copy));
+        }
+        // In damaged protobuf, tags and lengths look like letters and digits of the texts beside them.
+        if (rules.normalisation().redaction().isOn()
+                && IntStream.range(0, value.length).anyMatch(i -> value[i] == Tags.KeyValueTag.VALUE)) {
+            return Optional.of(new RedactedRecord(Encoding.NDJSON_REDACTED, new byte[0]));
         }
         copies.rules(secrets.forLines(), keepsHashes);
         byte[] lines = copies.text(DamagedProtobuf.withoutSecrets(value, new Secrets(secrets)), MAX_BYTES);

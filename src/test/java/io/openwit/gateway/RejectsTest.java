@@ -15,7 +15,13 @@ import io.openwit.door.DoorFixture;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.BodyRefusedException;
 import io.openwit.gateway.limits.RequestBody;
+import io.openwit.wire.otlp.find.Sensitive;
+import io.openwit.wire.otlp.rules.Normalisation;
+import io.openwit.wire.otlp.rules.Redaction;
+import io.openwit.wire.otlp.rules.RowRules;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -99,7 +105,8 @@ class RejectsTest {
     @Test
     void aCopyThatIsLargerThanItsRequestHoldsPermitsUntilTheAnswer() throws Exception {
         byte[] lines =
-                "{\"time\":\"1970-01-01T00:00:01Z\",\"a\":1,\"b\":1,\"c\":1,\"d\":1}\n".repeat(1_000).getBytes(UTF_8);
+                "{\"time\":\"1970-01-01T00:00:01Z\",\"a\":1.5,\"b\":1.5,\"c\":1.5,\"d\":1.5}\n"
+                        .repeat(1_000).getBytes(UTF_8);
 
         try (RequestBody body = door.gateway.newBody(TenantId.DEFAULT, "kafka")) {
             body.write(lines, 0, lines.length);
@@ -112,6 +119,37 @@ class RejectsTest {
             assertThat(usedPermits()).isGreaterThanOrEqualTo(kept.getFirst().value().length);
         }
         assertThat(usedPermits()).isZero();
+    }
+
+    @Test
+    void equalPointsOfTwoRedactedLettersAreTwoEvents() throws Exception {
+        byte[] point = DoorFixture.request(Signal.METRICS, 1);
+        Caller caller = new Caller(TenantId.DEFAULT, "test", Set.of(Signal.METRICS));
+
+        for (String letter : List.of("first", "second", "first")) {
+            try (RequestBody body = door.gateway.newBody(TenantId.DEFAULT, "http")) {
+                body.write(point, 0, point.length);
+                door.gateway
+                        .submit(new ExportRequest(caller, Signal.METRICS, Encoding.PROTOBUF_REDACTED, body, letter,
+                                "http"))
+                        .outcome().join();
+            }
+        }
+
+        List<Long> rows = door.batches.stream().map(batch -> batch.header().fingerprintLow(0)).toList();
+        assertThat(rows.getFirst()).isNotEqualTo(rows.get(1)).isEqualTo(rows.getLast());
+    }
+
+    @Test
+    void aRefusedRecordKeepsNothingThatRedactWouldHide() {
+        Redaction all = Redaction.of(Set.of(Sensitive.values()));
+        door.rules = new RowRules(Optional.empty(), false, Normalisation.NONE.with(Optional.empty(), all));
+        byte[] json = "[{\"key\":\"password\",\"value\":{\"stringValue\":\"leak\"}},\"leak@a.de".getBytes(UTF_8);
+        byte[] cutProtobuf = Arrays.copyOf(request(DoorFixture.TIME), 10);
+
+        assertThat(door.gateway.redact(json).orElseThrow().value()).asString(UTF_8)
+                .contains("password").doesNotContain("leak");
+        assertThat(door.gateway.redact(cutProtobuf).orElseThrow().value()).isEmpty();
     }
 
     private double usedPermits() {

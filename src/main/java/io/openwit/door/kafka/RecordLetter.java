@@ -66,7 +66,8 @@ final class RecordLetter {
                         letter.source(),
                         letter.tenant(),
                         letter.signal(),
-                        letter.reason() + (copy.value().length > 0 ? "" : " (too large to keep; the broker has it)"),
+                        letter.reason() + (copy.value().length > 0 ? ""
+                                : " (too large to keep, or not searchable for secrets; the broker has it)"),
                         letter.rows(),
                         letter.record(),
                         letter.recordMillis(),

@@ -320,9 +320,11 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
     }
 
     /// Gives each row of the closed part an identity from the request's name and the row's content.
-    public final void nameRows(long nameHigh, long nameLow) {
+    ///
+    /// @param all whether that replaces the identity that a row has by its content
+    public final void nameRows(long nameHigh, long nameLow, boolean all) {
         checkState(partClosed, "no part is closed");
-        fingerprints.name(partFirstRow, nameHigh, nameLow);
+        fingerprints.name(partFirstRow, nameHigh, nameLow, all);
     }
 
     /// Keeps the next section of the closed part. It is a duplicate of a section with the same content and the same

@@ -66,9 +66,11 @@ final class RowFingerprints {
     }
 
     /// Gives each row from `firstRow` on an identity: if it has none, mixes the name into its fingerprint.
-    void name(int firstRow, long nameHigh, long nameLow) {
+    ///
+    /// @param all whether rows with an identity get the name too
+    void name(int firstRow, long nameHigh, long nameLow, boolean all) {
         for (int row = firstRow; row < count; row++) {
-            if (!matchesAlone[row]) {
+            if (all || !matchesAlone[row]) {
                 highs[row] = Fingerprint.finish(highs[row] ^ nameHigh);
                 lows[row] = Fingerprint.finish(lows[row] ^ nameLow);
                 matchesAlone[row] = true;

@@ -89,6 +89,17 @@ class RedactedRowsTest {
     }
 
     @Test
+    void aHashInATextStaysAndARenamedKeyCounts() throws Exception {
+        Normalisation byKeys = new Normalisation(
+                List.of(), List.of("token"), Map.of("pw", "password"), Normalisation.KeyCase.KEEP, true);
+        RowRules rules = new RowRules(Optional.empty(), false, byKeys.with(Optional.empty(), ALL));
+
+        Reading read = lines(rules, "{\"pw\":\"leak\",\"message\":\"::1 {\\\"token\\\":\\\"abc\\\"}\"}");
+
+        assertThat(read.row().toString()).contains("<ip> {\"token\":\"ba7816bf").doesNotContain("leak");
+    }
+
+    @Test
     void aStringThatTheSchemaMakesANumberStaysOne() throws Exception {
         RowSchema schema = new RowSchema(
                 Map.of("id", new Declared(RowSchema.Type.INT, false, List.of())), RowSchema.Unknown.KEEP);

@@ -30,7 +30,7 @@ final class AccountNumbers {
         }
         for (int[] layout : LAYOUTS) {
             int end = endOf(layout, text, from);
-            String digits = end == 0 ? "" : text.string(from, end).replace(" ", "").replace("-", "");
+            String digits = end == 0 ? "" : text.string(from, end).replace(" ", "").replace("-", "").replace("+", "");
             if (end > 0 && passesLuhn(digits) && ISSUED.matcher(digits).matches() && !KeyHint.isTechnical(text, from)) {
                 return text.mark(from, end, Sensitive.CARD.ordinal());
             }
@@ -41,7 +41,7 @@ final class AccountNumbers {
     private static int endOf(int[] layout, Text text, int from) {
         int at = from;
         for (int digits : layout) {
-            if (at > from && (!text.isIn(at, " -") || text.at(at++) != text.at(from + layout[0]))) {
+            if (at > from && (!text.isIn(at, " -+") || text.at(at++) != text.at(from + layout[0]))) {
                 return 0;
             }
             for (int i = 0; i < digits; i++) {
@@ -74,7 +74,7 @@ final class AccountNumbers {
         boolean isHex = text.isHex(from) && text.isHex(from + 1);
         boolean hasLetters = false;
         for (int count = 4; count < length; count++, at++) {
-            at += count % 4 == 0 && text.at(at) == ' ' ? 1 : 0;
+            at += count % 4 == 0 && text.isIn(at, " +") ? 1 : 0;
             if (!text.isWord(at)) {
                 return 0;
             }

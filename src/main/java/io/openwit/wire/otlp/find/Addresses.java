@@ -82,7 +82,8 @@ final class Addresses {
             while (text.isLetter(product - 1)) {
                 product--;
             }
-            return Character.isUpperCase(text.at(product)) && text.isIn(product - 1, "\0 \"(");
+            return Character.isUpperCase(text.at(product)) && !text.has(product, "UDP") && !text.has(product, "TCP")
+                    && text.isIn(product - 1, "\0 \"(");
         }
         boolean isOfName = text.at(from + 1) == '.' && ((text.isIn(from - 1, "-~") && !text.isDigit(from - 2))
                 || (text.isIn(end, "-.") && text.isLetter(end + 1)));

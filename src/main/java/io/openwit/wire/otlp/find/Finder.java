@@ -33,7 +33,9 @@ public final class Finder {
     }
 
     /// Returns the text with marks, and without escapes; null if nothing is marked.
-    public @Nullable Text search(Text original, KeyHint hint) {
+    ///
+    /// @param spared hashes that are not marked where they follow a quote
+    public @Nullable Text search(Text original, KeyHint hint, Set<String> spared) {
         if (hint == KeyHint.EXCEPTED || original.length() == 0) {
             return null;
         }
@@ -56,7 +58,7 @@ public final class Finder {
         if (!text.hasMarks()) {
             return null;
         }
-        spareReplacements(text);
+        spareReplacements(text, spared);
         return text;
     }
 
@@ -85,9 +87,12 @@ public final class Finder {
     }
 
     /// Leaves `<email>` and `<email:HEX>` as they are, so that a dead letter can be redacted again.
-    private void spareReplacements(Text text) {
+    private void spareReplacements(Text text, Set<String> spared) {
         for (int at = 0; at < text.length(); at++) {
-            if (text.at(at) == '<') {
+            if (text.at(at) == '"' && !spared.isEmpty()) {
+                int end = text.behindWord(at + 1, "");
+                text.mark(spared.contains(text.string(at + 1, end)) ? at + 1 : end, end, -1);
+            } else if (text.at(at) == '<') {
                 int name = text.behindWord(at + 1, "_-");
                 int digits = text.at(name) == ':' ? text.behind(name + 1, "0123456789abcdef") : name;
                 int end = digits == name + 1 + HASH_DIGITS ? digits : name;

@@ -4,7 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 /// What the key of a value says about the search in it.
 public enum KeyHint {
-    NONE,
+    /// The ending keeps its keys from counting as versions.
+    NONE("conversion"),
 
     /// The operator has excepted the key.
     EXCEPTED,
@@ -13,10 +14,10 @@ public enum KeyHint {
     TECHNICAL("version", "spanid", "traceid"),
 
     PASSWORD("password", "passwd", "pwd", "passphrase", "secret", "apikey", "accesskey", "secretkey", "privatekey",
-            "accountkey"),
+            "accountkey", "passwordconfirmation"),
 
     /// These words have other meanings too, so the value must look like a secret.
-    TOKEN("token", "authorization");
+    TOKEN("token", "authorization", "pass");
 
     private static final KeyHint[] ALL = values();
     private static final int MAX_GAP = 16;

@@ -9,6 +9,13 @@ import java.util.regex.Pattern;
 final class NamedSecrets {
     private static final String BLANKS = " \t" + Text.COLOUR;
     private static final String QUOTES = "\"'";
+    private static final String VALUE = "\"value\"";
+
+    /// What languages and formats write before the quote of a string.
+    private static final Pattern WRAPPER = Pattern.compile("(?:[\\[bu]|\\w+\\(|\\{\\s*\"stringValue\":\\s*)(?=[\"'])");
+
+    /// A quote that ends a string of JSON, by what follows it.
+    private static final Pattern END_OF_STRING = Pattern.compile("\"\\s*(?:,\\s*[\"{\\[]|[}\\]]+(?:[,\\s\"]|$))");
     private static final Pattern NO_SECRET = Pattern.compile(
             "(?i)|null|nil|none|undefined|true|false|yes|no|\\*+|\\?|\\$\\d|\\[(?:redacted|filtered)]?");
     private static final Pattern SCHEME = Pattern.compile("(?i)(?:bearer|basic|apikey|token|negotiate|splunk) +");
@@ -16,7 +23,7 @@ final class NamedSecrets {
     private NamedSecrets() {}
 
     static int assigned(Text text, int sign) {
-        KeyHint hint = KeyHint.before(text, sign, BLANKS + QUOTES);
+        KeyHint hint = hintOfName(text, sign);
         if (!namesSecret(hint) || text.has(sign, "::") || text.has(sign - 3, "PWD=/")
                 || text.has(sign - 7, "<secret:")) {
             return 0;
@@ -25,6 +32,18 @@ final class NamedSecrets {
         // In `password= user=ann`, the password is empty.
         boolean isEmpty = text.has(sign, "= ") && text.at(sign - 1) != ' ' && beginsPair(text, sign + 2);
         return isEmpty ? 0 : value(text, sign, text.behind(from, BLANKS), hint);
+    }
+
+    private static KeyHint hintOfName(Text text, int sign) {
+        // OTLP and Kubernetes write `"name":"DB_PASSWORD","value":…`.
+        if (text.has(sign - VALUE.length(), VALUE)) {
+            return KeyHint.before(text, sign - VALUE.length(), BLANKS + "\r\n,\"");
+        }
+        KeyHint hint = KeyHint.before(text, sign, BLANKS + QUOTES + "]");
+        // Errors read `/etc/passwd: permission denied` and `cannot get secret: not found`.
+        boolean mayBeProse = hint == KeyHint.PASSWORD && text.has(sign, ": ") && text.isLetter(sign + 2)
+                && (text.has(sign - 7, "/passwd") || (text.has(sign - 7, " secret") && text.isLetter(sign - 8)));
+        return mayBeProse ? KeyHint.TOKEN : hint;
     }
 
     static int ofOption(Text text, int name) {
@@ -44,11 +63,12 @@ final class NamedSecrets {
     }
 
     private static int value(Text text, int sign, int first, KeyHint hint) {
-        int quote = text.isIn(first, "[bu") && text.isIn(first + 1, QUOTES) ? first + 1 : first;
+        Matcher wrapper = WRAPPER.matcher(head(text, first));
+        int quote = wrapper.lookingAt() ? first + wrapper.end() : first;
         boolean isMember = text.isIn(sign - 1, QUOTES) || (text.at(sign - 1) == ' ' && text.isIn(sign - 2, QUOTES));
         if (text.isIn(quote, QUOTES)) {
             // In `"enter a password:",` the quote ends a string.
-            boolean closes = !isMember && text.isIn(quote + 1, ",}] ");
+            boolean closes = !isMember && (endsString(text, quote) || text.at(quote + 1) == ' ');
             return closes ? 0 : mark(text, quote + 1, hint, (_, limit) -> closingQuote(text, quote, limit));
         }
         return isMember && text.isIn(first, "{[") ? 0
@@ -61,7 +81,7 @@ final class NamedSecrets {
             return 0; // a private key has blanks and lines, and a clue of its own
         }
         int limit = Math.min(text.length(), start + SecretForms.HEAD_BYTES);
-        Matcher scheme = SCHEME.matcher(text.string(start, limit));
+        Matcher scheme = SCHEME.matcher(head(text, start));
         int from = scheme.lookingAt() ? start + scheme.end() : start;
         int head = end.applyAsInt(from, limit);
         boolean isSecret = hint == KeyHint.PASSWORD || from > start
@@ -74,10 +94,19 @@ final class NamedSecrets {
     private static int closingQuote(Text text, int opening, int limit) {
         int at = opening + 1;
         while (at < limit && !(text.at(at) == text.at(opening) && text.width(at) <= text.width(opening))
-                && !(text.at(at) == '\n' && text.width(at) == 1)) {
+                && !(text.at(at) == '\n' && text.width(at) == 1)
+                && !(text.at(opening) == '\'' && endsString(text, at))) {
             at++;
         }
         return at;
+    }
+
+    private static boolean endsString(Text text, int quote) {
+        return text.at(quote) == '"' && END_OF_STRING.matcher(head(text, quote)).lookingAt();
+    }
+
+    private static String head(Text text, int from) {
+        return text.string(from, Math.min(text.length(), from + SecretForms.HEAD_BYTES));
     }
 
     /// A password may have punctuation, so that ends it only before another pair, a blank or a quote.

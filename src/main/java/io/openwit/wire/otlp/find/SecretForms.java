@@ -33,7 +33,7 @@ final class SecretForms {
         int sign = 0;
         int behindPort = 0;
         for (int i = from; i < text.length() && !text.has(i, "://"); i++) {
-            boolean isAfterHost = sign > colon || colon == 0 || i == behindPort;
+            boolean isAfterHost = sign > colon || colon == 0 || (i == behindPort && i > colon + 1 && text.at(i) != '#');
             boolean ends = text.at(i) <= ' ' || text.at(i) == '"' || (isAfterHost && text.isIn(i, "/?#,;"));
             if (ends && (!text.isOfUrl(i) || text.isOfUrl(from - 1))) {
                 break;

@@ -10,7 +10,9 @@ import io.openwit.wire.otlp.find.KeyHint;
 import io.openwit.wire.otlp.find.Text;
 import io.openwit.wire.otlp.wire.LargeRequestException;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -30,12 +32,20 @@ public final class Redactor {
     private List<String> names = List.of();
     private byte[][] masks = {};
 
+    /// The hashes that `normalisation.hash` has put into the next text. They must stay as they are.
+    private Set<String> spared = new HashSet<>();
+
     private long[] hits = {};
     private long grownBytes;
     private boolean hasCut;
 
     public Redactor(TextHashes hashes) {
         this.hashes = hashes;
+        hashes.onText(hash -> {
+            if (finder != null) {
+                spared.add(new String(hash, 0, TextHashes.LENGTH, US_ASCII));
+            }
+        });
     }
 
     public void rules(Redaction next) {
@@ -85,19 +95,23 @@ public final class Redactor {
     /// Whether a text may have something to replace.
     public boolean finds(byte[] bytes, long slice, KeyHint hint) {
         return finder != null && (Slice.length(slice) > MAX_TEXT_BYTES
-                || finder.search(new Text(bytes, Slice.at(slice), Slice.length(slice)), hint) != null);
+                || finder.search(new Text(bytes, Slice.at(slice), Slice.length(slice)), hint, Set.of()) != null);
     }
 
     /// Returns a text with its replacements; null if it has none.
     ///
     /// @param maxBytes a longer copy is incomplete, because the caller cuts it anyway
     public @Nullable Bytes of(byte[] bytes, long slice, KeyHint hint, int maxBytes) {
+        Set<String> own = spared;
+        if (!own.isEmpty()) {
+            spared = new HashSet<>();
+        }
         if (finder == null || hint == KeyHint.EXCEPTED) {
             return null;
         }
         int from = Slice.at(slice);
         int length = Math.min(Slice.length(slice), MAX_TEXT_BYTES);
-        Text marked = finder.search(new Text(bytes, from, length), hint);
+        Text marked = finder.search(new Text(bytes, from, length), hint, own);
         if (marked == null && length == Slice.length(slice)) {
             return null;
         }

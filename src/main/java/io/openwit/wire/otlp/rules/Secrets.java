@@ -3,6 +3,7 @@ package io.openwit.wire.otlp.rules;
 import io.openwit.wire.otlp.find.KeyHint;
 import io.openwit.wire.otlp.wire.JsonText;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -129,7 +130,7 @@ public final class Secrets {
             return verdict;
         }
         // Only attributes are excepted, each with all that is in it.
-        KeyHint hint = owner.hint == KeyHint.EXCEPTED ? owner.hint : KeyHint.of(key);
+        KeyHint hint = owner.hint == KeyHint.EXCEPTED || key.equals("value") ? owner.hint : KeyHint.of(key);
         return new Verdict(verdict.isDropped, verdict.isHashed, verdict.paths, hint);
     }
 
@@ -173,7 +174,8 @@ public final class Secrets {
                 .filter(path -> isNested() && (dropped.beginWith(path) || hashed.beginWith(path)))
                 .distinct()
                 .toList();
-        KeyHint hint = names.stream().anyMatch(excepted::match) ? KeyHint.EXCEPTED : KeyHint.of(withoutNumber(key));
+        KeyHint hint = names.stream().anyMatch(excepted::match) ? KeyHint.EXCEPTED
+                : names.stream().map(KeyHint::of).max(Comparator.naturalOrder()).orElseThrow();
         return new Verdict(
                 names.stream().anyMatch(dropped::match), names.stream().anyMatch(hashed::match), paths,
                 redacts ? hint : KeyHint.NONE);

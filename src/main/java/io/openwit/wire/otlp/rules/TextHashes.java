@@ -10,6 +10,7 @@ import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import javax.crypto.Mac;
 import javax.crypto.SecretKey;
@@ -31,6 +32,7 @@ public final class TextHashes {
 
     private Optional<SecretKey> key = Optional.empty();
     private UnaryOperator<byte[]> function = functionOf(key);
+    private Consumer<byte[]> onText = _ -> {};
 
     /// Whether strings that already are hashes are kept as they are.
     private boolean keepsHashes;
@@ -90,7 +92,14 @@ public final class TextHashes {
     /// @return begins with [#LENGTH] digits; must not be changed
     byte[] ofText(byte[] value) {
         byte[] padded = Arrays.copyOf(value, value.length + Bytes.SLACK);
-        return isKept(padded, Slice.of(0, value.length)) ? padded : of(padded, 0, value.length);
+        byte[] hash = isKept(padded, Slice.of(0, value.length)) ? padded : of(padded, 0, value.length);
+        onText.accept(hash);
+        return hash;
+    }
+
+    /// Sets what is told each result of [#ofText].
+    void onText(Consumer<byte[]> listener) {
+        onText = listener;
     }
 
     String hex(byte[] value) {

@@ -79,6 +79,12 @@ class RedactorTest {
             {"password":"a\\"b\\\\","n":1}                | {"password":"<secret>","n":1}
             [x] {"pwd":12,"c":[4111111111111111]}         | [x] {"pwd":"<secret>","c":["<card>"]}
             {"a":"{\\"c\\":4111111111111111}"}            | {"a":"{\\"c\\":\\"<card>\\"}"}
+            pg://a:/b@db pg://a:12#b@db UDP/10.1.2.3      | pg://a:<secret>@db pg://a:<secret>@db UDP/<ip>
+            pwd: Some("a") pwd="}a"                       | pwd: Some("<secret>") pwd="<secret>"
+            u[pwd]=a PASS=abc123                          | u[pwd]=<secret> PASS=<secret>
+            conversion=4111+1111+1111+1111                | conversion=<card>
+            {"a":"pwd='abc","user":"ann"}                 | {"a":"pwd='<secret>","user":"ann"}
+            {"name": "DB_PASSWORD", "value": "a"}         | {"name": "DB_PASSWORD", "value": "<secret>"}
             [4111111111111111]                            | ["<card>"]
             """)
     void aValueIsFoundAsPeopleWriteIt(String sent, String masked) {
@@ -94,6 +100,7 @@ class RedactorTest {
         "Basic authentication failed; Bearer token missing; invalid token: expired; max_tokens=123456",
         "Failed password for ann (using password: YES) PWD=/root password= user=ann",
         "{\"password\":null,\"a\":\"password:\",\"secret\":{\"n\":1}} http://host:80/@ann",
+        "open /etc/passwd: permission denied; cannot get secret: not found",
         "task-0123456789abcdef0123 npm_config_user_agent_name -----BEGIN PUBLIC KEY----- AAAA"
     })
     void whatOnlyResemblesAValueStays(String text) {
