@@ -29,7 +29,7 @@ public final class BodyReader {
     /// How a body is compressed.
     ///
     /// @param mayBeBlock whether the body may be a [SnappyBlock] instead
-    /// @param wrapsBlock whether the content is a [SnappyBlock] in turn
+    /// @param wrapsBlock whether the content is a [SnappyBlock] in turn, unless it is a JSON object
     public record Packing(Compression compression, boolean mayBeBlock, boolean wrapsBlock) {
         public static final Packing PLAIN = new Packing(Compression.IDENTITY, false);
         public static final Packing SNAPPY = new Packing(Compression.SNAPPY_FRAMED, true);
@@ -66,7 +66,7 @@ public final class BodyReader {
     /// @throws CorruptBodyException the body does not match its encoding
     public boolean decompressQuickly(Packing packing, RequestBody body) throws IOException, BodyRefusedException {
         if (packing.compression == Compression.IDENTITY) {
-            return true;
+            return !hasBlock(packing, body) || decompressQuickly(Packing.SNAPPY, body);
         }
         if (packing.compression == Compression.LZ4
                 || packing.wrapsBlock
@@ -86,14 +86,20 @@ public final class BodyReader {
 
     /// As [#decompressQuickly], for any body. Blocks like [#rewrite].
     public void decompress(Packing packing, RequestBody body) throws IOException, BodyRefusedException {
-        rewrite(body, (packed, length) -> {
-            if (!fill(body, packing, packed, length, maxBytes)) {
-                throw new LargeBodyException();
-            }
-        });
-        if (packing.wrapsBlock) {
+        if (packing.compression != Compression.IDENTITY) {
+            rewrite(body, (packed, length) -> {
+                if (!fill(body, packing, packed, length, maxBytes)) {
+                    throw new LargeBodyException();
+                }
+            });
+        }
+        if (hasBlock(packing, body)) {
             decompress(Packing.SNAPPY, body);
         }
+    }
+
+    private static boolean hasBlock(Packing packing, RequestBody content) {
+        return packing.wrapsBlock && !new SnappyBlock(content.array(), content.length()).isJsonObject();
     }
 
     /// Whether the first bytes of a body show a compression that [#unpack] undoes.

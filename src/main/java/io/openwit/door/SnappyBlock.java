@@ -20,6 +20,15 @@ public record SnappyBlock(byte[] bytes, int length) {
         return SnappyFrames.isFramed(bytes, length);
     }
 
+    /// Whether the body is a JSON object instead. A block of 123 bytes begins with a brace too, so it must be invalid.
+    boolean isJsonObject() {
+        try {
+            return length > 0 && bytes[0] == '{' && !Snappy.isValidCompressedBuffer(bytes, 0, length);
+        } catch (IOException _) {
+            return true;
+        }
+    }
+
     /// The number of bytes after decompression, as the body claims it. It never exceeds [#MAX_RATIO] times the length
     /// of the body.
     ///

@@ -222,6 +222,11 @@ public final class Gateway implements AutoCloseable {
         if (overQuota != null) {
             throw new BodyRefusedException(overQuota);
         }
+        return newBodyDespiteQuota(tenant, source);
+    }
+
+    /// As [#newBody], for a request that can wait for its quota. [#submit] still applies the quota.
+    public RequestBody newBodyDespiteQuota(TenantId tenant, String source) throws BodyRefusedException {
         if (!permits.takeRequest(tenant)) {
             metrics.requestRefused(source, tenant, "overload");
             throw new BodyRefusedException(permits.throttled("too many requests are waiting for an answer"));
@@ -232,11 +237,13 @@ public final class Gateway implements AutoCloseable {
     /// Queues a request for a worker and returns immediately.
     ///
     /// The body is in use until the outcome is known. That takes at most the timeout of a batch plus the time for
-    /// all attempts to deliver the batches to their nodes.
+    /// all attempts to deliver the batches to their nodes. A request with a [kept][RequestBody#keep] body may then be
+    /// submitted again, and counts as a client's retry.
     public PendingAnswer submit(ExportRequest request) {
-        metrics.bytesReceived.labelValues(request.source()).inc(request.body().length());
-        metrics.balances.account(request.caller().tenant()).arrived(request.body().length());
-        request.body().submitted();
+        if (request.body().submitted()) {
+            metrics.bytesReceived.labelValues(request.source()).inc(request.body().length());
+            metrics.balances.account(request.caller().tenant()).arrived(request.body().length());
+        }
         request.trace().received(
                 request.caller().tenant(), request.signal(), request.body().array(), request.body().length());
         if (closed) {
@@ -308,6 +315,11 @@ public final class Gateway implements AutoCloseable {
     /// How many requests have found no room since the start.
     public long shortages() {
         return permits.shortages();
+    }
+
+    /// Whether a further request may hold memory while it is throttled.
+    public boolean hasRoomToWait() {
+        return permits.hasRoomToWait(0);
     }
 
     /// How much of the memory for requests is in use, 0 to 1.

@@ -7,6 +7,7 @@ import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.otlp.OtlpReader;
 import io.openwit.wire.otlp.answer.ReadResult;
 import io.openwit.wire.otlp.answer.RequestTimes;
+import io.openwit.wire.otlp.foreign.Transcoder;
 import io.openwit.wire.otlp.rules.ReaderLimits;
 import io.openwit.wire.otlp.rules.RowRules;
 import io.openwit.wire.otlp.rules.SeenKeys;
@@ -98,6 +99,7 @@ final class SizeLimitedReader {
         with.rules(rules, seen);
         with.keepHashes(request.encoding().isRedacted());
         with.recordTime(TimeUnit.MILLISECONDS.toNanos(request.recordMillis()));
+        with.recordIds(request.transcoder() instanceof Transcoder foreign ? foreign::hasId : null);
         with.tenant(request.caller().tenant());
         with.judgeTimes(!shared.clockSuspect().getAsBoolean());
         with.clockJump(shared.clocks().jumpNanos());

@@ -62,8 +62,8 @@ final class Worker implements Stepper {
 
     private static final Logger LOG = Logger.getLogger(Worker.class.getName());
 
-    /// A copy of rejected rows takes this fraction of the buffer for requests at most, so that it can get its permits.
-    private static final int REJECTED_SHARE = 8;
+    /// A copy of rejected rows, or a long answer, takes at most this fraction of the buffer, so that it can get permits.
+    private static final int COPY_SHARE = 8;
 
     private final long bufferBytes;
     private final GatewayParts shared;
@@ -254,7 +254,7 @@ final class Worker implements Stepper {
             }
             if (request.transcoder() instanceof Transcoder foreign) {
                 foreign.decoded(result);
-                times = foreign.hasIds() ? RequestTimes.Precision.EXACT : times;
+                request.body().cover(Math.min(foreign.answerBytes(), bufferBytes / COPY_SHARE));
             }
             if (result.rejected() > 0) {
                 keepRejected(reading.pending(), bytes, length);
@@ -343,7 +343,7 @@ final class Worker implements Stepper {
     /// the request is answered. It can be larger than the request, if values are hashed or lines were transcoded.
     private void keepRejected(PendingRequest pending, byte[] bytes, int length) throws BodyRefusedException {
         ExportRequest request = pending.request();
-        int maxBytes = (int) Math.min(shared.rejects().maxBytes(request), bufferBytes / REJECTED_SHARE);
+        int maxBytes = (int) Math.min(shared.rejects().maxBytes(request), bufferBytes / COPY_SHARE);
         if (maxBytes == 0) {
             return;
         }

@@ -20,10 +20,16 @@ record ReceivingNode(NodeProcess process) implements AutoCloseable {
     private static final String ADMIN_TOKEN = "token-of-the-operator-of-this-node";
 
     static ReceivingNode start(Path directory) throws Exception {
+        return start(directory, "", Map.of());
+    }
+
+    /// @param quotas for the tokens file
+    static ReceivingNode start(Path directory, String quotas, Map<String, String> more) throws Exception {
         String hash = HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(TOKEN.getBytes(UTF_8)));
         Path tokens = directory.resolve("tokens.yaml");
-        Files.writeString(tokens, "tokens: [{id: a, sha256: " + hash + ", tenant: acme}]");
+        Files.writeString(tokens, "tokens: [{id: a, sha256: " + hash + ", tenant: acme}]\n" + quotas);
         Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+        settings.putAll(more);
         settings.put("ingestion.http.port", Integer.toString(ReservedPorts.next()));
         settings.put("security.authentication.enabled", "true");
         settings.put("security.authentication.tokens_file", tokens.toString());

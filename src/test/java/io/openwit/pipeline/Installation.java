@@ -8,6 +8,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.zip.CRC32;
@@ -47,6 +48,23 @@ public final class Installation {
         List<String> create = List.of("micromamba", "create", "--yes", "--prefix", "./prefix", "--override-channels",
                 "--channel", "conda-forge", name + "=" + version);
         return of(name + "-" + version, List.of(), List.of(create)).resolve("prefix/bin");
+    }
+
+    /// The root of a tree with these packages of Debian, and those that they need and the machine lacks. They are only
+    /// unpacked, so they start no service and may conflict with installed packages.
+    public static Path ofDebian(String... packages) throws IOException, InterruptedException {
+        Needs.tool("apt-get", "apt");
+        String script = """
+                mkdir -p lists/partial archives/partial
+                apt() { apt-get -qq -o Debug::NoLocking=1 -o Dir::State::Lists="$PWD/lists" -o Dir::Cache="$PWD" "$@"; }
+                apt update
+                apt install --download-only --reinstall --no-install-recommends "$@"
+                for package in archives/*.deb; do dpkg-deb --extract "$package" root; done
+                rm -rf lists archives ./*.bin
+                """;
+        List<String> command = new ArrayList<>(List.of("sh", "-ec", script, "sh"));
+        command.addAll(List.of(packages));
+        return of(packages[0], List.of(), List.of(command)).resolve("root");
     }
 
     /// The folder in which `commands` have run, for exactly this name and this content of `lists`.

@@ -1,47 +1,53 @@
 package io.openwit.door.http;
 
-import static io.netty.handler.codec.http.HttpResponseStatus.NOT_FOUND;
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.netty.handler.codec.http.HttpResponseStatus.SERVICE_UNAVAILABLE;
 
+import io.netty.handler.codec.http.HttpHeaderNames;
 import io.openwit.base.model.HttpPath;
 import io.openwit.base.model.Signal;
 import io.openwit.door.BodyReader.Packing;
 import io.openwit.gateway.Encoding;
-import io.openwit.wire.otlp.answer.OtlpAnswers;
-import io.openwit.wire.otlp.answer.RpcStatus;
+import io.openwit.gateway.limits.RequestBody;
 import io.openwit.wire.otlp.loglines.BulkTranscoder;
-import io.openwit.wire.otlp.wire.ShortText;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// The bulk API of Elasticsearch below `/es`, and the requests that shippers make before they send.
+/// The bulk and document APIs of Elasticsearch below `/es`, and the requests that shippers make before they send.
 final class BulkDialect extends Dialect {
     private static final String ROOT = "/es";
+
+    /// An index, a type or an id. The names of Elasticsearch's own APIs begin with an underscore.
+    private static final String NAME = "[^/_][^/]*";
 
     /// The group is the index. Older clients put a type after it.
     private static final Pattern BULK = Pattern.compile(ROOT + "(?:/([^/]+)(?:/[^/]+)?)?/_bulk");
 
-    /// Where shippers look for their templates and policies, or install them.
-    private static final Pattern SET_UP = Pattern.compile(
-            ROOT + "/_(?:ilm|index_template|component_template|template|data_stream|ingest|nodes)(?:/.*)?");
+    /// The groups are the index and the id. Older clients, and rsyslog, put a type in place of `_doc`.
+    private static final Pattern DOCUMENT = Pattern.compile(
+            ROOT + "/(" + NAME + ")/(?:_doc|_create|" + NAME + "(?!/_))(?:/([^/]+))?");
 
-    /// Later failures of a request have no reason of their own, so that the answer stays in proportion to the request.
-    private static final int MAX_REASONS = 100;
+    private static final Pattern INDEX = Pattern.compile(ROOT + "/(" + NAME + ")");
+
+    /// Where shippers look for their templates, policies and aliases, or install them.
+    private static final Pattern SET_UP =
+            Pattern.compile(ROOT + "/(?:_(?:ilm|index_template|component_template|template"
+                    + "|data_stream|ingest|nodes|aliases)|" + NAME + "/_(?:mapping|settings|alias))(?:/.*)?");
+
+    /// The header `X-Elastic-Client-Meta` of the bulk helper in the client for JavaScript.
+    private static final Pattern JAVASCRIPT_HELPER = Pattern.compile(",js=.*,h=bp\\b");
 
     private static final String LICENCE = """
             {"license":{"uid":"openwit","type":"basic","mode":"basic","status":"active"},\
             "features":{"ilm":{"available":false,"enabled":false}}}""";
 
-    private final String about;
+    private final HttpAnswer about;
 
     BulkDialect(String version) {
-        about = """
-                {"name":"openwit","cluster_name":"openwit","cluster_uuid":"openwit",\
-                "version":{"number":%s,"build_flavor":"default"},"tagline":"You Know, for Search"}"""
-                .formatted(quoted(version));
+        about = BulkAnswers.about(version);
     }
 
     @Override
@@ -56,9 +62,15 @@ final class BulkDialect extends Dialect {
                         "200 when the rows are in the WAL, with an item for each action: 201, or 400 if it is rejected."
                                 + " 413 beyond " + BulkTranscoder.MAX_ACTIONS + " actions." + ERRORS),
                 new HttpPath(
+                        "POST", ROOT + "/INDEX/_doc",
+                        "Takes one document as a log record; also with `PUT`, with an id at the end, and with"
+                                + " `_create` or a type in place of `_doc`.",
+                        CALLERS, "Those of `/es/_bulk`.",
+                        "201 when the row is in the WAL, or 400 if it is rejected." + ERRORS),
+                new HttpPath(
                         "GET", ROOT, "Tells the version in `ingestion.http.elasticsearch_version`.", "Any client.", "",
-                        "200, also below `/es` for the licence, the cluster's health, templates, policies, pipelines"
-                                + " and data streams. The node keeps none of these."));
+                        "200, also below `/es` for the licence, the cluster's health, templates, policies, pipelines,"
+                                + " data streams and the creation of an index. The node keeps none of these."));
     }
 
     @Override
@@ -74,18 +86,20 @@ final class BulkDialect extends Dialect {
     @Override
     @Nullable
     HttpAnswer probe(RequestHead head, String path) {
-        if (BULK.matcher(path).matches()) {
+        if (BULK.matcher(path).matches() || (!head.onlyReads() && DOCUMENT.matcher(path).matches())) {
             return null;
         }
         if (SET_UP.matcher(path).matches()) {
             return HttpAnswer.ofJson(head.onlyReads() ? "{}" : "{\"acknowledged\":true}");
         }
+        if (head.method().equals("PUT") && INDEX.matcher(path).matches()) {
+            return BulkAnswers.indexCreated(part(INDEX, path, "$1"));
+        }
         return switch (head.onlyReads() ? path : "") {
-            case ROOT -> HttpAnswer.ofJson(about);
+            case ROOT -> about;
             case ROOT + "/_license", ROOT + "/_xpack" -> HttpAnswer.ofJson(LICENCE);
             case ROOT + "/_cluster/health" -> HttpAnswer.ofJson("{\"cluster_name\":\"openwit\",\"status\":\"green\"}");
-            default -> HttpAnswer.ofJson(failure(404, "OpenWit serves only the bulk API: POST to /es/_bulk"))
-                    .as(NOT_FOUND);
+            default -> BulkAnswers.UNKNOWN_PATH;
         };
     }
 
@@ -96,45 +110,47 @@ final class BulkDialect extends Dialect {
 
     @Override
     Plan plan(RequestHead head, String path, Packing declared) {
-        String index = BULK.matcher(path).replaceFirst("$1");
-        BulkTranscoder bulk = new BulkTranscoder(new String(index.getBytes(ISO_8859_1), UTF_8));
-        // After `"errors":true`, Fluent Bit sends the stored documents again as well.
-        boolean tellsErrors = !head.isFrom("Fluent-Bit");
+        if (!BULK.matcher(path).matches()) {
+            BulkTranscoder single = BulkTranscoder.ofDocument(part(DOCUMENT, path, "$1"), part(DOCUMENT, path, "$2"));
+            return new Plan(Encoding.FOREIGN, single, declared, true, _ -> BulkAnswers.document(single));
+        }
+        BulkTranscoder bulk = new BulkTranscoder(part(BULK, path, "$1"));
+        // Fluent Bit sends stored documents again after `"errors":true`, and after an answer beyond 512,000 bytes.
+        boolean isFluentBit = head.isFrom("Fluent-Bit") || head.isFrom("aws-fluent-bit-plugin");
+        // After a 503 this helper ends for good, and with it pino-elasticsearch. It does retry throttled items.
+        boolean retriesOnlyItems = JAVASCRIPT_HELPER.matcher(head.headers().get("x-elastic-client-meta", "")).find();
         return new Plan(
                 Encoding.FOREIGN, bulk, declared, true,
-                accepted -> items(bulk, tellsErrors && accepted.rejected() > 0));
+                accepted -> isFluentBit ? BulkAnswers.NO_ITEMS : BulkAnswers.items(bulk, accepted.rejected() > 0),
+                retriesOnlyItems ? BulkDialect::eachThrottled : _ -> Optional.empty());
     }
 
-    /// Filebeat reads the items by position. Fluent Bit and Vector search the text, so it has this order and no blanks.
-    private static HttpAnswer items(BulkTranscoder bulk, boolean hasErrors) {
-        StringBuilder json = new StringBuilder("{\"took\":1,\"errors\":").append(hasErrors).append(",\"items\":[");
-        int failures = 0;
-        for (int i = 0; i < bulk.actions(); i++) {
-            String reason = bulk.failure(i);
-            json.append(i == 0 ? "{\"" : ",{\"").append(bulk.action(i)).append("\":");
-            if (reason.isEmpty()) {
-                json.append("{\"status\":201}}");
-            } else {
-                json.append(failure(400, ++failures > MAX_REASONS ? "see the dead letters" : reason)).append('}');
-            }
+    private static String part(Pattern pattern, String path, String group) {
+        return RequestTarget.text(pattern.matcher(path).replaceFirst(group));
+    }
+
+    private static Optional<HttpAnswer> eachThrottled(RequestBody body) {
+        try {
+            return Optional.of(BulkAnswers.eachThrottled(BulkTranscoder.actionNames(body.array(), body.length())));
+        } catch (MalformedRequestException _) {
+            return Optional.empty(); // The client learns the cause when its retry is read.
         }
-        return HttpAnswer.ofJson(json.append("]}").toString());
     }
 
-    private static String failure(int status, String reason) {
-        return "{\"status\":" + status + ",\"error\":{\"type\":\"illegal_argument_exception\",\"reason\":"
-                + quoted(ShortText.of(reason, RpcStatus.MAX_MESSAGE_CHARS)) + "}}";
-    }
-
-    private static String quoted(String text) {
-        StringBuilder json = new StringBuilder();
-        OtlpAnswers.quote(json, text);
-        return json.toString();
-    }
-
-    /// Logstash and the official clients refuse a server without this header.
     @Override
     HttpAnswer adapt(RequestHead head, HttpAnswer answer) {
-        return super.adapt(head, answer).with(Map.of("X-Elastic-Product", "Elasticsearch"));
+        HttpAnswer adapted = super.adapt(head, answer);
+        if (adapted.status().equals(SERVICE_UNAVAILABLE) && isRsyslog(head)) {
+            return HttpAnswer.HANG_UP;
+        }
+        // Logstash and the official clients refuse a server without this header.
+        return adapted.with(Map.of("X-Elastic-Product", "Elasticsearch"));
+    }
+
+    /// rsyslog retries only after a broken connection. It sends libcurl's default headers, which name no program.
+    ///
+    /// Source: `curlPost` in `omelasticsearch.c` of rsyslog 8.2302.
+    private static boolean isRsyslog(RequestHead head) {
+        return head.header(HttpHeaderNames.USER_AGENT) == null && "*/*".equals(head.header(HttpHeaderNames.ACCEPT));
     }
 }

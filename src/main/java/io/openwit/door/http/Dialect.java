@@ -9,8 +9,10 @@ import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Signal;
 import io.openwit.door.BodyReader.Packing;
 import io.openwit.gateway.Encoding;
+import io.openwit.gateway.limits.RequestBody;
 import io.openwit.wire.otlp.foreign.Transcoder;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -20,19 +22,27 @@ public abstract class Dialect {
     static final String CALLERS =
             "A client whose token or certificate allows the signal; any client if authentication is off. A web page"
                     + " needs its origin in `ingestion.http.cors.allowed_origins`.";
-    static final String ERRORS = " Errors are those of `/v1/logs`, but a quota gets 503.";
+    static final String ERRORS = " Errors are those of `/v1/logs`, but a quota gets 503, and a throttled request first"
+            + " waits for up to `ingestion.http.throttle_wait_ms`.";
 
     /// How one request is read and answered.
     ///
     /// @param transcoder null unless the encoding is [Encoding#FOREIGN]
     /// @param isText whether the charset of the content type applies
     /// @param answer runs on the event loop
+    /// @param throttled gives the answer to a request that has waited for room in vain, if it is not the usual one
     record Plan(
             Encoding encoding,
             @Nullable Transcoder transcoder,
             Packing packing,
             boolean isText,
-            Function<Accepted, HttpAnswer> answer) {}
+            Function<Accepted, HttpAnswer> answer,
+            Function<RequestBody, Optional<HttpAnswer>> throttled) {
+        Plan(Encoding encoding, @Nullable Transcoder transcoder, Packing packing, boolean isText,
+                Function<Accepted, HttpAnswer> answer) {
+            this(encoding, transcoder, packing, isText, answer, _ -> Optional.empty());
+        }
+    }
 
     /// The dialect cannot read a body of this content type. The message names the types that it can read.
     static final class UnsupportedTypeException extends Exception {
@@ -71,10 +81,15 @@ public abstract class Dialect {
         return method.equals("POST");
     }
 
+    /// Whether a throttled request waits for room, because some senders drop what is refused.
+    boolean waitsForRoom() {
+        return true;
+    }
+
     /// @param declared by `Content-Encoding`
     abstract Plan plan(RequestHead head, String path, Packing declared) throws UnsupportedTypeException;
 
-    /// Fits each answer to the dialect's senders. Some of them drop their rows after a 429, and all retry after a 503.
+    /// Fits each answer to the dialect's senders. More of them retry after a 503 than after a 429.
     HttpAnswer adapt(RequestHead head, HttpAnswer answer) {
         return answer.status().equals(TOO_MANY_REQUESTS) ? answer.as(SERVICE_UNAVAILABLE) : answer;
     }

@@ -99,10 +99,15 @@ abstract sealed class HttpExchange permits Http1Connection.Exchange, Http2Stream
     final void answer(HttpAnswer answer) {
         isAnswered = true;
         sinceNanos = client.touch();
-        HttpAnswer whole = adaptation.apply(answer).with(moreHeaders);
+        HttpAnswer adapted = adaptation.apply(answer);
+        HttpAnswer whole = adapted.with(moreHeaders);
         adaptation = UnaryOperator.identity();
         moreHeaders = Map.of();
-        write(whole);
+        if (adapted.equals(HttpAnswer.HANG_UP)) {
+            cut();
+        } else {
+            write(whole);
+        }
         if (whole.status().codeClass() == HttpStatusClass.SUCCESS) {
             trace.end();
         } else {

@@ -1,10 +1,12 @@
 package io.openwit.door.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.netty.buffer.ByteBuf;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
+import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.door.BodyReader;
 import io.openwit.door.CorruptBodyException;
 import io.openwit.door.LargeBodyException;
@@ -15,6 +17,7 @@ import io.openwit.gateway.PendingAnswer;
 import io.openwit.gateway.limits.BodyRefusedException;
 import java.io.IOException;
 import java.nio.charset.Charset;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -29,6 +32,9 @@ final class HttpExport {
     /// A request with a longer answer keeps its permits until that is sent, so that unread answers are bounded too.
     private static final int MAX_FREE_ANSWER_BYTES = 16 << 10;
 
+    /// A waiting request is submitted again at least this often, because a retry delay is only an estimate.
+    private static final long MAX_PAUSE_NANOS = 1_000_000_000L;
+
     private final Door door;
     private final HttpExchange exchange;
     private final ExportRequest request;
@@ -36,6 +42,11 @@ final class HttpExport {
     private final Charset charset;
     private final boolean isDryRun;
     private final boolean json;
+    private final Duration throttleWait;
+
+    /// Whether the body is kept, so that the request can wait for room until [#deadlineNanos].
+    private boolean canWait;
+    private long deadlineNanos;
 
     private boolean isReceiving = true;
     private boolean hasClientGone;
@@ -54,13 +65,16 @@ final class HttpExport {
             Consumer<ExportRequest> leave) {}
 
     /// @param request with an empty body
+    /// @param throttleWait how long the request may wait for room before it is refused
     HttpExport(
             Door door,
             HttpExchange exchange,
             ExportRequest request,
             Dialect.Plan plan,
             Charset charset,
-            boolean isDryRun) {
+            boolean isDryRun,
+            Duration throttleWait) {
+        this.throttleWait = throttleWait;
         this.door = door;
         this.exchange = exchange;
         this.request = request;
@@ -119,8 +133,14 @@ final class HttpExport {
         }
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // the callback does not throw
     private void submit() {
+        canWait = throttleWait.isPositive() && request.body().keep();
+        deadlineNanos = exchange.client().loop().nowNanos() + throttleWait.toNanos();
+        attempt();
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // the callback does not throw
+    private void attempt() {
         PendingAnswer submitted;
         try {
             submitted = door.gateway.submit(request);
@@ -132,8 +152,32 @@ final class HttpExport {
         if (hasClientGone) {
             submitted.undelivered();
         }
-        submitted.outcome().whenComplete((outcome, mistake) -> backToLoop(
-                () -> finish(mistake == null ? answer(outcome) : refusal(mistake))));
+        submitted.outcome().whenComplete((outcome, mistake) -> backToLoop(() -> {
+            if (canWait && outcome instanceof Throttled throttled) {
+                waitForRoom(throttled);
+            } else {
+                finish(mistake == null ? answer(outcome) : refusal(mistake));
+            }
+        }));
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // the attempt does not throw
+    private void waitForRoom(Throttled throttled) {
+        ConnectionLoop loop = exchange.client().loop();
+        long leftNanos = deadlineNanos - loop.nowNanos();
+        if (leftNanos <= 0 || loop.exports().isClosing()) {
+            finish(plan.throttled().apply(request.body()).orElseGet(() -> answer(throttled)));
+            return;
+        }
+        long nanos = Math.min(throttled.retryAfter().toNanos(), Math.min(leftNanos, MAX_PAUSE_NANOS));
+        // A client that has left may send the request again, so its first copy must not be stored.
+        exchange.client().channel().eventLoop().schedule(() -> {
+            if (hasClientGone) {
+                finish(answer(throttled));
+            } else {
+                attempt();
+            }
+        }, nanos, NANOSECONDS);
     }
 
     private HttpAnswer answer(Outcome outcome) {

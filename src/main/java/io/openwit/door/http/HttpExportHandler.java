@@ -59,6 +59,8 @@ final class HttpExportHandler {
     private final Gateway gateway;
     private final BrowserAccess browsers;
     private final HttpRefusals refusals;
+    private final UnknownPaths unknownPaths = new UnknownPaths();
+    private final Duration throttleWait;
     private final HttpExport.Door door;
     private final Semaphore slots;
     private final FairShares shares;
@@ -72,6 +74,7 @@ final class HttpExportHandler {
             dialect.paths().forEach(each -> usual.put(each.path(), new Target(dialect, each.path())));
         }
         maxRequests = config.get(HttpSettings.HTTP_MAX_REQUESTS);
+        throttleWait = Duration.ofMillis(config.get(HttpSettings.THROTTLE_WAIT_MS));
         this.gateway = gateway;
         browsers = new BrowserAccess(config.get(HttpSettings.HTTP_ALLOWED_ORIGINS));
         refusals = new HttpRefusals(new DoorRefusals(SOURCE, telemetry.metrics()));
@@ -115,6 +118,7 @@ final class HttpExportHandler {
         if (target == null) {
             Optional<String> path = RequestTarget.path(head.target());
             if (path.isEmpty()) {
+                countUnknown(head);
                 return HttpAnswer.notHttp(BAD_REQUEST);
             }
             target = dialects.stream().filter(dialect -> dialect.owns(path.get())).findFirst()
@@ -131,15 +135,27 @@ final class HttpExportHandler {
             RpcStatus status = new RpcStatus(
                     Code.NOT_FOUND, "no such path: POST to /v1/logs, /v1/traces or /v1/metrics; for other protocols to"
                             + " /api/v1/write, /loki/api/v1/push or /es/_bulk");
+            unknownPaths.log(head);
             return refusals.refusal("not_found", NOT_FOUND, status, json);
         }
         return check(exchange, head, target, json || !(target.dialect instanceof OtlpDialect));
+    }
+
+    /// A client that only reads loses nothing: shippers look for many paths that the node does not have.
+    private void countUnknown(RequestHead head) {
+        if (!head.onlyReads()) {
+            refusals.counts().count("not_found");
+            unknownPaths.log(head);
+        }
     }
 
     private @Nullable HttpAnswer check(HttpExchange exchange, RequestHead head, Target target, boolean json) {
         exchange.adaptAnswer(answer -> target.dialect.adapt(head, answer));
         HttpAnswer probed = target.dialect.probe(head, target.path);
         if (probed != null) {
+            if (probed.status().equals(NOT_FOUND)) {
+                countUnknown(head);
+            }
             return probed;
         }
         if (!target.dialect.takes(head.method(), target.path)) {
@@ -223,7 +239,10 @@ final class HttpExportHandler {
         } catch (IllegalArgumentException e) {
             return refusals.of(caller).unsupported("the charset " + e.getMessage() + " is unknown: send UTF-8", json);
         }
-        RequestBody body = gateway.newBody(caller.tenant(), SOURCE);
+        Duration wait = target.dialect.waitsForRoom() && gateway.hasRoomToWait() ? throttleWait : Duration.ZERO;
+        RequestBody body = wait.isZero()
+                ? gateway.newBody(caller.tenant(), SOURCE)
+                : gateway.newBodyDespiteQuota(caller.tenant(), SOURCE);
         try {
             body.expect(Math.max(0, head.length()));
         } catch (BodyRefusedException e) {
@@ -234,7 +253,7 @@ final class HttpExportHandler {
         ExportRequest request = new ExportRequest(
                 caller, target.dialect.signal(), plan.encoding(), body, head.header(IDEMPOTENCY_KEY), null, 0,
                 head.asksFor(COUNT_ROWS), SOURCE, exchange.trace(), plan.transcoder());
-        exchange.admit(new HttpExport(door, exchange, request, plan, charset, HttpDryRuns.isAsked(head)));
+        exchange.admit(new HttpExport(door, exchange, request, plan, charset, HttpDryRuns.isAsked(head), wait));
         return null;
     }
 

@@ -33,6 +33,11 @@ public final class HttpSettings {
             "ingestion.http.max_payload_size_mb", integer(1, 512), 64,
             "MiB of the largest body, both as it arrives and after decompression; a larger one gets 413");
 
+    public static final ConfigKey<Integer> THROTTLE_WAIT_MS = SECTION.key(
+            "ingestion.http.throttle_wait_ms", integer(0, 60_000), 4_000,
+            "milliseconds for which a throttled request of remote write, Loki push or bulk waits before it gets 503;"
+                    + " keep it below the timeout of your shippers");
+
     public static final ConfigKey<List<String>> HTTP_ALLOWED_ORIGINS = SECTION.key(
             "ingestion.http.cors.allowed_origins", list(ORIGIN), List.of(),
             "origins of the web pages that may send telemetry from browsers, such as [https://shop.example]; \"*\""

@@ -7,9 +7,13 @@ import io.openwit.base.model.Signal;
 import io.openwit.door.BodyReader.Packing;
 import io.openwit.door.Compression;
 import io.openwit.gateway.Encoding;
+import io.openwit.wire.otlp.answer.ReadResult;
 import io.openwit.wire.otlp.foreign.Transcoder;
 import io.openwit.wire.otlp.loglines.LokiJsonTranscoder;
 import io.openwit.wire.otlp.loglines.LokiTranscoder;
+import io.openwit.wire.otlp.rules.RowRules;
+import io.openwit.wire.otlp.wire.ByteSink;
+import io.openwit.wire.otlp.wire.MalformedRequestException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -25,8 +29,8 @@ final class LokiDialect extends Dialect {
         return List.of(
                 new HttpPath(
                         "POST", PUSH, "Takes log records as a Loki push.", CALLERS,
-                        "`Content-Type`: `application/json`; any other type means protobuf in a snappy block. Other"
-                                + " headers are those of `/v1/logs`.",
+                        "`Content-Type`: `application/json`; with any other type, the body is protobuf in a snappy"
+                                + " block unless it begins with `{`. Other headers are those of `/v1/logs`.",
                         "204 when the rows are in the WAL. 400 if some are rejected; the others are stored." + ERRORS),
                 new HttpPath("GET", READY, "Tells Loki's clients that the port is open.", "Any client.", "", "200."));
     }
@@ -60,7 +64,15 @@ final class LokiDialect extends Dialect {
         }
         // Protobuf is in snappy once, whether the client declares that or not.
         boolean isWrapped = !declared.equals(Packing.PLAIN) && declared.compression() != Compression.SNAPPY_FRAMED;
-        Packing packing = isWrapped ? new Packing(declared.compression(), false, true) : Packing.SNAPPY;
-        return new Plan(Encoding.FOREIGN, new LokiTranscoder(), packing, false, HttpAnswer::withoutPartialSuccess);
+        Packing packing = new Packing(isWrapped ? declared.compression() : Compression.IDENTITY, false, true);
+        return new Plan(Encoding.FOREIGN, LokiDialect::anyToProtobuf, packing, false,
+                HttpAnswer::withoutPartialSuccess);
+    }
+
+    /// No push in protobuf begins with a brace.
+    private static void anyToProtobuf(byte[] body, int length, RowRules rules, ByteSink out, ReadResult result)
+            throws MalformedRequestException {
+        Transcoder transcoder = length > 0 && body[0] == '{' ? LokiJsonTranscoder::toProtobuf : new LokiTranscoder();
+        transcoder.toProtobuf(body, length, rules, out, result);
     }
 }

@@ -85,6 +85,12 @@ final class OtlpDialect extends Dialect {
         return signal == Signal.LOGS || encoding == Encoding.PROTOBUF || encoding == Encoding.JSON;
     }
 
+    /// OTLP obliges its clients to retry.
+    @Override
+    boolean waitsForRoom() {
+        return false;
+    }
+
     @Override
     HttpAnswer adapt(RequestHead head, HttpAnswer answer) {
         return answer;

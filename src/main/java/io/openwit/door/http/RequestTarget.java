@@ -1,5 +1,8 @@
 package io.openwit.door.http;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HexFormat;
@@ -17,6 +20,10 @@ final class RequestTarget {
     /// The characters of a path that need no escape, besides letters and digits.
     private static final String PLAIN = "-._~!$&'()*+,;=:@";
 
+    /// An index of Elasticsearch with date math, such as `<logs-{now/d}>`. Only such a segment may have an escaped
+    /// slash, which stays escaped in the path.
+    private static final Pattern DATE_MATH = Pattern.compile("(?i)%3C(?!.*(?:\\.|%2E){2}).*%3E");
+
     private RequestTarget() {}
 
     /// The decoded path without query, parameters, dot segments and superfluous slashes. An SDK whose endpoint ends
@@ -27,7 +34,7 @@ final class RequestTarget {
         if (target.equals("*")) {
             return Optional.of(target);
         }
-        String local = ORIGIN.matcher(target).replaceFirst("/");
+        String local = local(target);
         if (!local.startsWith("/") || local.contains("#")) {
             return Optional.empty();
         }
@@ -50,9 +57,20 @@ final class RequestTarget {
         return Optional.of("/" + String.join("/", segments));
     }
 
+    /// The target without its scheme and host.
+    static String local(String target) {
+        return ORIGIN.matcher(target).replaceFirst("/");
+    }
+
+    /// The text that a segment of a [#path] stands for.
+    static String text(String segment) {
+        return new String(segment.replace("%2F", "/").getBytes(ISO_8859_1), UTF_8);
+    }
+
     /// A segment without its parameters, with one character for each byte; null if it is invalid or ambiguous.
     private static @Nullable String decoded(String raw) {
         StringBuilder segment = new StringBuilder();
+        String ambiguous = DATE_MATH.matcher(raw).matches() ? "\\%" : "/\\%";
         for (int i = 0; i < raw.length() && raw.charAt(i) != ';'; i++) {
             char next = raw.charAt(i);
             if (next == '%') {
@@ -63,13 +81,13 @@ final class RequestTarget {
                 }
                 next = (char) HexFormat.fromHexDigits(raw, i + 1, i + 3);
                 i += 2;
-                if (next < ' ' || "/\\%".indexOf(next) >= 0) {
+                if (next < ' ' || ambiguous.indexOf(next) >= 0) {
                     return null;
                 }
             } else if (next > '~' || !(Character.isLetterOrDigit(next) || PLAIN.indexOf(next) >= 0)) {
                 return null;
             }
-            segment.append(next);
+            segment.append(next == '/' ? "%2F" : String.valueOf(next));
         }
         return segment.toString();
     }

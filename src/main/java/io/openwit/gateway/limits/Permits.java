@@ -121,6 +121,11 @@ public final class Permits {
         return usedBytes.get();
     }
 
+    /// Throttled requests may wait only in the first half of the buffer, so that they never block the others.
+    public boolean hasRoomToWait(long moreBytes) {
+        return usedBytes.get() + moreBytes < maxBytes / 2;
+    }
+
     /// How much of the bytes is in use, 0 to 1.
     public double usedShare() {
         return Math.min(1, (double) usedBytes.get() / maxBytes);

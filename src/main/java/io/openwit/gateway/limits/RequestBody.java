@@ -40,6 +40,9 @@ public final class RequestBody implements AutoCloseable {
     /// Permits beyond those of the array; see [#cover] and [#replace].
     private long extraBytes;
 
+    /// The permits for the rows of a body that keeps its array; see [#keep].
+    private long keptBytes;
+
     private boolean isSubmitted;
     private boolean closed;
 
@@ -188,6 +191,8 @@ public final class RequestBody implements AutoCloseable {
             return;
         }
         closed = true;
+        permits.giveBytes(tenant, keptBytes);
+        keptBytes = 0;
         releaseArray();
         permits.giveBytes(tenant, takenBytes + extraBytes);
         takenBytes = 0;
@@ -199,14 +204,28 @@ public final class RequestBody implements AutoCloseable {
 
     /// Says that the gateway has taken the request. Each door closes the body as it answers, so [#close] then records
     /// the latency of the request.
-    public void submitted() {
+    ///
+    /// @return false if the request was submitted before
+    public boolean submitted() {
+        boolean isFirst = !isSubmitted;
         isSubmitted = true;
+        return isFirst;
+    }
+
+    /// Keeps the bytes until [#close], so that a throttled request can be submitted again. Its rows then take permits
+    /// of their own.
+    ///
+    /// @return false if there is no room for that
+    public boolean keep() {
+        boolean hasRoom = permits.hasRoomToWait(length) && permits.takeBytes(tenant, length, takenBytes + extraBytes);
+        keptBytes = hasRoom ? length : 0;
+        return keptBytes > 0;
     }
 
     /// Returns the array after the request has been read. The permits for [#length] bytes stay until [#close], because
     /// they cover the rows in the columns.
     public void releaseArray() {
-        if (array != NONE) {
+        if (array != NONE && keptBytes == 0) {
             pool.give(array);
             array = NONE;
             permits.giveBytes(tenant, takenBytes - length);

@@ -16,6 +16,7 @@ import io.openwit.wire.otlp.wire.Tags.ValueTag;
 import io.openwit.wire.otlp.wire.Wire;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// Reads log records into rows. Not thread-safe.
@@ -39,6 +40,10 @@ final class LogReader extends RowReader {
 
     /// The time for records without one; 0 if there is none.
     long recordNanos;
+
+    /// As in [OtlpReader#recordIds].
+    @Nullable
+    IntPredicate hasId;
 
     private final int[] severity = new int[OpenRows.ROWS];
     private final long[] severityText = new long[OpenRows.ROWS];
@@ -107,8 +112,8 @@ final class LogReader extends RowReader {
         }
         row.mendIds(trace[i], span[i]);
         long judged = itsTime != 0 ? itsTime : itsObserved != 0 ? itsObserved : row.arrivalNanos;
-        // Equal log records may be different events, because a log record has no identity.
-        rows.end(false, judged, from, end);
+        // Equal log records may be different events, unless their client has given them an id.
+        rows.end(hasId != null && hasId.test(end), judged, from, end);
     }
 
     @Override

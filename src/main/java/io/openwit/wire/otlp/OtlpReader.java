@@ -17,7 +17,9 @@ import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
 import io.openwit.wire.otlp.wire.Tags.EntryTag;
 import io.openwit.wire.otlp.wire.Tags.RequestTag;
 import io.openwit.wire.otlp.wire.Wire;
+import java.util.function.IntPredicate;
 import java.util.function.ObjLongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /// Reads OTLP export requests from protobuf bytes directly into columns, without an object for each message or row.
 ///
@@ -113,6 +115,11 @@ public final class OtlpReader {
     /// @param nanos since 1970; 0, the default, leaves them without a time
     public void recordTime(long nanos) {
         logs.recordNanos = nanos;
+    }
+
+    /// Sets which log records have an id, by the position of their end; null if none has.
+    public void recordIds(@Nullable IntPredicate hasId) {
+        logs.hasId = hasId;
     }
 
     /// Sets the operator's rules for the next requests.

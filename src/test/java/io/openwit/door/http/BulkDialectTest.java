@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.door.DoorFixture;
 import io.openwit.guards.Effort;
 import io.openwit.wire.otlp.answer.Places;
@@ -11,17 +14,20 @@ import io.openwit.wire.otlp.loglines.BulkTranscoder;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class BulkDialectTest extends DialectFixture {
     private static final String TYPE = "application/vnd.elasticsearch+x-ndjson; compatible-with=8";
+    private static final String META = "X-Elastic-Client-Meta";
 
     @Test
     void documentsAreReadAsLogLinesWithTheirIndexAndHost() throws Exception {
@@ -32,8 +38,10 @@ class BulkDialectTest extends DialectFixture {
                 { 'index' : {'_index':'other','_id':7} }
                 {'message':'two'}"""));
 
-        assertThat(answer.body().replace('"', '\''))
-                .isEqualTo("{'took':1,'errors':false,'items':[{'create':{'status':201}},{'index':{'status':201}}]}");
+        String created = "'_type':'_doc','_version':1,'result':'created','status':201}}";
+        assertThat(answer.body().replace('"', '\'')).isEqualTo("{'took':1,'errors':false,'items':["
+                + "{'create':{'_index':'büro','_id':''," + created + ",{'index':{'_index':'other','_id':'7'," + created
+                + "]}");
         assertThat(bodies()).containsExactly("one", "two");
         assertThat(map(resources().getFirst().getResource().getAttributesList()))
                 .isEqualTo(Map.of("host.name", "web-1"));
@@ -64,20 +72,98 @@ class BulkDialectTest extends DialectFixture {
         HttpResponse<String> answer = bulk(request.toString());
 
         assertAnswer(answer, 200, "\"errors\":true");
-        assertThat(Pattern.compile("\"(\\w+)\":\\{\"status\":(\\d+)").matcher(answer.body()).results()
-                .map(item -> item.group(1) + item.group(2)).toList()).isEqualTo(items);
+        assertThat(Pattern.compile("\"(\\w+)\":\\{\"_index.*?\"status\":(\\d+)").matcher(answer.body())
+                .results().map(item -> item.group(1) + item.group(2)).toList()).isEqualTo(items);
         assertThat(answer.body()).contains("only the actions", "not a JSON object", "time is too far");
         assertThat(bodies()).containsExactlyInAnyOrderElementsOf(good);
         assertThat(letterText()).contains(bad).doesNotContain(good);
     }
 
-    @Test
-    void fluentBitIsGivenNoCauseToSendStoredDocumentsAgain() throws Exception {
-        HttpResponse<String> answer =
-                send("POST /es/_bulk", TYPE, json("{'index':{}}\n\n{'index':{}}\n{}\n"), "User-Agent", "Fluent-Bit");
+    /// Fluent Bit reads 512,000 bytes of an answer, and sends the request again after a longer one or after errors.
+    @ParameterizedTest
+    @CsvSource({"Fluent-Bit", "aws-fluent-bit-plugin"})
+    void fluentBitIsGivenNoCauseToSendStoredDocumentsAgain(String agent) throws Exception {
+        String backlog = "{'create':{'_index':'fluent-bit'}}\n{'log':'line'}\n".repeat(30_000) + "{'index':{}}\n[]\n";
 
-        assertAnswer(answer, 200, "\"errors\":false,\"items\":[{\"index\":{\"status\":400");
-        assertThat(behind.rows()).isOne();
+        HttpResponse<String> answer = send("POST /es/_bulk", TYPE, json(backlog), "User-Agent", agent);
+
+        assertThat(answer.body()).isEqualTo("{\"took\":1,\"errors\":false,\"items\":[]}");
+        assertThat(behind.rows()).isEqualTo(30_000);
+    }
+
+    @Test
+    void onlyTheBulkHelperOfJavaScriptIsThrottledItemByItem() throws Exception {
+        byte[] request = json("{'index':{}}\n{}\n{'delete':{}}\n{'create':{}}\n{}\n");
+        behind.node = _ -> new Throttled(false, Duration.ofMillis(10), "the WAL is full");
+
+        HttpResponse<String> answer = send("POST /es/_bulk", TYPE, request, META, "es=8.19.1,js=20.20.2,t=8.9.6,h=bp");
+
+        assertAnswer(answer, 200, "\"errors\":true");
+        assertThat(Pattern.compile("\"(\\w+)\":\\{\"status\":429").matcher(answer.body()).results())
+                .map(item -> item.group(1)).containsExactly("index", "delete", "create");
+        assertAnswer(send("POST /es/_bulk", TYPE, request, META, "es=8.19.1,js=20.20.2,t=8.9.6"), 503, "full");
+        assertAnswer(send("POST /es/_bulk", TYPE, request, META, "es=8.19.1,py=3.11.7,h=bp"), 503, "full");
+        assertAnswer(send("POST /es/_bulk", TYPE, request, "User-Agent", "Fluent-Bit"), 503, "full");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "POST /es/system/events, system, ''", "POST /es/logs/_doc?pipeline=p, logs, ''",
+        "PUT /es/logs/_doc/_a, logs, _a",
+        "PUT /es/logs/_create/%C3%A4, logs, ä", "POST /es/logs/events/7, logs, 7",
+        "POST /es/%3Clogs-%7Bnow%2Fd%7D%3E/_doc, <logs-{now/d}>, ''"
+    })
+    void aSingleDocumentIsStoredWithTheIndexAndTheIdOfItsPath(String line, String index, String id) throws Exception {
+        HttpResponse<String> answer = send(line, JSON, json("{\n  'message': 'one'\n}\n"));
+
+        assertAnswer(answer, 201, "{\"_index\":\"" + index + "\",\"_id\":\"" + id + "\",");
+        assertThat(answer.body()).as("rsyslog takes a status for an error").doesNotContain("\"status\"");
+        assertThat(bodies()).containsExactly("one");
+        assertThat(map(records().getFirst().getAttributesList()))
+                .isEqualTo(id.isEmpty() ? Map.of("_index", index) : Map.of("_index", index, "_id", id));
+        assertThat(behind.batches.getFirst().header().matchesAlone(0)).isEqualTo(!id.isEmpty());
+    }
+
+    @Test
+    void aSingleDocumentThatIsNotStoredIsNoSuccess() throws Exception {
+        assertAnswer(send("POST /es/logs/_doc", JSON, json("{'message':")), 400, "not a JSON object");
+        assertThat(letterText()).contains("message");
+        assertAnswer(send("POST /es/logs/_doc", JSON, json("{}\n{}")), 400, "not a JSON object");
+        assertAnswer(send("POST /es/logs/_doc", JSON, json("")), 400, "no document");
+        assertAnswer(send("POST /es/logs/_doc", JSON, json("{'time':'1999-01-01T00:00:00Z'}")), 400, "time");
+        assertAnswer(send("POST /es/logs/_doc", JSON, json("{}"), "Authorization", "none"), 401, "");
+    }
+
+    @Test
+    void theVersionHasTheMembersThatClientsRequire() throws Exception {
+        assertThat(new ObjectMapper().readTree(send("GET /es", JSON, new byte[0]).body()).get("version").fieldNames())
+                .toIterable()
+                .contains("number", "distribution", "build_flavor", "build_type", "build_hash", "build_date",
+                        "build_snapshot", "lucene_version", "minimum_wire_compatibility_version",
+                        "minimum_index_compatibility_version");
+    }
+
+    @Test
+    void theNamesInAnAnswerAreLimited() throws Exception {
+        String path = "POST /es/" + "i".repeat(4_000) + "/_bulk";
+
+        assertAnswer(send(path, TYPE, json("{'delete':{}}\n".repeat(20_000))), 413, "answer");
+    }
+
+    @Test
+    void aDocumentWithAnIdIsRecognisedAloneHoweverItsRetryIsGrouped() throws Exception {
+        String one = "{'index':{'_id':'a'}}\n{'message':'m'}\n";
+        String without = "{'index':{}}\n{'message':'m'}\n";
+        bulk(one);
+        long first = behind.batches.getFirst().header().fingerprintLow(0);
+
+        bulk(without + "{'delete':{'_id':'a'}}\n" + one.replace("'a'", "'b'") + one + "{'index':{'_id':'c'}}\n[]\n"
+                + without + one.replace("'m'", "'changed'"));
+
+        BatchHeader retry = behind.batches.getFirst().header();
+        assertThat(IntStream.range(0, retry.rows()).filter(retry::matchesAlone)).containsExactly(1, 2, 4);
+        assertThat(IntStream.range(0, retry.rows()).filter(row -> retry.fingerprintLow(row) == first))
+                .containsExactly(2);
     }
 
     @ParameterizedTest

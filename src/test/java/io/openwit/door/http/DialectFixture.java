@@ -1,5 +1,6 @@
 package io.openwit.door.http;
 
+import static io.openwit.wire.otlp.foreign.Proto.message;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,12 +8,14 @@ import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.opentelemetry.proto.logs.v1.LogsData;
 import io.opentelemetry.proto.logs.v1.ResourceLogs;
+import io.openwit.base.keys.Config;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Outcome;
 import io.openwit.door.DoorFixture;
 import io.openwit.door.DoorKeys;
 import io.openwit.gateway.FakeRejects;
 import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.otlp.foreign.Proto;
 import io.openwit.wire.otlp.rules.Normalisation;
 import io.openwit.wire.otlp.rules.Normalisation.KeyCase;
 import io.openwit.wire.otlp.rules.RowRules;
@@ -36,6 +39,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.xerial.snappy.Snappy;
 
 /// An HTTP door whose stored rows and dead letters a test can read. The tests of a class share it.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -47,11 +51,20 @@ abstract class DialectFixture {
 
     final FakeRejects letters = new FakeRejects();
     final DoorFixture behind = new DoorFixture(letters, Optional.empty());
-    final OtlpHttpServer server = new OtlpHttpServer(
-            DoorKeys.http(0, 10, Duration.ofMinutes(10), DoorFixture.MAX_REQUEST_BYTES), Optional.empty(),
-            behind.gateway, behind.telemetry, behind.clocks, behind.virtualThreads);
+    final OtlpHttpServer server;
     private final HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final Function<Batch, Outcome> accepting = behind.node;
+
+    DialectFixture() {
+        this(Duration.ofMillis(50));
+    }
+
+    DialectFixture(Duration throttleWait) {
+        Config keys = DoorKeys.http(0, 10, Duration.ofMinutes(10), DoorFixture.MAX_REQUEST_BYTES);
+        server = new OtlpHttpServer(
+                DoorKeys.with(keys, HttpSettings.THROTTLE_WAIT_MS, (int) throttleWait.toMillis()), Optional.empty(),
+                behind.gateway, behind.telemetry, behind.clocks, behind.virtualThreads);
+    }
 
     @BeforeAll
     void open() throws IOException {
@@ -80,18 +93,35 @@ abstract class DialectFixture {
     /// Forgets the rows and letters of earlier requests.
     ///
     /// @param line the method and the target
+    /// @param type empty for a request without `Content-Type`
     HttpResponse<String> send(String line, String type, byte[] body, String... headers) throws Exception {
         behind.batches.clear();
         letters.kept.clear();
         String[] words = line.split(" ", -1);
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.port() + words[1]))
-                .header("Content-Type", type)
                 .header("Authorization", "Bearer " + DoorFixture.TOKEN)
                 .method(words[0], HttpRequest.BodyPublishers.ofByteArray(body));
+        if (!type.isEmpty()) {
+            request.header("Content-Type", type);
+        }
         for (int i = 0; i < headers.length; i += 2) {
             request.setHeader(headers[i], headers[i + 1]);
         }
         return client.send(request.build(), HttpResponse.BodyHandlers.ofString());
+    }
+
+    enum Shipper {
+        PROMETHEUS, LOKI, ELASTICSEARCH
+    }
+
+    HttpResponse<String> oneRow(Shipper shipper, String... headers) throws Exception {
+        byte[] series = message(1, Proto.pairs("__name__", "hello"), 2, message(1, 1.0, 2, NANOS / 1_000_000));
+        return switch (shipper) {
+            case PROMETHEUS -> send("POST /api/v1/push", PROTOBUF, Snappy.compress(message(1, series)), headers);
+            case LOKI -> send(
+                    "POST /loki/api/v1/push", JSON, json("{'streams':[{'values':[['0','hello']]}]}"), headers);
+            case ELASTICSEARCH -> send("POST /es/_bulk", JSON, json("{'index':{}}\n{'message':'hello'}\n"), headers);
+        };
     }
 
     static void assertAnswer(HttpResponse<String> answer, int status, String words) {

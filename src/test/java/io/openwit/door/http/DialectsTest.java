@@ -1,6 +1,5 @@
 package io.openwit.door.http;
 
-import static io.openwit.wire.otlp.foreign.Proto.message;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.Outcome;
@@ -8,12 +7,13 @@ import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.TenantId;
 import io.openwit.door.DoorFixture;
 import io.openwit.gateway.limits.Quota;
-import io.openwit.wire.otlp.foreign.Proto;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -22,29 +22,15 @@ import org.xerial.snappy.Snappy;
 
 /// What holds for all protocols besides OTLP.
 class DialectsTest extends DialectFixture {
-    enum Sender {
-        PROMETHEUS, LOKI, ELASTICSEARCH
-    }
-
-    private HttpResponse<String> oneRow(Sender sender, String... headers) throws Exception {
-        byte[] series = message(1, Proto.pairs("__name__", "hello"), 2, message(1, 1.0, 2, NANOS / 1_000_000));
-        return switch (sender) {
-            case PROMETHEUS -> send("POST /api/v1/push", PROTOBUF, Snappy.compress(message(1, series)), headers);
-            case LOKI -> send(
-                    "POST /loki/api/v1/push", JSON, json("{'streams':[{'values':[['0','hello']]}]}"), headers);
-            case ELASTICSEARCH -> send("POST /es/_bulk", JSON, json("{'index':{}}\n{'message':'hello'}\n"), headers);
-        };
-    }
-
     @ParameterizedTest
     @EnumSource
-    void overloadAndQuotasGet503WithADelay(Sender sender) throws Exception {
+    void overloadAndQuotasGet503WithADelay(Shipper shipper) throws Exception {
         behind.quotas = Map.of(new TenantId("acme"), new Quota(1, Quota.UNLIMITED, 1, Quota.UNLIMITED));
-        oneRow(sender);
-        HttpResponse<String> atQuota = oneRow(sender);
+        oneRow(shipper);
+        HttpResponse<String> atQuota = oneRow(shipper);
         behind.quotas = Map.of();
         behind.node = _ -> new Outcome.Throttled(false, Duration.ofSeconds(2), "the WAL is full");
-        HttpResponse<String> overloaded = oneRow(sender);
+        HttpResponse<String> overloaded = oneRow(shipper);
 
         assertAnswer(atQuota, 503, "quota");
         assertAnswer(overloaded, 503, "full");
@@ -53,39 +39,39 @@ class DialectsTest extends DialectFixture {
 
     @ParameterizedTest
     @EnumSource
-    void theTokenMayBeAPasswordOrAnApiKey(Sender sender) throws Exception {
+    void theTokenMayBeAPasswordOrAnApiKey(Shipper shipper) throws Exception {
         String encoded = Base64.getEncoder().encodeToString(json("id:" + DoorFixture.TOKEN));
         for (String credentials : List.of("Basic " + encoded, "ApiKey " + encoded, "ApiKey " + DoorFixture.TOKEN,
                 "ApiKey id:" + DoorFixture.TOKEN)) {
-            assertThat(oneRow(sender, "Authorization", credentials, "X-Scope-OrgID", "acme").statusCode())
+            assertThat(oneRow(shipper, "Authorization", credentials, "X-Scope-OrgID", "acme").statusCode())
                     .isBetween(200, 204);
             assertThat(behind.rows()).isOne();
         }
-        assertAnswer(oneRow(sender, "Authorization", "ApiKey wrong"), 401, "unknown");
-        assertAnswer(oneRow(sender, "X-Scope-OrgID", "globex"), 403, "X-Scope-OrgID");
-        assertAnswer(oneRow(sender, "X-Scope-OrgID", "a.b"), 400, "X-Scope-OrgID");
+        assertAnswer(oneRow(shipper, "Authorization", "ApiKey wrong"), 401, "unknown");
+        assertAnswer(oneRow(shipper, "X-Scope-OrgID", "globex"), 403, "X-Scope-OrgID");
+        assertAnswer(oneRow(shipper, "X-Scope-OrgID", "a.b"), 400, "X-Scope-OrgID");
     }
 
     @ParameterizedTest
     @EnumSource
-    void aDryRunShowsTheRowAndStoresNothing(Sender sender) throws Exception {
-        assertAnswer(oneRow(sender, "X-OpenWit-Dry-Run", "true"), 200, "\"hello\"");
+    void aDryRunShowsTheRowAndStoresNothing(Shipper shipper) throws Exception {
+        assertAnswer(oneRow(shipper, "X-OpenWit-Dry-Run", "true"), 200, "\"hello\"");
         assertThat(behind.rows()).isZero();
     }
 
     @ParameterizedTest
     @EnumSource
-    void aFormOfAForeignPageIsRefused(Sender sender) throws Exception {
-        assertAnswer(oneRow(sender, "Origin", "https://a.example", "Content-Type", "multipart/form-data"), 403,
+    void aFormOfAForeignPageIsRefused(Shipper shipper) throws Exception {
+        assertAnswer(oneRow(shipper, "Origin", "https://a.example", "Content-Type", "multipart/form-data"), 403,
                 "pages");
     }
 
     @ParameterizedTest
     @EnumSource
-    void aDuplicateIsASuccessAndIsCountedOnRequest(Sender sender) throws Exception {
+    void aDuplicateIsASuccessAndIsCountedOnRequest(Shipper shipper) throws Exception {
         behind.node = _ -> new Accepted(0, 1, 0, "");
 
-        HttpResponse<String> answer = oneRow(sender, "X-OpenWit-Count-Rows", "true");
+        HttpResponse<String> answer = oneRow(shipper, "X-OpenWit-Count-Rows", "true");
 
         assertThat(answer.statusCode()).isBetween(200, 204);
         assertThat(answer.headers().firstValue("X-OpenWit-Rows-Duplicate")).contains("1");
@@ -97,7 +83,9 @@ class DialectsTest extends DialectFixture {
         "GET /ready, 200, ready", "GET /api/v1/write, 200, 1", "POST /api/v1/write?get_vm_proto_version=1, 200, 1",
         "HEAD /es, 200, ''", "GET /es/, 200, 8.19.0", "GET /es/_license, 200, active",
         "GET /es/_cluster/health, 200, green", "GET /es/_ilm/policy/filebeat, 200, {}",
-        "PUT /es/_index_template/a, 200, acknowledged", "POST /es/logs/_doc, 404, /es/_bulk",
+        "PUT /es/_index_template/a, 200, acknowledged", "POST /es/logs/_search, 404, /es/_bulk",
+        "PUT /es/logs, 200, shards_acknowledged", "PUT /es/%3Clogs-%7Bnow%2Fd%7D-000001%3E, 200, <logs-{now/d}-000001>",
+        "PUT /es/logs/_mapping, 200, acknowledged", "POST /es/_aliases, 200, acknowledged", "HEAD /es/logs, 404, ''",
         "GET /es/_bulk, 405, POST", "POST /_bulk, 404, /es/_bulk"
     })
     void probesNeedNoToken(String line, int status, String words) throws Exception {
@@ -105,6 +93,29 @@ class DialectsTest extends DialectFixture {
 
         assertAnswer(answer, status, words);
         assertThat(answer.headers().firstValue("X-Elastic-Product").isPresent()).isEqualTo(line.contains("/es"));
+    }
+
+    @Test
+    void eachPostToAnUnknownPathIsCountedAndLoggedOnce() throws Exception {
+        List<String> paths = List.of("/es/logs/_update/1", "/elastic/_bulk", "/es/a%2Fb/_bulk");
+        double before = behind.refused("http", "not_found");
+        List<String> lines = new CopyOnWriteArrayList<>();
+        Logger logger = Logger.getLogger(UnknownPaths.class.getName());
+        logger.setFilter(line -> lines.add(line.getMessage()));
+
+        for (int round = 0; round < 2; round++) {
+            for (String path : paths) {
+                assertThat(send("POST " + path + "?token=secret", JSON, json("{}")).statusCode()).isIn(400, 404);
+            }
+        }
+        assertThat(behind.refused("http", "not_found") - before).isEqualTo(6);
+        assertThat(lines).hasSize(3).zipSatisfy(paths, (line, path) -> assertThat(line).contains("path=" + path + " "));
+
+        for (int i = 0; i < 2 * UnknownPaths.MAX_LOGGED; i++) {
+            send("POST /" + i, JSON, json("{}"));
+        }
+        logger.setFilter(null);
+        assertThat(lines).hasSizeLessThanOrEqualTo(UnknownPaths.MAX_LOGGED);
     }
 
     @Test

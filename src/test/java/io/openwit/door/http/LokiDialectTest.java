@@ -10,6 +10,7 @@ import io.openwit.wire.otlp.foreign.Proto;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.http.HttpResponse;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -43,7 +44,7 @@ class LokiDialectTest extends DialectFixture {
         String[][] forms = {{"a", "\\141", "a"}, {"\"", "\\\"", "\\\""}, {"\\", "\\\\", "\\\\"}, {"\n", "\\n", "\\n"},
             {"ä", "\\xc3\\xa4", "\\u00e4"}, {"€", "\\u20ac", "€"}, {"😀", "\\U0001f600", "😀"}, {"},", "},", "},"}};
         Random random = new Random(Effort.SEED);
-        for (int round = 0; round < 30; round++) {
+        for (int round = 1; round <= 30; round++) {
             List<String[]> drawn = random.ints(round * 4L, 0, forms.length).mapToObj(i -> forms[i]).toList();
             IntFunction<String> as = form -> drawn.stream().map(each -> each[form]).collect(Collectors.joining());
 
@@ -69,6 +70,42 @@ class LokiDialectTest extends DialectFixture {
             assertAnswer(send(PUSH, "application/x-snappy", body, "Content-Encoding", encoding), 204, "");
             assertThat(bodies()).containsExactly("one");
         }
+    }
+
+    @Test
+    void aBodyThatBeginsWithABraceIsJsonWhateverItsType() throws Exception {
+        String streams = "'streams':[{'values':[['" + NANOS + "','one']]}]}";
+        for (String type : List.of("", "application/x-www-form-urlencoded", PROTOBUF)) {
+            for (String start : List.of("{", "{ ", "{\r\n  ")) {
+                assertAnswer(send(PUSH, type, json(start + streams)), 204, "");
+                assertThat(bodies()).containsExactly("one");
+            }
+        }
+        byte[] deflated = new DeflaterInputStream(new ByteArrayInputStream(json("{" + streams))).readAllBytes();
+        assertAnswer(send(PUSH, "", deflated, "Content-Encoding", "deflate"), 204, "");
+        assertAnswer(send("POST /api/v1/write", PROTOBUF, json("{" + streams)), 400, "snappy");
+    }
+
+    @Test
+    void aSnappyBlockMayBeginWithABraceToo() throws Exception {
+        List<Byte> firstBytes = new ArrayList<>();
+        for (int length = 90; length < 110; length++) {
+            byte[] block = Snappy.compress(message(1, message(1, "{}", 2, entry("a".repeat(length)))));
+            firstBytes.add(block[0]);
+
+            assertAnswer(send(PUSH, "", block), 204, "");
+            assertThat(bodies()).containsExactly("a".repeat(length));
+        }
+        assertThat(firstBytes).contains((byte) '{');
+    }
+
+    @Test
+    void furtherMembersOfAStreamAndEmptyLabelsAreIgnored() throws Exception {
+        assertAnswer(pushJson("{'hash':[1],'stream':{'a':'b','empty':''},'values':[['NOW','one']],'x':{}}"), 204, "");
+        assertThat(labels()).isEqualTo(Map.of("a", "b"));
+
+        push("{empty=\"\",a=\"b\"}", entry("one"));
+        assertThat(labels()).isEqualTo(Map.of("a", "b"));
     }
 
     @Test

@@ -53,6 +53,14 @@ class RemoteWriteDialectTest extends DialectFixture {
     }
 
     @Test
+    void anEmptyLabelIsNoLabel() throws Exception {
+        v1(message(1, pairs("__name__", "up", "job", "", "path", "", "le", "1"), 2, sample(1)));
+
+        assertThat(MetricsData.parseFrom(stored()).getResourceMetrics(0).getResource().getAttributesList()).isEmpty();
+        assertThat(map(metric("up").getGauge().getDataPoints(0).getAttributesList())).isEqualTo(Map.of("le", "1"));
+    }
+
+    @Test
     void anySeriesAreStoredAlikeInBothVersions() throws Exception {
         Random random = new Random(Effort.SEED);
         List<String> symbols = new ArrayList<>(List.of(""));
@@ -61,7 +69,7 @@ class RemoteWriteDialectTest extends DialectFixture {
         List<String> sent = new ArrayList<>();
         for (int i = 0; i < 900; i++) {
             String[] labels = {"__name__", "m" + random.nextInt(2), "job", "j" + random.nextInt(2), "k",
-                "ü".repeat(random.nextInt(100))};
+                "ü".repeat(random.nextInt(1, 100))};
             long[] references = LongStream.range(symbols.size(), symbols.size() + labels.length).toArray();
             symbols.addAll(List.of(labels));
             first.add(message(1, pairs(labels), 2, sample(i)));

@@ -10,7 +10,7 @@ import io.openwit.wire.otlp.wire.MalformedRequestException;
 ///
 /// The result depends on the request alone, so that a retry has the same fingerprints at every gateway.
 public interface Transcoder {
-    /// Writes the request to the empty sink `out`.
+    /// Writes the request to the empty sink `out`. A throttled request is converted again.
     ///
     /// @param body from 0 to `length`, followed by the slack of the wire reader; borrowed until this returns
     /// @param rules a value that they drop or hash must keep its key
@@ -23,8 +23,14 @@ public interface Transcoder {
     /// @throws MalformedRequestException the protocol cannot report the result; no row is stored then
     default void decoded(ReadResult result) throws MalformedRequestException {}
 
-    /// Whether the client has given each row an id, so that an equal request is a retry whatever its times are.
-    default boolean hasIds() {
+    /// Whether the client has given an id to the log record that ends at this position of `out`. An equal record is then
+    /// a retry, in whichever request it comes.
+    default boolean hasId(int rowEnd) {
         return false;
+    }
+
+    /// The size of an answer that grows with the request. The request takes permits for it.
+    default long answerBytes() {
+        return 0;
     }
 }

@@ -7,12 +7,14 @@ import io.openwit.wire.otlp.answer.ReadResult;
 import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.otlp.foreign.TextFields;
 import io.openwit.wire.otlp.json.TextStart;
+import io.openwit.wire.otlp.loglines.BulkTranscoder.Action;
 import io.openwit.wire.otlp.rules.RowRules;
 import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.JsonText;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
 import io.openwit.wire.otlp.wire.Tags.LogTag;
 import java.util.Arrays;
+import java.util.List;
 
 /// Reads the pairs of lines in a bulk request: an action, and a document that [LogLine] reads. Not thread-safe.
 ///
@@ -21,8 +23,7 @@ final class BulkLines {
     static final String NO_OBJECT = "the document " + NdjsonTranscoder.NO_OBJECT;
     static final String ONLY_APPENDS = "only the actions index and create are supported";
 
-    private static final int UPDATE = BulkTranscoder.ACTIONS.indexOf("update");
-    private static final int DELETE = BulkTranscoder.ACTIONS.indexOf("delete");
+    private static final List<String> ACTIONS = List.of("index", "create", "update", "delete");
 
     private final JsonText json = JsonText.ofLogLines();
     private final JsonValues values = new JsonValues(json);
@@ -31,7 +32,7 @@ final class BulkLines {
     private final LogLine document;
     private final byte[] body;
     private final int length;
-    private final byte[] index;
+    private final String index;
     private final ReadResult result;
 
     /// The current line.
@@ -39,29 +40,38 @@ final class BulkLines {
     private int to;
     private int number;
 
-    /// The last action: its line, its place in [BulkTranscoder#ACTIONS], and the attributes that it gives.
+    /// The last action, its line, and the attributes that it gives.
+    private Action action = new Action("", "", "");
     private long actionLine;
-    private int action;
     private final ByteSink attributes = new ByteSink(NdjsonTranscoder.MAX_LINE_BYTES);
-    private boolean hasId;
 
     BulkLines(byte[] body, int length, String index, RowRules rules, ReadResult result)
             throws MalformedRequestException {
         this.body = body;
         this.length = length;
-        this.index = index.getBytes(UTF_8);
+        this.index = index;
         this.result = result;
         LineSecrets secrets = new LineSecrets(json);
         secrets.rules(rules);
         document = new LogLine(json, secrets, NdjsonTranscoder.MAX_GROWTH * NdjsonTranscoder.MAX_LINE_BYTES);
-        document.takeHosts();
+        document.moveHostName();
         to = TextStart.open(body, 0, length) - 1;
     }
 
-    static boolean stores(int action) {
-        return action != UPDATE && action != DELETE;
+    /// Makes the whole request the document of this action.
+    void takeAllFor(Action single) throws MalformedRequestException {
+        from = to + 1;
+        to = length;
+        number = 1;
+        json.open(body, from, to - from);
+        if (json.next() < 0) {
+            throw new MalformedRequestException("the request has no document");
+        }
+        begin(single);
     }
 
+    /// Moves to the next action, and on to the line with its document.
+    ///
     /// @return false at the end of the request
     /// @throws MalformedRequestException the line is not an action, so the pairs cannot be told apart
     boolean nextAction() throws MalformedRequestException {
@@ -79,25 +89,21 @@ final class BulkLines {
             }
             actionLine = Slice.of(from, to - from);
         }
+        if (!action.name().equals("delete") && !nextLine()) {
+            throw new MalformedRequestException("the action in line " + number + " has no document");
+        }
         return true;
     }
 
-    int action() {
+    Action action() {
         return action;
-    }
-
-    boolean hasId() {
-        return hasId;
     }
 
     /// Appends the document of the action as a record, or rejects it.
     ///
     /// @return whether there is a record
     boolean document(ByteSink out) throws MalformedRequestException {
-        if (action != DELETE && !nextLine()) {
-            throw new MalformedRequestException("the action in line " + number + " has no document");
-        }
-        String problem = stores(action) ? readDocument() : ONLY_APPENDS;
+        String problem = action.stores() ? readDocument() : ONLY_APPENDS;
         if (problem.isEmpty()) {
             document.unwrap(true);
             document.add(attributes);
@@ -125,48 +131,56 @@ final class BulkLines {
     }
 
     private void readAction() throws MalformedRequestException {
-        attributes.clear();
-        hasId = false;
-        boolean hasIndex = false;
         json.expect('{');
-        action = BulkTranscoder.ACTIONS.indexOf(name());
-        if (action < 0) {
-            throw json.malformed("expected one of " + BulkTranscoder.ACTIONS);
+        int known = ACTIONS.indexOf(name());
+        if (known < 0) {
+            throw json.malformed("expected one of " + ACTIONS);
         }
+        String itsIndex = "";
+        String id = "";
         for (boolean more = json.begins('{', '}'); more; more = json.continues('}')) {
             switch (name()) {
-                case "_index" -> hasIndex |= attribute("_index");
-                case "_id" -> hasId |= attribute("_id");
+                case "_index" -> itsIndex = text();
+                case "_id" -> id = text();
                 default -> values.skip(scratch);
             }
         }
         json.expect('}');
         json.expectEnd();
-        if (!hasIndex && index.length > 0) {
-            TextFields.attribute(LogTag.ATTRIBUTES, "_index", index, Slice.of(0, index.length), attributes);
-        }
+        itsIndex = itsIndex.isEmpty() ? index : itsIndex;
+        // The actions are kept for the answer, so they share an equal name.
+        begin(new Action(ACTIONS.get(known), itsIndex.equals(action.index()) ? action.index() : itsIndex, id));
+    }
+
+    private void begin(Action next) throws MalformedRequestException {
+        action = next;
+        attributes.clear();
+        attribute("_index", next.index());
+        attribute("_id", next.id());
     }
 
     private String name() throws MalformedRequestException {
+        String name = string();
+        json.expect(':');
+        return name;
+    }
+
+    /// Reads a string or a number; `null` is empty.
+    private String text() throws MalformedRequestException {
+        return json.next() == '"' ? string() : json.takeNull() ? "" : json.numberText();
+    }
+
+    private String string() throws MalformedRequestException {
         scratch.clear();
         json.string(scratch);
-        json.expect(':');
         return TextFields.string(scratch.array(), Slice.of(0, scratch.length()));
     }
 
-    /// Reads a string or a number as an attribute; returns false for `null` and the empty string.
-    private boolean attribute(String key) throws MalformedRequestException {
-        scratch.clear();
-        if (json.next() == '"') {
-            json.string(scratch);
-        } else if (!json.takeNull()) {
-            byte[] digits = json.numberText().getBytes(UTF_8);
-            scratch.put(digits, 0, digits.length);
+    private void attribute(String key, String value) throws MalformedRequestException {
+        byte[] bytes = value.getBytes(UTF_8);
+        if (bytes.length > 0) {
+            TextFields.attribute(LogTag.ATTRIBUTES, key, bytes, Slice.of(0, bytes.length), attributes);
         }
-        if (scratch.length() > 0) {
-            TextFields.attribute(LogTag.ATTRIBUTES, key, scratch.array(), Slice.of(0, scratch.length()), attributes);
-        }
-        return scratch.length() > 0;
     }
 
     /// @return why the line is not a document; empty if it is one

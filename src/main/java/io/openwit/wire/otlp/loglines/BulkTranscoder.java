@@ -9,40 +9,118 @@ import io.openwit.wire.otlp.rules.RowRules;
 import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.LargeRequestException;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/// Converts an Elasticsearch bulk request to OTLP, and notes for the answer what has become of each action.
+/// Converts an Elasticsearch bulk request, or a single document, to OTLP. Notes for the answer what has become of each
+/// action.
 public final class BulkTranscoder implements Transcoder {
-    /// Limits the answer, which has an item for each action.
+    /// These two limit the answer, which has an item for each action.
     public static final int MAX_ACTIONS = 1 << 18;
+    static final int MAX_ANSWER_BYTES = 64 << 20;
 
-    static final List<String> ACTIONS = List.of("index", "create", "update", "delete");
+    /// The size of an item without its index and id.
+    private static final int ITEM_BYTES = 100;
 
     private final String index;
+    private final @Nullable Action single;
 
-    /// For each action: the length of the OTLP request after it in the upper half, and its place in [#ACTIONS].
-    private final LongList actions = new LongList(MAX_ACTIONS, "actions");
+    private final List<Action> actions = new ArrayList<>();
+
+    /// For each action, the length of the OTLP request after it.
+    private final LongList ends = new LongList(MAX_ACTIONS, "actions");
     private final BitSet unread = new BitSet();
     private final BitSet rejected = new BitSet();
-    private boolean hasIds = true;
+    private boolean hasAnyId;
+    private long answerBytes;
     private String reasons = "";
+
+    /// @param name `index`, `create`, `update` or `delete`
+    /// @param index empty if the request names none
+    /// @param id empty if the action has none
+    public record Action(String name, String index, String id) {
+        boolean stores() {
+            return name.equals("index") || name.equals("create");
+        }
+    }
 
     /// @param index for the actions that name none; may be empty
     public BulkTranscoder(String index) {
+        this(index, null);
+    }
+
+    private BulkTranscoder(String index, @Nullable Action single) {
         this.index = index;
+        this.single = single;
+    }
+
+    /// For a request whose body is one document.
+    public static BulkTranscoder ofDocument(String index, String id) {
+        return new BulkTranscoder(index, new Action("index", index, id));
+    }
+
+    /// The names of the actions in a bulk request. It does not read the documents.
+    public static List<String> actionNames(byte[] body, int length) throws MalformedRequestException {
+        List<String> names = new ArrayList<>();
+        BulkLines lines = new BulkLines(body, length, "", RowRules.NONE, new ReadResult());
+        while (lines.nextAction()) {
+            names.add(lines.action().name());
+            if (names.size() > MAX_ACTIONS) {
+                throw new LargeRequestException("the request has more than " + MAX_ACTIONS + " actions");
+            }
+        }
+        return names;
     }
 
     @Override
     public void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, ReadResult result)
             throws MalformedRequestException {
+        actions.clear();
+        ends.clear();
+        rejected.clear();
+        answerBytes = 0;
         BulkLines lines = new BulkLines(body, length, index, rules, result);
+        if (single != null) {
+            lines.takeAllFor(single);
+            convert(lines, out);
+        }
         while (lines.nextAction()) {
-            unread.set(actions.size(), !lines.document(out));
-            actions.add((long) out.length() << 32 | lines.action());
-            hasIds &= lines.hasId();
+            convert(lines, out);
         }
         lines.close(out);
+    }
+
+    private void convert(BulkLines lines, ByteSink out) throws MalformedRequestException {
+        Action action = lines.action();
+        unread.set(actions.size(), !lines.document(out));
+        ends.add(out.length());
+        actions.add(action);
+        hasAnyId |= !action.id.isEmpty();
+        answerBytes += ITEM_BYTES + action.index.length() + action.id.length();
+        if (answerBytes > MAX_ANSWER_BYTES) {
+            throw new LargeRequestException("the answer would be larger than " + MAX_ANSWER_BYTES + " bytes");
+        }
+    }
+
+    @Override
+    public boolean hasId(int rowEnd) {
+        return hasAnyId && !actions.get(actionOf(rowEnd)).id.isEmpty();
+    }
+
+    /// The first action after which the OTLP request has this length.
+    private int actionOf(int rowEnd) {
+        int low = 0;
+        for (int high = ends.size() - 1; low < high;) {
+            int middle = (low + high) >>> 1;
+            if (ends.get(middle) < rowEnd) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low;
     }
 
     @Override
@@ -53,33 +131,24 @@ public final class BulkTranscoder implements Transcoder {
                     "more than " + Places.MAX + " documents of the request are rejected: " + result.firstReason());
         }
         Places rows = result.rejectedRows();
-        rows.sort();
-        int action = 0;
         for (int i = 0; i < rows.count(); i++) {
-            while (actions.get(action) >>> 32 < Slice.end(rows.slice(i))) {
-                action++;
-            }
-            rejected.set(action);
+            rejected.set(actionOf(Slice.end(rows.slice(i))));
         }
     }
 
     @Override
-    public boolean hasIds() {
-        return hasIds;
+    public long answerBytes() {
+        return answerBytes;
     }
 
-    public int actions() {
-        return actions.size();
-    }
-
-    public String action(int i) {
-        return ACTIONS.get((int) actions.get(i));
+    public List<Action> actions() {
+        return actions;
     }
 
     /// Why an action has failed; empty if it has not. Rows that the decoder has rejected share one text.
     public String failure(int i) {
         if (unread.get(i)) {
-            return BulkLines.stores((int) actions.get(i)) ? BulkLines.NO_OBJECT : BulkLines.ONLY_APPENDS;
+            return actions.get(i).stores() ? BulkLines.NO_OBJECT : BulkLines.ONLY_APPENDS;
         }
         return rejected.get(i) ? reasons : "";
     }

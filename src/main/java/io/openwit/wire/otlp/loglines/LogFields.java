@@ -30,6 +30,8 @@ final class LogFields {
     /// Longer texts are no levels.
     private static final int MAX_LEVEL_BYTES = 100;
 
+    final LineOrigin origin = new LineOrigin();
+
     private final JsonText json;
     private final JsonValues values;
     private final LogTimes times;
@@ -43,6 +45,11 @@ final class LogFields {
     private final ByteSink texts;
 
     private long time;
+
+    /// The severity number of [Field#PRIORITY], which counts only in a line of syslog.
+    private int priority;
+
+    private boolean isOfSyslog;
 
     /// Scratch space for an id.
     private final byte[] id = new byte[TRACE_ID_BYTES];
@@ -73,6 +80,8 @@ final class LogFields {
         resource.clear();
         texts.clear();
         level.clear();
+        origin.clear();
+        isOfSyslog = false;
         Arrays.fill(ranks, NO_VALUE);
     }
 
@@ -85,6 +94,7 @@ final class LogFields {
     /// Notes the name of a member, which may tell what the level means.
     void see(String plainName) {
         level.see(plainName);
+        isOfSyslog |= LogNames.isOfSyslog(plainName);
     }
 
     /// Offers the value of a member to the field that its name stands for. The position in the text is undefined
@@ -99,6 +109,9 @@ final class LogFields {
         if (isOutranked || onlyLevel && !isLevel(name.field())) {
             return false;
         }
+        if (name.field().isOrigin()) {
+            return isText(in, value) && origin.take(name, in.array(), textOf(in, value));
+        }
         int before = texts.length();
         json.goTo(at);
         try {
@@ -109,8 +122,10 @@ final class LogFields {
                 case BODY -> takeBody(name, in, value);
                 case TRACE_ID -> takeId(TRACE_ID_BYTES);
                 case SPAN_ID -> takeId(SPAN_ID_BYTES);
-                case SERVICE, HOST -> takeText();
+                case SERVICE -> takeText();
+                case PRIORITY -> takePriority();
                 case RESOURCE -> takeResource();
+                case HOST, NODE, NAMESPACE, POD, CONTAINER, APP, PROGRAM -> false;
             };
             if (fits) {
                 ranks[field] = name.field() == Field.SEVERITY ? level.rank() : name.rank();
@@ -157,8 +172,9 @@ final class LogFields {
         ranks[Field.SEVERITY_NUMBER.ordinal()] = NO_VALUE;
     }
 
-    /// Lets any other member win over those that have been taken.
+    /// Lets any other member win over those that have been taken, except over the origin.
     void giveWay() {
+        origin.settle();
         for (int i = 0; i < FIELDS; i++) {
             ranks[i] = ranks[i] == NO_VALUE ? NO_VALUE : NO_VALUE - 1;
         }
@@ -178,15 +194,29 @@ final class LogFields {
         return level.take(name, written(), isText);
     }
 
+    private boolean takePriority() throws MalformedRequestException {
+        int severity = LogSeverities.ofName(written());
+        priority = severity == LogSeverities.UNKNOWN ? priority : severity;
+        return severity != LogSeverities.UNKNOWN;
+    }
+
     private boolean takeBody(Name name, ByteSink in, long value) {
-        boolean isText = Slice.length(value) > 0 && in.array()[Slice.at(value)] == ValueTag.STRING_VALUE;
-        if (Slice.length(value) == 0 || name.guarded() && !isText) {
+        if (Slice.length(value) == 0 || name.guarded() && !isText(in, value)) {
             return false;
         }
         bodyIn = in;
         body = value;
         bodyIsLine = name.guarded();
         return true;
+    }
+
+    private static boolean isText(ByteSink in, long value) {
+        return Slice.length(value) > 0 && in.array()[Slice.at(value)] == ValueTag.STRING_VALUE;
+    }
+
+    private static long textOf(ByteSink in, long value) {
+        int at = behindLength(in.array(), Slice.at(value));
+        return Slice.of(at, Slice.end(value) - at);
     }
 
     /// Takes an id in hex. Google Cloud writes the name of the trace: `projects/shop/traces/ID`, and Python's console
@@ -245,15 +275,12 @@ final class LogFields {
 
     /// The attributes of the line's resource, as KeyValues of a Resource. Call it once for a line.
     ByteSink resource() throws MalformedRequestException {
-        addToResource("service.name", Field.SERVICE);
-        addToResource("host.name", Field.HOST);
-        return resource;
-    }
-
-    private void addToResource(String key, Field field) throws MalformedRequestException {
-        if (has(field)) {
-            TextFields.attribute(ResourceTag.ATTRIBUTES, key, texts.array(), text[field.ordinal()], resource);
+        if (has(Field.SERVICE)) {
+            long service = text[Field.SERVICE.ordinal()];
+            TextFields.attribute(ResourceTag.ATTRIBUTES, "service.name", texts.array(), service, resource);
         }
+        origin.addTo(resource, 0);
+        return resource;
     }
 
     private void putText(int tag, Field field, ByteSink out) throws MalformedRequestException {
@@ -266,13 +293,14 @@ final class LogFields {
             out.putTag(LogTag.TIME_UNIX_NANO);
             out.putFixed64(time);
         }
-        int severity = level.severity();
+        boolean hasOnlyPriority = isOfSyslog && has(Field.PRIORITY) && !hasLevel();
+        int severity = hasOnlyPriority ? priority : level.severity();
         if (severity > 0) {
             out.putTag(LogTag.SEVERITY_NUMBER);
             out.putVarint(severity);
         }
-        if (has(Field.SEVERITY) && !level.isSeverityNumber()) {
-            putText(LogTag.SEVERITY_TEXT, Field.SEVERITY, out);
+        if (hasOnlyPriority || (has(Field.SEVERITY) && !level.isSeverityNumber())) {
+            putText(LogTag.SEVERITY_TEXT, hasOnlyPriority ? Field.PRIORITY : Field.SEVERITY, out);
         }
         if (has(Field.BODY)) {
             putBody(out);

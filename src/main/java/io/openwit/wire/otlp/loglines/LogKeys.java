@@ -15,11 +15,11 @@ final class LogKeys {
 
     /// @param head with `tail`: the first and the last 8 bytes of `written`
     /// @param plain the result of [LogNames#plain] for `object` and `written`
-    /// @param isOrdinary whether the key tells nothing about its line
+    /// @param isOrdinary whether the key neither fills a field nor tells which logger has written its line
     @SuppressWarnings("ArrayRecordComponent") // never compared
     record Key(
             String object, byte[] written, long head, long tail, String plain, @Nullable Name name,
-            boolean isOrdinary) {}
+            boolean isOrdinary, boolean isOfConnection) {}
 
     /// @param object as in [LogNames#plain]
     Key of(String object, byte[] from, int at, int length) {
@@ -42,6 +42,8 @@ final class LogKeys {
 
     private static Key key(String object, byte[] written, long head, long tail) {
         String plain = LogNames.plain(object, written, 0, written.length);
-        return new Key(object, written, head, tail, plain, LogNames.find(plain), LogNames.isOrdinary(plain));
+        return new Key(
+                object, written, head, tail, plain, LogNames.find(plain), LogNames.isOrdinary(plain),
+                LogNames.isOfConnection(plain));
     }
 }

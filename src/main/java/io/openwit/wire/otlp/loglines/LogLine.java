@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// Reads the JSON object of a log line as a log record and its resource. Reused; not thread-safe.
 ///
 /// Every member first becomes an attribute. If [LogNames] knows its name and its value fits, its field takes the value,
-/// and the attribute is left out. An object remains an attribute as a whole, even if a field has taken the value of one
-/// of its members. No field takes a value that the operator's rules drop or hash, so the rules find it as an attribute.
+/// and the attribute is left out. [LineOrigin] only copies its values. An object remains an attribute as a whole, even if
+/// a field has taken the value of one of its members. No field takes a value that the operator's rules drop or hash, so
+/// the rules find it as an attribute.
 final class LogLine {
     private final JsonText json;
     private final JsonValues values;
@@ -45,7 +46,8 @@ final class LogLine {
     private boolean hasArray;
     private boolean hasArrayOfObjects;
     private boolean isOfJournal;
-    private boolean takesHosts;
+    private boolean isOfConnection;
+    private boolean movesHostName;
 
     /// @param json the text to read; its owner opens and closes it
     /// @param maxBytes largest size of a record in protobuf
@@ -58,9 +60,9 @@ final class LogLine {
         inner = new ByteSink(maxBytes);
     }
 
-    /// Lets the resource take `host.name`. Gateways route by resource, and shippers seldom name a service.
-    void takeHosts() {
-        takesHosts = true;
+    /// Leaves `host.name` out of the attributes. The schemas for bulk requests do not declare it.
+    void moveHostName() {
+        movesHostName = true;
     }
 
     /// Adds fields with attributes to the line that was read.
@@ -126,8 +128,12 @@ final class LogLine {
 
     private void object() throws MalformedRequestException {
         merged = 0;
+        isOfConnection = false;
         for (boolean more = json.begins('{', '}'); more; more = json.continues('}')) {
             member();
+        }
+        if (isOfConnection) {
+            fields.origin.forgetPlainHost();
         }
     }
 
@@ -195,6 +201,7 @@ final class LogLine {
         int valueBytes = attributes.length() - value;
         attributes.closeShort(value);
         attributes.closeShort(attribute);
+        isOfConnection |= known.isOfConnection();
         if (known.isOrdinary()) {
             return;
         }
@@ -241,23 +248,27 @@ final class LogLine {
     ///
     /// @param at where the value begins in the text
     /// @param in has the value as an AnyValue
-    /// @return the field that has taken the value; null if there is none
+    /// @return the field that has taken the value; null if the value stays an attribute
     private @Nullable Field offer(String name, Verdict verdict, int at, ByteSink in, long value)
             throws MalformedRequestException {
         fields.see(name);
-        Name known = takesHosts && name.equals(LogNames.HOST_NAME) ? LogNames.HOST : LogNames.find(name);
+        Name known = LogNames.find(name);
         if (known != null
                 && secrets.mayTake(known.field(), verdict, at, json.position())
                 && fields.take(known, at, in, value)) {
             leftOut[known.field().ordinal()] = 0;
-            return known.field();
+            return staysAttribute(known) ? null : known.field();
         }
         json.goTo(at);
-        boolean hasMembers = LogNames.hasMembers(name) || (takesHosts && name.equals(LogNames.HOST_OBJECT));
-        if (!verdict.isSecret() && hasMembers && json.next() == '{') {
+        if (!verdict.isSecret() && LogNames.hasMembers(name) && json.next() == '{') {
             members(name, verdict);
         }
         return null;
+    }
+
+    private boolean staysAttribute(Name known) {
+        return known.field() == Field.PRIORITY
+                || (known.field().isOrigin() && !(movesHostName && known.equals(LogNames.HOST_NAME)));
     }
 
     /// The attributes of the line's resource, as KeyValues of a Resource. Call it once for a line.

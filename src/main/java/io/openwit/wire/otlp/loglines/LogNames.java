@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.openwit.wire.otlp.loglines.LogSeverities.Scale;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -22,12 +23,25 @@ final class LogNames {
         TIME,
         SEVERITY,
         SEVERITY_NUMBER,
+        /// The level of syslog, under a name that applications use for other things.
+        PRIORITY,
         BODY,
         TRACE_ID,
         SPAN_ID,
         SERVICE,
+        RESOURCE,
         HOST,
-        RESOURCE
+        NODE,
+        NAMESPACE,
+        POD,
+        CONTAINER,
+        APP,
+        PROGRAM;
+
+        /// Whether the field belongs to [LineOrigin].
+        boolean isOrigin() {
+            return compareTo(HOST) >= 0;
+        }
     }
 
     /// A known name.
@@ -39,7 +53,7 @@ final class LogNames {
     record Name(Field field, int rank, Scale scale, boolean guarded) {}
 
     /// Longer names are not known.
-    static final int MAX_BYTES = 40;
+    static final int MAX_BYTES = 48;
 
     /// By the result of [#plain].
     static final Map<String, Name> NAMES = new HashMap<>();
@@ -49,6 +63,10 @@ final class LogNames {
 
     /// Members that only lines with syslog's levels have: the message of GELF, and the facility.
     private static final Set<String> OF_SYSLOG = Set.of("shortmessage", "facility", "syslogfacility");
+
+    /// Members of lines about a request or a connection. In such a line, `host` is the other side.
+    private static final Set<String> OF_CONNECTION =
+            Set.of("method", "requestmethod", "request", "uri", "requesturi", "remoteaddr", "remoteip", "port");
 
     /// Names that are known only in the spelling of journald or Windows. In lower case they are rather the priority of
     /// a task, or the data of an application.
@@ -120,6 +138,7 @@ final class LogNames {
         enterGuarded(Field.SEVERITY, "s", "l"); // MongoDB, zap in development
         enterGuarded(Field.SEVERITY, "severity_level", "syslogseverity-text"); // Boost.Log, rsyslog
         enterGuarded(Field.SEVERITY, "record.level", "event.severity", "label"); // AWS Lambda, Splunk, MySQL
+        enterGuarded(Field.PRIORITY, "priority"); // rsyslog
 
         enter(Field.BODY, "formatted_message"); // logback
         enter(Field.BODY, "message"); // most loggers
@@ -149,15 +168,28 @@ final class LogNames {
 
         enterGuarded(Field.SERVICE, "service.name", "service", "otel_service_name");
         enter(Field.RESOURCE, "resource");
+
+        enterGuarded(Field.HOST, "host.name", "host.hostname"); // Elastic Common Schema; as `hostname` pino, bunyan
+        enterGuarded(Field.HOST, "_hostname", "fromhost", "syslog.hostname", "computer"); // journald, rsyslog, Windows
+        enterGuarded(Field.HOST, "host"); // Vector, Logstash, GELF, syslog-ng
+        // After OpenTelemetry's name come those of Fluent Bit and Fluentd, of Filebeat, and of Vector.
+        enterGuarded(Field.NODE, "k8s.node.name", "kubernetes.host", "kubernetes.node.name", "kubernetes.pod_node_name");
+        enterGuarded(Field.NAMESPACE, "k8s.namespace.name", "kubernetes.namespace_name", "kubernetes.namespace");
+        enterGuarded(Field.NAMESPACE, "kubernetes.pod_namespace");
+        enterGuarded(Field.POD, "k8s.pod.name", "kubernetes.pod.name");
+        enterGuarded(Field.CONTAINER, "k8s.container.name", "kubernetes.container.name", "container.name");
+        for (String label : List.of("app.kubernetes.io/name", "app", "k8s-app")) {
+            enterGuarded(Field.APP, "kubernetes.labels." + label, "kubernetes.pod_labels." + label);
+        }
+        enterGuarded(Field.PROGRAM, "programname", "program", "syslog_identifier"); // rsyslog, syslog-ng, journald
+        enterGuarded(Field.PROGRAM, "ident", "app-name", "process.name", "app"); // Fluent Bit, Vector, Filebeat
     }
 
     /// The name under which Windows writes the number of a level.
     static final Name LEVEL = Objects.requireNonNull(NAMES.get("level"));
 
-    /// `host.name` and its object. They are not in the table, because only the documents of a bulk request have a host.
-    static final String HOST_OBJECT = "host";
-    static final String HOST_NAME = "hostname";
-    static final Name HOST = new Name(Field.HOST, 0, Scale.ANY, true);
+    static final Name HOST_NAME = Objects.requireNonNull(NAMES.get("hostname"));
+    static final Name PLAIN_HOST = Objects.requireNonNull(NAMES.get("host"));
 
     private LogNames() {}
 
@@ -227,8 +259,8 @@ final class LogNames {
 
     /// Whether a member of this name neither fills a field nor tells which logger has written its line.
     static boolean isOrdinary(String plain) {
-        return !(NAMES.containsKey(plain) || hasMembers(plain) || plain.equals(HOST_OBJECT) || plain.equals(HOST_NAME)
-                || plain.equals(MERGED) || isOfWindows(plain) || isOfJournal(plain) || isOfSyslog(plain));
+        return !(NAMES.containsKey(plain) || hasMembers(plain) || plain.equals(MERGED)
+                || isOfWindows(plain) || isOfJournal(plain) || isOfSyslog(plain));
     }
 
     /// Whether an object of this name has members with known names.
@@ -249,6 +281,11 @@ final class LogNames {
     /// Whether a line with such a member is an entry of journald.
     static boolean isOfJournal(String plain) {
         return plain.equals("__cursor") || plain.equals("__realtimetimestamp");
+    }
+
+    /// Whether a line with such a member is about a request or a connection.
+    static boolean isOfConnection(String plain) {
+        return OF_CONNECTION.contains(plain);
     }
 
     /// Whether a line with such a member has syslog's levels.

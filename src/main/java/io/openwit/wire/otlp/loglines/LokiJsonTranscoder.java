@@ -66,6 +66,7 @@ public final class LokiJsonTranscoder {
         streams.beginStream();
         boolean hasLabels = false;
         boolean hasEntries = false;
+        boolean hasOthers = false;
         int postponed = 0;
         for (boolean more = begins('{', '}'); more; more = json.continues('}')) {
             String name = name();
@@ -81,10 +82,16 @@ public final class LokiJsonTranscoder {
                     postponed = json.position();
                     values.skip(out);
                 }
+            } else if (name.equals("stream") || name.equals("values")) {
+                throw json.malformed("a stream has \"" + name + "\" twice");
             } else {
-                // Skipping the member might acknowledge entries that were not read.
-                throw json.malformed("a stream must have only \"stream\" and \"values\", each once");
+                hasOthers = true;
+                values.skip(out);
             }
+        }
+        // Ignoring such a stream would acknowledge entries that were not read.
+        if (hasOthers && !hasEntries) {
+            throw json.malformed("a stream must have its entries in \"values\"");
         }
         if (!hasLabels) {
             streams.beginEntries();

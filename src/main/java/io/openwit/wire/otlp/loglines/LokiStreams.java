@@ -4,6 +4,7 @@ import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.otlp.foreign.TextFields;
 import io.openwit.wire.otlp.loglines.LogNames.Field;
 import io.openwit.wire.otlp.loglines.LogNames.Name;
+import io.openwit.wire.otlp.loglines.LogSeverities.Scale;
 import io.openwit.wire.otlp.rules.RowRules;
 import io.openwit.wire.otlp.rules.Secrets;
 import io.openwit.wire.otlp.wire.ByteSink;
@@ -14,6 +15,7 @@ import io.openwit.wire.otlp.wire.Tags.RequestTag;
 import io.openwit.wire.otlp.wire.Tags.ResourceTag;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// Writes the streams of a Loki push as OTLP: labels become the resource, and structured metadata the attributes. Each
@@ -29,12 +31,20 @@ final class LokiStreams {
             "app_kubernetes_io_name", "container", "container_name", "k8s_container_name", "component", "workload",
             "job", "k8s_job_name");
 
+    /// Labels whose names are too common to count in a line of JSON. Any name in [LogNames] wins over them.
+    private static final Map<String, Name> ORIGIN_LABELS = Map.of(
+            "pod", weakest(Field.POD), "pod_name", weakest(Field.POD),
+            "namespace", weakest(Field.NAMESPACE), "namespace_name", weakest(Field.NAMESPACE),
+            "node", weakest(Field.NODE), "node_name", weakest(Field.NODE), "nodename", weakest(Field.NODE),
+            "container", weakest(Field.CONTAINER));
+
     private static final int MAX_LEVEL_BYTES = 100;
 
     private final Secrets secrets;
     private final ByteSink out;
     private final LogKeys keys = new LogKeys();
     private final LogLevel level = new LogLevel();
+    private final LineOrigin origin = new LineOrigin();
 
     /// Where the open messages begin.
     private int stream;
@@ -56,25 +66,37 @@ final class LokiStreams {
         this.out = out;
     }
 
+    private static Name weakest(Field field) {
+        return new Name(field, LogNames.NAMES.size(), Scale.ANY, true);
+    }
+
     void beginStream() throws MalformedRequestException {
         stream = out.openMessage(RequestTag.RESOURCE_ENTRIES);
         inner = out.openShort(EntryTag.ENVELOPE);
         serviceRank = SERVICE_LABELS.size();
         streamLevel = new byte[0];
+        origin.clear();
         level.clear();
     }
 
     void label(byte[] from, long key, long value) throws MalformedRequestException {
+        if (Slice.length(value) == 0) {
+            return; // In Loki, an empty label is no label.
+        }
         TextFields.attribute(ResourceTag.ATTRIBUTES, from, key, value, out);
         String name = TextFields.string(from, key);
         int rank = SERVICE_LABELS.indexOf(name);
-        if (rank >= 0 && rank < serviceRank && (rank == 0 || (Slice.length(value) > 0 && !isSecret(from, key)))) {
+        if (rank >= 0 && rank < serviceRank && (rank == 0 || !isSecret(from, key))) {
             serviceRank = rank;
             service = Arrays.copyOfRange(from, Slice.at(value), Slice.end(value));
         }
         Name known = find(from, key);
         if (known != null && known.field() == Field.SEVERITY && takeLevel(known, from, value)) {
             streamLevel = Arrays.copyOfRange(from, Slice.at(value), Slice.end(value));
+        } else if (known != null && known.field().isOrigin()) {
+            origin.take(known, from, value);
+        } else if (ORIGIN_LABELS.get(name) instanceof Name ofLabel && !isSecret(from, key)) {
+            origin.take(ofLabel, from, value);
         }
     }
 
@@ -89,6 +111,7 @@ final class LokiStreams {
         if (serviceRank > 0 && serviceRank < SERVICE_LABELS.size()) {
             TextFields.attribute(ResourceTag.ATTRIBUTES, "service.name", service, Slice.of(0, service.length), out);
         }
+        origin.addTo(out, inner);
         streamSeverity = level.severity();
         out.closeShort(inner);
         inner = out.openMessage(EntryTag.CONTENT);
@@ -149,7 +172,8 @@ final class LokiStreams {
                 }
                 yield isLevel;
             }
-            case TIME, SEVERITY_NUMBER, BODY, SERVICE, HOST, RESOURCE -> false;
+            case TIME, SEVERITY_NUMBER, PRIORITY, BODY, SERVICE, RESOURCE -> false;
+            case HOST, NODE, NAMESPACE, POD, CONTAINER, APP, PROGRAM -> false;
         };
     }
 

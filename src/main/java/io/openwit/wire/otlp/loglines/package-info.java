@@ -3,7 +3,7 @@
 /// 1. [NdjsonTranscoder] and [TextTranscoder] read the lines of a request, and [LogRequest] writes the records.
 /// 2. [CriLines] and [LogEnvelopes] unwrap the lines of container runtimes and clouds.
 /// 3. [LogLine] reads one JSON object. [LogFields] finds its time, level and body by the names in [LogNames], and the
-///    other members become attributes.
+///    other members become attributes. [LineOrigin] adds the pod, the host and the like to the resource.
 /// 4. [LogTimes] and [LogSeverities] read the forms in which loggers write times and levels.
 /// 5. [BulkTranscoder] reads the lines of Elasticsearch's clients, and [LokiTranscoder] and [LokiJsonTranscoder] those
 ///    of Loki's.

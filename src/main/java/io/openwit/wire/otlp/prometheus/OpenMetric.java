@@ -71,7 +71,7 @@ final class OpenMetric {
             long key = series.labels.get(i);
             if (name == 0 && TextFields.is("__name__", body, key)) {
                 name = series.labels.get(i + 1);
-            } else {
+            } else if (Slice.length(series.labels.get(i + 1)) > 0) { // In Prometheus, an empty label is no label.
                 LongList to = isShared(key) ? shared : own;
                 to.add(key);
                 to.add(series.labels.get(i + 1));

@@ -39,6 +39,7 @@ public final class RemoteWriteTranscoder implements Transcoder {
             throws MalformedRequestException {
         Wire wire = new Wire("a request of remote write " + (isV2 ? "2.0" : "1.0"));
         wire.open(body, length, length);
+        written = new Written();
         long request = Slice.of(0, length);
         Series series = new Series(wire, request, isV2);
         OpenMetric metric = new OpenMetric(body, series, new Secrets(rules), out);

@@ -56,7 +56,7 @@ public final class ForeignTarget {
         reading.columns.endPart();
         transcoder.decoded(reading.result);
         if (transcoder instanceof BulkTranscoder bulk) {
-            assertThat(IntStream.range(0, bulk.actions()).filter(i -> bulk.failure(i).isEmpty()).count())
+            assertThat(IntStream.range(0, bulk.actions().size()).filter(i -> bulk.failure(i).isEmpty()).count())
                     .isEqualTo(reading.result.rows());
         }
     }

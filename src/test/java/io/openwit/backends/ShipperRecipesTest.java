@@ -1,0 +1,185 @@
+package io.openwit.backends;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.openwit.faults.Needs;
+import io.openwit.guards.Effort;
+import io.openwit.pipeline.Installation;
+import io.openwit.pipeline.ReservedPorts;
+import io.openwit.recipes.Block;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// rsyslog and syslog-ng, set up as `docs/shippers.md` says, and Elasticsearch's client for Java send to a node that
+/// throttles them and is killed.
+@Tag(Effort.WIDE)
+class ShipperRecipesTest {
+    private static final Duration LIMIT = Duration.ofMinutes(2);
+    private static final int LINES = Effort.of(1_500, 6_000);
+    private static final String SUMMARY =
+            "(select service_name, resource['host.name'] as host, severity, count(*) as stored,"
+                    + " count(distinct body) as different from logs group by all)";
+
+    private final List<Process> processes = new ArrayList<>();
+    @TempDir
+    private Path directory;
+
+    @AfterEach
+    void endProcesses() {
+        processes.forEach(process -> process.destroyForcibly().onExit().join());
+    }
+
+    @Test
+    void eachLineIsStoredOnceThroughAQuotaAndKills() throws Exception {
+        Path libraries = librariesOfJavaClient();
+        try (ReceivingNode node = ReceivingNode.start(
+                directory, "quotas: {acme: {rows_per_second: 400}}",
+                Map.of("ingestion.http.throttle_wait_ms", "200"))) {
+            int rsyslog = startRsyslog(recipe("rsyslog", node));
+            int syslogNg = startSyslogNg(recipe("syslog-ng", node));
+            Process java = start(new ProcessBuilder(
+                    Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-XX:TieredStopAtLevel=1",
+                    "-cp",
+                    libraries + "/*", "src/test/clients/elasticsearch/SendDocuments.java", node.url("/es"),
+                    ReceivingNode.TOKEN, "" + LINES), "java");
+            await().atMost(LIMIT).until(() -> !summary(node).isEmpty() || !java.isAlive());
+
+            int kills = Effort.faults(1, 4);
+            for (int round = 0; round <= kills; round++) {
+                int from = round * LINES / (kills + 1);
+                int to = (round + 1) * LINES / (kills + 1);
+                sendSyslog(rsyslog, "rsyslog", from, to);
+                sendSyslog(syslogNg, "syslog-ng", from, to);
+                await().atMost(LIMIT).until(() -> node.process().metric("openwit_quota_refused_total") > 3);
+                if (round < kills) {
+                    node.killAndStartAgain();
+                }
+            }
+
+            assertThat(java.waitFor(LIMIT) && java.exitValue() == 0).as(log("java")).isTrue();
+            await().atMost(LIMIT).untilAsserted(() -> assertThat(summary(node))
+                    .as(log("rsyslog") + log("syslog-ng"))
+                    .containsExactlyInAnyOrderElementsOf(Stream.of("java", "rsyslog", "syslog-ng")
+                            .map(service -> service + " db-1 17 " + LINES + " " + LINES).toList()));
+        }
+    }
+
+    @Test
+    void rsyslogNeedsOnlyItsUrlWhileTheNodeIsWell() throws Exception {
+        try (ReceivingNode node = ReceivingNode.start(directory)) {
+            int port = startRsyslog("""
+                    module(load="omelasticsearch")
+                    action(type="omelasticsearch" server="%s" uid="any" pwd="%s")
+                    """.formatted(node.url("/es"), ReceivingNode.TOKEN));
+
+            sendSyslog(port, "sshd", 0, 20);
+
+            await().atMost(LIMIT).untilAsserted(
+                    () -> assertThat(summary(node)).containsExactly("db-1 17 20 20"));
+        }
+    }
+
+    private static String recipe(String section, ReceivingNode node) throws IOException {
+        return Block.of(Path.of("docs/shippers.md")).stream().filter(block -> block.section().equals(section))
+                .findFirst().orElseThrow().text()
+                .replace("http://127.0.0.1:4318", node.url("")).replace("TOKEN", ReceivingNode.TOKEN);
+    }
+
+    /// @return the port for syslog over TCP
+    private int startRsyslog(String recipe) throws Exception {
+        Path root = Installation.ofDebian("rsyslog", "rsyslog-elasticsearch");
+        int port = ReservedPorts.next();
+        Path config = Files.writeString(directory.resolve("rsyslog.conf"), """
+                global(workDirectory="%s" net.enableDNS="off")
+                module(load="imtcp")
+                input(type="imtcp" address="127.0.0.1" port="%d")
+                """.formatted(directory, port) + recipe);
+        start(unpacked(root, "rsyslogd", "-n", "-iNONE", "-f", config, "-M", folderOf(root, "imtcp.so")), "rsyslog");
+        return port;
+    }
+
+    /// @return the port for syslog over TCP
+    private int startSyslogNg(String recipe) throws Exception {
+        Path root = Installation.ofDebian("syslog-ng-core", "syslog-ng-mod-http", "syslog-ng-scl");
+        int port = ReservedPorts.next();
+        Path config = Files.writeString(directory.resolve("syslog-ng.conf"), """
+                @version: current
+                @include "%s/elastic-http.conf"
+                options { keep-hostname(yes); use-dns(no); dns-cache(no); };
+                source s_src { network(ip("127.0.0.1") port(%d) flags(syslog-protocol)); };
+                """.formatted(folderOf(root, "elastic-http.conf"), port) + recipe);
+        start(unpacked(root, "syslog-ng", "--foreground", "--stderr", "--no-caps", "--cfgfile", config, "--module-path",
+                folderOf(root, "libhttp.so"), "--persist-file", directory.resolve("persist"), "--control",
+                directory.resolve("control"), "--pidfile", directory.resolve("pid")), "syslog-ng");
+        return port;
+    }
+
+    private static ProcessBuilder unpacked(Path root, String program, Object... arguments) throws IOException {
+        ProcessBuilder builder = new ProcessBuilder(root.resolve("usr/sbin").resolve(program).toString());
+        Stream.of(arguments).map(Object::toString).forEach(builder.command()::add);
+        try (Stream<Path> files = Files.walk(root)) {
+            builder.environment().put("LD_LIBRARY_PATH", String.join(":", files
+                    .filter(file -> file.toString().contains(".so.")).map(file -> file.getParent().toString())
+                    .distinct().toList()));
+        }
+        return builder;
+    }
+
+    private static Path folderOf(Path root, String name) throws IOException {
+        try (Stream<Path> files = Files.walk(root)) {
+            return files.filter(file -> file.endsWith(name)).findFirst().orElseThrow().getParent();
+        }
+    }
+
+    private static Path librariesOfJavaClient() throws Exception {
+        Needs.tool("mvn", "maven");
+        Path pom = Path.of("src/test/clients/elasticsearch/pom.xml").toAbsolutePath();
+        return Installation.of("elasticsearch-java", List.of(pom), List.of(
+                List.of("cp", pom.toString(), "."),
+                List.of("mvn", "-B", "-q", "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies",
+                        "-DoutputDirectory=lib")))
+                .resolve("lib");
+    }
+
+    private Process start(ProcessBuilder builder, String name) throws IOException {
+        processes.add(
+                builder.redirectErrorStream(true).redirectOutput(directory.resolve(name + ".log").toFile()).start());
+        return processes.getLast();
+    }
+
+    private String log(String name) throws IOException {
+        return Files.readString(directory.resolve(name + ".log"));
+    }
+
+    /// The lines have the level `err` and one time, so that only their ids identify them.
+    private static void sendSyslog(int port, String program, int from, int to) throws IOException {
+        Instant time = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+        try (Socket socket = await().atMost(LIMIT).ignoreExceptions()
+                .until(() -> new Socket("127.0.0.1", port), Objects::nonNull)) {
+            for (int i = from; i < to; i++) {
+                socket.getOutputStream()
+                        .write("<11>1 %s db-1 %s - - - %d\n".formatted(time, program, i).getBytes(UTF_8));
+            }
+        }
+    }
+
+    private static List<String> summary(ReceivingNode node) throws Exception {
+        return node.select("service_name, host, severity, stored, different", SUMMARY);
+    }
+}
