@@ -8,8 +8,8 @@ import java.util.regex.Pattern;
 /// rows must not become dead letters because of a wrong path or compression.
 ///
 /// Sources: the Collector's `otlpreceiver` and `confighttp`, VictoriaMetrics' `protoparserutil` and `httpserver`,
-/// `DecodeOTLPWriteRequest` and `FromMetrics` of Prometheus, Loki's `validation`, and the gRPC libraries for Go, C++,
-/// .NET and Rust.
+/// `DecodeOTLPWriteRequest` and `FromMetrics` of Prometheus, Loki's `validation`, Mimir's `distributor`, and the gRPC
+/// libraries for Go, C++, .NET and Rust.
 enum Complaint {
     /// The size limit of a gRPC server. A Collector passes these words on from its own backend.
     MESSAGE_SIZE(
@@ -29,6 +29,9 @@ enum Complaint {
 
     /// Loki takes no OTLP without this feature. Its answer to a request without rows does not show that.
     SETTING("includes structured metadata, but this feature is disallowed"),
+
+    /// The HA tracker of Mimir or Cortex has dropped the whole request, and answers 202.
+    REPLICA("replicas did not match"),
 
     /// Prometheus cannot store a point of the request. It answers most of these with 500, as for a fault of its own.
     POINT(

@@ -8,13 +8,14 @@ import com.google.protobuf.UnknownFieldSet;
 import io.openwit.follower.handoff.otlp.Reply;
 import java.io.IOException;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /// Reads the body with which an OTLP backend confirms a request, in protobuf or JSON.
 ///
-/// The body must be whole. The response and its `partial_success` must each be empty or have a field of OTLP. Other
-/// fields beside such a field are ignored, as OTLP demands, except for a JSON member that reports an error.
+/// The body must be whole. A response in protobuf, and any `partial_success`, must be empty or have a field of OTLP.
+/// Other fields beside such a field are ignored, as OTLP demands. Some backends answer in their own way, so a word such
+/// as `OK` confirms too, and so does any JSON object without [JsonErrors].
 final class ExportResponse {
 
     /// Field numbers that the export responses of all signals share.
@@ -23,18 +24,24 @@ final class ExportResponse {
     private static final int REJECTED = 1;
     private static final int ERROR_MESSAGE = 2;
 
+    /// Nothing, or a word with which web frameworks answer a status of success, as text or as JSON.
+    private static final Pattern PLAIN_SUCCESS =
+            Pattern.compile("(\"?)(ok|created|accepted|success)?\\1", Pattern.CASE_INSENSITIVE);
+
     private static final JsonFactory JSON = new JsonFactory();
     private static final Reply.Taken ALL_ROWS = new Reply.Taken(0, "");
 
     private ExportResponse() {}
 
-    /// Empty if the body is not an export response. The message is as the backend has sent it.
+    /// Empty if the body confirms nothing. The message is as the backend has sent it.
     static Optional<Reply.Taken> read(ByteString body) {
         if (body.size() >= AnswerBody.MAX_BYTES) {
             return Optional.empty();
         }
         // The content type does not decide, because backends label their answers wrongly.
-        return body.toStringUtf8().isBlank() ? Optional.of(ALL_ROWS) : ofProtobuf(body).or(() -> ofJson(body));
+        return PLAIN_SUCCESS.matcher(body.toStringUtf8().strip()).matches()
+                ? Optional.of(ALL_ROWS)
+                : ofProtobuf(body).or(() -> ofJson(body));
     }
 
     private static Optional<Reply.Taken> ofProtobuf(ByteString body) {
@@ -56,19 +63,17 @@ final class ExportResponse {
 
     private static Optional<Reply.Taken> ofJson(ByteString body) {
         try (JsonParser json = JSON.createParser(body.newInput())) {
-            boolean isSound = json.nextToken() == JsonToken.START_OBJECT;
-            boolean isEmpty = true;
-            Optional<Reply.Taken> partial = Optional.empty();
-            for (; isSound && json.nextToken() == JsonToken.FIELD_NAME; json.skipChildren()) {
-                isEmpty = false;
-                switch (enterMember(json)) {
-                    case "partialsuccess" -> partial = partialSuccess(json);
-                    case "error", "errors" -> isSound = json.getText().matches("null|false|");
-                    default -> {
-                    }
+            Optional<Reply.Taken> taken =
+                    json.nextToken() == JsonToken.START_OBJECT ? Optional.of(ALL_ROWS) : Optional.empty();
+            while (taken.isPresent() && json.nextToken() == JsonToken.FIELD_NAME) {
+                String name = JsonErrors.enterMember(json);
+                if (name.equals("partialsuccess")) {
+                    taken = partialSuccess(json);
+                } else if (JsonErrors.areIn(name, json)) {
+                    return Optional.empty();
                 }
             }
-            return !isSound || json.nextToken() != null ? Optional.empty() : isEmpty ? Optional.of(ALL_ROWS) : partial;
+            return json.nextToken() == null ? taken : Optional.empty();
         } catch (IOException | NumberFormatException notJson) {
             return Optional.empty();
         }
@@ -84,7 +89,7 @@ final class ExportResponse {
         int foreign = 0;
         for (; json.nextToken() == JsonToken.FIELD_NAME; json.skipChildren()) {
             members++;
-            switch (enterMember(json)) {
+            switch (JsonErrors.enterMember(json)) {
                 case "rejectedlogrecords", "rejectedspans", "rejecteddatapoints" ->
                     rejected += json.hasToken(JsonToken.VALUE_NULL) ? 0 : Long.parseUnsignedLong(json.getText());
                 case "errormessage" -> message = json.getValueAsString("");
@@ -92,12 +97,5 @@ final class ExportResponse {
             }
         }
         return foreign > 0 && foreign == members ? Optional.empty() : Optional.of(new Reply.Taken(rejected, message));
-    }
-
-    /// Moves from a member's name to its value, and returns the name in lower case without underscores.
-    private static String enterMember(JsonParser json) throws IOException {
-        String name = json.currentName().replace("_", "").toLowerCase(Locale.ROOT);
-        json.nextToken();
-        return name;
     }
 }

@@ -22,13 +22,16 @@ import org.jspecify.annotations.Nullable;
 final class Replies {
 
     private static final String ACCESS = "check token_file and headers";
-    private static final String PATH = "check the path of endpoint, and that the backend takes all of signals";
+    private static final String PATH =
+            "check the path of endpoint, paths, and that the backend takes all of signals";
     private static final String PROTOCOL = "check endpoint and protocol";
     private static final String COMPRESSION = "check compression";
     private static final String SIZE = "check max_request_bytes";
     private static final String LIMITS = "check the backend's limits";
     private static final String BACKEND = "check the backend";
     private static final String ADDRESSEE = "check endpoint, headers and the backend";
+    private static final String HA_TRACKER = "turn off the backend's HA tracker (accept_ha_samples: false), because"
+            + " it judges a request by its first series, and a request joins the series of several senders";
     private static final String FIREWALL = "a firewall may block the content of a row, so check its rules, or take the"
             + " batch out of the queue with `openwit deadletter set-aside`; otherwise " + ACCESS;
 
@@ -49,7 +52,7 @@ final class Replies {
     ///
     /// @param retryAfter from the header of that name
     Reply ofHttp(int status, Optional<Duration> retryAfter, AnswerBody body) {
-        if (status == 200 || status == 202 || status == 204) {
+        if (status == 200 || status == 201 || status == 202 || status == 204) {
             return taken("HTTP " + status, body);
         }
         String words = body.words();
@@ -147,11 +150,14 @@ final class Replies {
         return failed(said("no answer", detail), "check the backend, protocol and " + tls, hasLeft);
     }
 
-    /// For a status of success. A body that is not OTLP does not say whether the backend has stored the rows.
+    /// For a status of success. If its body confirms nothing, the backend may still have stored the rows.
     private Reply taken(String status, AnswerBody body) {
         Optional<Reply.Taken> response = ExportResponse.read(body.bytes());
         if (response.isPresent()) {
             return new Reply.Taken(response.get().rejectedRows(), hidden.line(response.get().message()));
+        }
+        if (Complaint.in(body.words()) == Complaint.REPLICA) {
+            return failed(said(status, body.words()), HA_TRACKER, true);
         }
         return body.isPage()
                 ? failed(said(status + " with a web page", body.words()), PATH, false)
@@ -167,6 +173,7 @@ final class Replies {
             case PATH -> failed(what, PATH, false);
             case HEADERS -> failed(what, "check headers and endpoint", false);
             case SETTING -> failed(what, "check the backend's settings", false);
+            case REPLICA -> failed(what, HA_TRACKER, false);
             case POINT, OTHER -> new Reply.Invalid(what);
         };
     }
@@ -179,7 +186,6 @@ final class Replies {
             return throttled(what, LIMITS, delay);
         }
         String advice = switch (status) {
-            case 201 -> "only 200, 202 and 204 confirm a request, so check the backend's settings";
             case 401, 403, 407 -> ACCESS;
             case 404, 405, 410, 501 -> PATH;
             case 408 -> SIZE + " and the network";
@@ -192,7 +198,7 @@ final class Replies {
             };
         };
         // A gateway sends 502 and 504 when the answer of the backend behind it is missing.
-        return failed(what, advice, delay, status == 201 || status == 502 || status == 504);
+        return failed(what, advice, delay, status == 502 || status == 504);
     }
 
     private String said(String status, String words) {

@@ -22,6 +22,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// The words are those of real backends.
 class RepliesTest {
 
+    private static final List<Integer> SUCCESSES = List.of(200, 201, 202, 204);
+
     private final Replies replies =
             new Replies(UsualWays.otlp(URI.create("http://127.0.0.1")), new HiddenValues(List.of()));
 
@@ -55,7 +57,8 @@ class RepliesTest {
             429 | ingestion rate limit exceeded                                                | smaller
             403 | <html><title>Blocked</title>                                                 | smaller
             400 | stream '{a="b"}' includes structured metadata, but this feature is disallowed| settings
-            201 |                                                                              | unanswered
+            201 | <html><title>Created</title>                                                 | path
+            203 |                                                                              | protocol
             206 |                                                                              | protocol
             260 | ingestion blocked for user 'shop'                                            | protocol
             500 | no                                                                           | backend
@@ -113,18 +116,68 @@ class RepliesTest {
         assertThat(http(200, "", ByteString.copyFromUtf8(body))).isEqualTo(new Reply.Taken(0, ""));
     }
 
+    /// An apostrophe stands for a quotation mark. The last body has the form of Langfuse's answer, a job of its queue.
     @ParameterizedTest
     @ValueSource(strings = {
-        "OK", "hi", "null", "[]", "{} {}", "{\"success\":false,\"error\":\"invalid api key\"}", "{\"status\":\"ok\"}",
-        "{\"checks\":[]}", "{\"partialSuccess\":{},\"error\":{\"code\":7}}", "{\"partialSuccess\":{\"dropped\":7}}",
-        "{\"partialSuccess\":{\"rejectedSpans\":-1}}", "{\"partialSuccess\":{\"rejectedSpans\":1",
-        "{\"partialSuccess\":7}",
+        "", "OK", "ok\r\n", "'OK'", "Accepted", "Created", "success", "{'status':'ok'}", "{'checks':[]}",
+        "{'success':true,'error':null,'errors':[]}", "{'errors':false,'error':{},'err':''}", "{'requestId':'failed-1'}",
+        "{'text':'Success','code':0}", "{'code':202,'status':'queued'}", "{'errcode':'0','errmsg':'ok'}",
+        "{'ingested':2,'failed':0,'failures':[]}", "{'message':'12 rows stored, 0 rejected, no errors'}",
+        "{'message':'stored: 12, failed: 0'}", "{'code':200,'status':[{'name':'errors','successful':1,'failed':0}]}",
+        "{'result':12,'error':{'code':0,'message':''}}", "{'code':'OK','data':{'deduplicated':false}}",
+        "{'name':'otel-ingestion-job','data':{'payload':{'authCheck':{'validKey':true}}},'opts':{'attempts':6,"
+                + "'removeOnFail':100000,'backoff':{'type':'exponential'}},'id':'7','progress':0,'returnvalue':null,"
+                + "'stacktrace':[],'failedReason':null}",
     })
-    void anyOtherTextKeepsTheRowsAndIsQuoted(String body) {
+    void ordinarySuccessConfirmsTheRowsWithEachOfFourStatuses(String body) {
+        for (int status : SUCCESSES) {
+            assertThat(http(status, "text/html", ByteString.copyFromUtf8(body.replace('\'', '"'))))
+                    .isEqualTo(new Reply.Taken(0, ""));
+        }
+    }
+
+    /// An apostrophe stands for a quotation mark.
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "hi", "not OK", "OK, but the key is wrong", "null", "[]", "{} {}", "{'status':'ok'", "{'partialSuccess':7}",
+        "{'partialSuccess':{},'error':{'code':7}}", "{'partialSuccess':{'dropped':7}}",
+        "{'partialSuccess':{'rejectedSpans':-1}}", "{'partialSuccess':{'rejectedSpans':1",
+        "{'success':false,'error':'invalid api key'}", "{'error':'x','error':null}", "{'errors':true}",
+        "{'errors':[{'title':'x'}]}", "{'Error_Message':'x'}", "{'errorCode':12}", "{'hasErrors':true}",
+        "{'exception':'x'}", "{'success':false}", "{'ok':'false'}", "{'accepted':false}", "{'status':false}",
+        "{'status':'error'}", "{'status':'FAILED'}", "{'result':'rejected'}", "{'status':401}", "{'statusCode':'500'}",
+        "{'code':16,'message':'x'}", "{'code':-1}", "{'code':'PERMISSION_DENIED'}", "{'code':'InvalidApiKey'}",
+        "{'message':'Unauthorized'}", "{'detail':'Not authenticated'}", "{'msg':'quota exceeded'}",
+        "{'message':'10 errors'}", "{'ingested':1,'failed':1}", "{'rejectedSpans':3}", "{'data':{'error':'x'}}",
+        "{'code':200,'status':[{'successful':0,'failed':2}]}", "{'items':[{'create':{'status':429}}]}",
+        "{'data':{'partialSuccess':{'rejectedSpans':3}}}",
+    })
+    void anyOtherTextKeepsTheRowsAndIsQuoted(String text) {
+        String body = text.replace('\'', '"');
         ByteString bytes = ByteString.copyFromUtf8(body);
 
-        assertThat(List.of(http(200, "", bytes), replies.ofGrpc(Status.OK, new AnswerBody("", bytes))))
+        assertThat(SUCCESSES.stream().map(status -> http(status, "", bytes)))
                 .allSatisfy(reply -> assertThat(failed(reply).why()).contains("without an OTLP answer: " + body));
+        assertThat(failed(replies.ofGrpc(Status.OK, new AnswerBody("", bytes))).why())
+                .contains("without an OTLP answer: " + body);
+    }
+
+    @Test
+    void deeplyNestedJsonKeepsTheRows() {
+        failed(http(200, "", ByteString.copyFromUtf8("{\"a\":".repeat(50_000) + "1" + "}".repeat(50_000))));
+    }
+
+    /// Mimir judges a joined request by its first series, so it has also dropped the points of the elected replica.
+    @Test
+    void mimirsAnswerToASecondReplicaKeepsTheRowsAndNamesTheHaTracker() {
+        String words = "replicas did not match, rejecting sample: replica=b, elected=a";
+        List<ByteString> bodies = List.of(
+                com.google.rpc.Status.newBuilder().setCode(6).setMessage(words).build().toByteString(),
+                ByteString.copyFromUtf8("{\"message\":\"" + words + "\"}"),
+                ByteString.copyFromUtf8(words));
+
+        assertThat(bodies).allSatisfy(body -> assertThat(failed(http(202, "", body)).why())
+                .contains(words, "turn off the backend's HA tracker", "accept_ha_samples: false"));
     }
 
     @Test
