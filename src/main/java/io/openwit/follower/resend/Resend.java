@@ -70,7 +70,7 @@ public final class Resend {
             source.read(this);
             awaitAnswers();
             return counts();
-        } catch (IOException | InterruptedException e) {
+        } catch (IOException | InterruptedException | RuntimeException | Error e) {
             for (Resender connection : connections.values()) {
                 giveUp(connection, e);
             }
@@ -209,7 +209,7 @@ public final class Resend {
     }
 
     /// A failure to record the last answers comes first, because the next run would repeat their rows.
-    private static void giveUp(Resender connection, Exception cause) throws IOException {
+    private static void giveUp(Resender connection, Throwable cause) throws IOException {
         try {
             connection.giveUp();
         } catch (IOException e) {

@@ -2,6 +2,7 @@ package io.openwit.follower.resend;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.deadletter.BatchLetter;
@@ -70,6 +71,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.arrow.flight.CallStatus;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -174,6 +176,64 @@ class ResendTest {
         assertThat(isCompleteAfterRun(kind, wire, _ -> TAKEN)).isTrue();
 
         assertThat(taken).isEqualTo(ROWS);
+    }
+
+    /// The run fails when the backend has taken the first row of batch b.
+    @ParameterizedTest
+    @MethodSource("uncheckedFailures")
+    void whatWasTakenIsRecordedAfterAnUncheckedFailure(Runnable failure) throws Exception {
+        Target to = otlp(rows -> {
+            if (rows.size() > 1) {
+                return new Reply.TooLarge("413");
+            }
+            if (rows.contains("<b2>")) {
+                failure.run();
+            }
+            taken.addAll(rows);
+            return TAKEN;
+        });
+        fill(Kind.WAL);
+
+        assertThatThrownBy(() -> isCompleteAfterRun(Kind.WAL, to)).hasMessage("unchecked");
+        assertThat(taken).containsExactly("<a1>", "<b1>");
+        assertThat(isCompleteAfterRun(Kind.WAL, Wire.OTLP, _ -> TAKEN)).isTrue();
+
+        assertThat(taken).isEqualTo(ROWS);
+    }
+
+    static Stream<Runnable> uncheckedFailures() {
+        return Stream.of(
+                () -> {
+                    throw new IllegalStateException("unchecked");
+                },
+                () -> {
+                    throw new AssertionError("unchecked");
+                });
+    }
+
+    /// The backend takes the three batches in one request.
+    @Test
+    void aListenerThatFailsAtEachAnswerKeepsNoneFromBeingRecorded() throws Exception {
+        fill(Kind.WAL);
+        Resend.Listener failing = new Resend.Listener() {
+            @Override
+            public void answered(Resender.Answer answer) throws IOException {
+                throw new IOException("no room for a dead letter");
+            }
+
+            @Override
+            public void damaged(String line) {}
+
+            @Override
+            public void undelivered(String why) {}
+        };
+        BatchSource wal = WalReplay.toStorage(disk, new WalVerifier(disk, dir), Map.of(ENDPOINT, otlp(_ -> TAKEN)));
+
+        try (AnsweredBatches state = AnsweredBatches.open(disk, dir.resolve("state"), "test")) {
+            assertThat(new Resend(Optional.of(state), failing).run(wal).complete()).isFalse();
+
+            assertThat(ids).allMatch(state::contains);
+        }
     }
 
     private static Function<List<String>, Reply> refusing(String... bad) {
@@ -289,9 +349,7 @@ class ResendTest {
             return reply;
         };
         if (wire == Wire.OTLP) {
-            return isCompleteAfterRun(kind, new Target(Selection.ALL, () -> new OtlpResender(
-                    UsualWays.otlp(URI.create("http://127.0.0.1:1")), new Client(backend), OtlpResender.PATIENCE,
-                    clocks, new Random(1))));
+            return isCompleteAfterRun(kind, otlp(backend));
         }
         try (FakeStorage storage = new FakeStorage(0)) {
             storage.react((id, answers) -> {
@@ -305,6 +363,12 @@ class ResendTest {
             HandoffConfig config = UsualWays.flight(new FlightEndpoint("127.0.0.1", storage.port()));
             return isCompleteAfterRun(kind, Target.storage(config, new SystemClocks()));
         }
+    }
+
+    private Target otlp(Function<List<String>, Reply> backend) {
+        return new Target(Selection.ALL, () -> new OtlpResender(
+                UsualWays.otlp(URI.create("http://127.0.0.1:1")), new Client(backend), OtlpResender.PATIENCE, clocks,
+                new Random(1)));
     }
 
     /// Answers at once. A failure also interrupts the sender.

@@ -1,6 +1,7 @@
 package io.openwit.follower.handoff.otlp;
 
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.Wakeup;
 import io.openwit.follower.handoff.KeptBatch;
@@ -15,7 +16,7 @@ import java.util.BitSet;
 import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.Set;
+import java.util.SequencedSet;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
@@ -40,7 +41,7 @@ public final class OtlpResender implements Resender {
     private final Wakeup wakeup = new Wakeup();
     private final OtlpSender sender;
     private final Queue<HeldBatch> finished = new ArrayDeque<>();
-    private final Set<HeldBatch> held = new LinkedHashSet<>();
+    private final SequencedSet<HeldBatch> held = new LinkedHashSet<>();
 
     private Optional<Recipient.Output> counted = Optional.empty();
     private boolean countsRejectedAsRefused;
@@ -202,13 +203,28 @@ public final class OtlpResender implements Resender {
     @Override
     public void giveUp() throws IOException {
         close(); // it waits for the answers that are on their way
-        report();
-        for (HeldBatch batch : held) {
+        // A listener that fails for one batch may still record the others, whose rows would otherwise be sent twice.
+        IOException first = null;
+        while (!held.isEmpty()) {
+            try {
+                report();
+                reportUnfinished();
+            } catch (IOException | RuntimeException e) {
+                first = first != null ? first : new IOException(FailureText.of(e), e);
+            }
+        }
+        if (first != null) {
+            throw first;
+        }
+    }
+
+    private void reportUnfinished() throws IOException {
+        while (!held.isEmpty()) {
+            HeldBatch batch = held.removeFirst();
             if (!batch.taken.isEmpty()) {
                 batch.listener.answered(new Answer.Unfinished(batch.kept, batch.taken, batch.owed));
             }
         }
-        held.clear();
     }
 
     @Override
