@@ -9,6 +9,7 @@ import static io.openwit.follower.output.OutputKeys.OTLP_ACCESS;
 import static io.openwit.follower.output.OutputKeys.OTLP_ENDPOINT;
 import static io.openwit.follower.output.OutputKeys.OTLP_HEADERS;
 import static io.openwit.follower.output.OutputKeys.OTLP_HEADERS_FILE;
+import static io.openwit.follower.output.OutputKeys.OTLP_PATHS;
 import static io.openwit.follower.output.OutputKeys.OTLP_PROTOCOL;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -96,6 +97,10 @@ final class OutputRules {
         }
         if (protocol == Protocol.GRPC && (!address.path().isEmpty() || address.query().isPresent())) {
             wrong(OTLP_ENDPOINT, " has a path or a query, which gRPC cannot use: remove it, or use the protocol http");
+        }
+        if (protocol == Protocol.GRPC) {
+            OTLP_PATHS.values().stream().filter(key -> entry.get(key).isPresent()).forEach(
+                    key -> wrong(key, " is set, but gRPC cannot use a path: remove it, or use the protocol http"));
         }
         if (address.scheme() == Scheme.HTTP && Outputs.usesTls(entry)) {
             wrong(OTLP_ACCESS.tls().enabled(), " is true, but otlp.endpoint begins with http://: write https://");

@@ -29,10 +29,15 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// Finds settings of outputs that are valid, but probably not what the operator means.
 final class OutputWarnings {
+    /// Source: OpenTelemetry semantic conventions, "Resource".
+    private static final Pattern RESOURCE_KEY =
+            Pattern.compile("(service|deployment|host|k8s|container|cloud|os|telemetry)\\..+");
+
     private OutputWarnings() {}
 
     /// One line each.
@@ -59,10 +64,16 @@ final class OutputWarnings {
         return warnings;
     }
 
-    /// Warns of the keys of `select.exclude` that normalisation changes before the output sees them.
+    /// Warns of the keys of `select.exclude` that the output probably never sees: those of the resource, and those that
+    /// normalisation changes.
     private static List<String> exclusions(Config config, OutputEntry entry) {
         List<String> warnings = new ArrayList<>();
         for (String key : entry.all(EXCLUDE).keySet()) {
+            if (RESOURCE_KEY.matcher(key).matches()) {
+                warnings.add(entry.where(EXCLUDE, key) + "select.exclude sees only a row's own attributes, and " + key
+                        + " usually belongs to the resource"
+                        + (key.equals("service.name") ? ": list the wanted services in select.services" : ""));
+            }
             changeOf(key, RuleSections.normalisation(config)).ifPresent(change -> warnings.add(
                     entry.where(EXCLUDE, key) + "select.exclude sees rows after normalisation, which " + change));
             if (isRedacted(key, String.valueOf(entry.all(EXCLUDE).get(key)), config)) {

@@ -17,6 +17,7 @@ import static io.openwit.follower.output.OutputKeys.OTLP_HEADERS;
 import static io.openwit.follower.output.OutputKeys.OTLP_HEADERS_FILE;
 import static io.openwit.follower.output.OutputKeys.OTLP_MAX_IN_FLIGHT;
 import static io.openwit.follower.output.OutputKeys.OTLP_MAX_REQUEST;
+import static io.openwit.follower.output.OutputKeys.OTLP_PATHS;
 import static io.openwit.follower.output.OutputKeys.OTLP_PROTOCOL;
 import static io.openwit.follower.output.OutputKeys.OTLP_TIMEOUT;
 import static io.openwit.follower.output.OutputKeys.SAMPLE;
@@ -26,6 +27,7 @@ import static io.openwit.follower.output.OutputKeys.TENANTS;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.model.Signal;
 import io.openwit.base.reload.MistakenFileException;
 import io.openwit.base.tls.TlsFiles;
 import io.openwit.follower.handoff.FlightEndpoint;
@@ -150,6 +152,8 @@ public final class Outputs {
             throw new IllegalArgumentException(
                     entry.about(OTLP_HEADERS_FILE) + ": " + e.getMessage(), e);
         }
+        Map<Signal, String> paths = new HashMap<>();
+        OTLP_PATHS.forEach((signal, key) -> entry.get(key).ifPresent(path -> paths.put(signal, path)));
         return new OtlpEndpoint(
                 address.url(usesTls(entry)),
                 protocol(entry, address),
@@ -158,7 +162,8 @@ public final class Outputs {
                 entry.get(OTLP_ACCESS.tokenFile()),
                 Math.toIntExact(entry.get(OTLP_MAX_REQUEST)),
                 entry.get(OTLP_MAX_IN_FLIGHT),
-                entry.get(OTLP_TIMEOUT));
+                entry.get(OTLP_TIMEOUT),
+                paths);
     }
 
     private static HandoffConfig flight(OutputEntry entry) {

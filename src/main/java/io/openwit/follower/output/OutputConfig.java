@@ -68,9 +68,16 @@ public record OutputConfig(
     /// A short key for the answers of a restore or a replay. It changes with the address, the selected rows and `work`.
     public String keyOf(Selection selected, String work) {
         String text = String.join(
-                " ", address(), sorted(selected.signals()), sorted(selected.tenants()),
+                " ", address() + paths(), sorted(selected.signals()), sorted(selected.tenants()),
                 selected.conditions().toString(), work);
         return HexFormat.of().toHexDigits(UUID.nameUUIDFromBytes(text.getBytes(UTF_8)).getLeastSignificantBits());
+    }
+
+    /// Empty for the usual paths, so that the keys of earlier releases stay valid.
+    private String paths() {
+        return backend instanceof Backend.Otlp(OtlpEndpoint endpoint) && !endpoint.paths().isEmpty()
+                ? sorted(endpoint.paths().entrySet())
+                : "";
     }
 
     private static String sorted(Set<?> values) {

@@ -29,6 +29,8 @@ import io.openwit.follower.handoff.otlp.OtlpEndpoint.Encoding;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,9 +55,10 @@ public final class OutputKeys {
 
     public static final ConfigKey<Optional<OtlpAddress>> OTLP_ENDPOINT = ENTRY.key(
             "otlp.endpoint", optional(OutputTypes.OTLP_ADDRESS), Optional.empty(),
-            "the backend, such as https://otlp.example; over HTTP, /v1/logs, /v1/traces or /v1/metrics is added to its"
+            "the backend, such as https://otlp.example; over HTTP, the signal's entry of otlp.paths is added to its"
                     + " path; for gRPC also HOST:PORT, grpc://HOST:PORT or grpc+tls://HOST:PORT; USER:PASSWORD@ before"
                     + " the host is sent as basic authentication; credentials and a query are never shown");
+    public static final Map<Signal, ConfigKey<Optional<String>>> OTLP_PATHS = paths();
     public static final ConfigKey<Optional<Protocol>> OTLP_PROTOCOL = ENTRY.key(
             "otlp.protocol", optional(choice(Protocol.class)), Optional.empty(),
             "OTLP over HTTP or over gRPC; by default http, or grpc if the endpoint begins with grpc:// or grpc+tls://");
@@ -108,14 +111,15 @@ public final class OutputKeys {
     public static final ConfigKey<List<String>> EXCLUDE = ENTRY.key(
             "select.exclude.<key>", OutputTypes.someOf(TEXT), List.of(),
             "leaves out a row if any of its own attributes has one of these values, such as {url.path: [/healthz],"
-                    + " http.response.status_code: [200]}; keys and values are those after normalisation; the whole"
-                    + " value must be equal, and * is no wildcard; 200 matches the number and the text");
+                    + " http.response.status_code: [200]}; the attributes of its resource and scope do not count; keys"
+                    + " and values are those after normalisation; the whole value must be equal, and * is no wildcard;"
+                    + " 200 matches the number and the text");
     public static final ConfigKey<Double> SAMPLE = ENTRY.key(
             "select.sample", decimal(0, 1), 1.0,
-            "share of the traces whose spans and log records are sent, chosen by the last 7 bytes of the trace id as in"
-                    + " OpenTelemetry's consistent probability sampling; metrics and log records without a trace id"
-                    + " are all sent; the tracestate is neither read nor changed, so a backend cannot scale its"
-                    + " counts by it");
+            "share of the traces whose spans and log records are sent, whatever their severity or status, chosen by the"
+                    + " last 7 bytes of the trace id as in OpenTelemetry's consistent probability sampling; metrics and"
+                    + " log records without a trace id are all sent; the tracestate is neither read nor changed, so a"
+                    + " backend cannot scale its counts by it");
 
     public static final ConfigKey<OnLag> ON_LAG = ENTRY.key(
             "on_lag", choice(OnLag.class), OnLag.BACKPRESSURE,
@@ -130,6 +134,17 @@ public final class OutputKeys {
 
     public static List<ConfigKey<?>> all() {
         return ENTRY.keys();
+    }
+
+    private static Map<Signal, ConfigKey<Optional<String>>> paths() {
+        Map<Signal, ConfigKey<Optional<String>>> keys = new EnumMap<>(Signal.class);
+        for (Signal signal : Signal.values()) {
+            keys.put(signal, ENTRY.key(
+                    "otlp.paths." + signal.label(), optional(OutputTypes.OTLP_PATH), Optional.empty(),
+                    "over HTTP, what is added to otlp.endpoint for " + signal.label() + "; by default /v1/"
+                            + signal.label()));
+        }
+        return Collections.unmodifiableMap(keys);
     }
 
     /// @param secureSchemes the beginnings of an endpoint with TLS

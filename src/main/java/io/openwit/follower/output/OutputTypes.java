@@ -16,6 +16,9 @@ final class OutputTypes {
     /// A name becomes part of file names and of labels.
     static final Pattern NAME_FORM = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
 
+    /// Source: RFC 3986, "Path".
+    private static final Pattern PATH_FORM = Pattern.compile("/(?:[\\w.~!$&'()*+,;=:@/-]|%\\p{XDigit}{2})*+");
+
     /// Each level has four severity numbers. Source: OpenTelemetry logs data model, "Displaying Severity".
     private static final List<String> LEVELS = List.of("TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL");
 
@@ -34,6 +37,15 @@ final class OutputTypes {
 
     static final ValueType<OtlpAddress> OTLP_ADDRESS =
             ValueType.ofText("a URL", OtlpAddress::parse, OtlpAddress::toString);
+
+    /// The message does not quote the text, because a query or a whole URL may hold a secret.
+    static final ValueType<String> OTLP_PATH = ValueType.ofText("a path", text -> {
+        if (!PATH_FORM.matcher(text).matches()) {
+            throw new WrongValueException("must be a path such as /v2/trace/otlp, with special characters"
+                    + " percent-encoded; the host and a query belong in otlp.endpoint");
+        }
+        return text;
+    }, text -> text);
 
     static final ValueType<FlightEndpoint> FLIGHT_ENDPOINT =
             ValueType.ofText("grpc://HOST:PORT or grpc+tls://HOST:PORT", text -> {

@@ -99,7 +99,7 @@ class OutputsTest {
         Optional<Path> token = Optional.of(directory.resolve("token"));
         OtlpEndpoint vendor = new OtlpEndpoint(
                 URI.create("https://otlp.vendor.example"), Protocol.GRPC, Encoding.ZSTD,
-                Map.of("X-Scope-OrgID", "{tenant}"), token, 1 << 20, 2 << 20, Duration.ofSeconds(5));
+                Map.of("X-Scope-OrgID", "{tenant}"), token, 1 << 20, 2 << 20, Duration.ofSeconds(5), Map.of());
         Selection selection = new Selection(Set.of(Signal.LOGS, Signal.TRACES), Set.of(new TenantId("shop")), List.of(
                 new MinSeverity(13),
                 new ServiceNames(List.of("checkout", "pay*")),
@@ -134,6 +134,28 @@ class OutputsTest {
 
         assertThat(endpoint.url()).hasToString(url);
         assertThat(endpoint.protocol()).isEqualTo(protocol);
+    }
+
+    @Test
+    void aSignalMayHaveAPathOfItsOwn() throws Exception {
+        OtlpEndpoint splunk = endpoint("endpoint: https://b, paths: {traces: /v2/trace/otlp, metrics: /a%20b/}");
+
+        assertThat(List.of(Signal.values())).map(splunk.withHeaders(Map.of())::pathOf)
+                .containsExactly("/v1/logs", "/v2/trace/otlp", "/a%20b/");
+    }
+
+    /// A restore's state and a renamed output are recognised by these keys.
+    @Test
+    void anOutputWithOtherPathsIsAnotherBackend() throws Exception {
+        List<OutputConfig> outputs = Outputs.of(read("""
+                outputs:
+                  - {name: x, otlp: {endpoint: "https://b"}}
+                  - {name: y, otlp: {endpoint: "https://b", paths: {logs: /a}}}
+                  - {name: z, otlp: {endpoint: "https://b", paths: {traces: /a}}}
+                """));
+
+        assertThat(outputs).map(OutputConfig::identity).doesNotHaveDuplicates();
+        assertThat(outputs).map(output -> output.keyOf(Selection.ALL, "")).doesNotHaveDuplicates();
     }
 
     @Test
@@ -206,6 +228,12 @@ class OutputsTest {
             otlp: {endpoint: http://b, token_file: DIR/token, headers: {AUTHORIZATION: s3cret}} | both set the header
             otlp: {endpoint: http://b, token_file: DIR/token, headers_file: DIR/headers}        | both set the header
             otlp: {endpoint: "http://u:s3cret@b", token_file: DIR/token}   | otlp.token_file and otlp.endpoint both set
+            otlp: {endpoint: http://b, paths: {spans: /a}}                 | the nearest known one is otlp.paths.
+            otlp: {endpoint: http://b, paths: {traces: v2/trace}}          | otlp.paths.traces must be a path such as
+            otlp: {endpoint: http://b, paths: {logs: "/a?key=s3cret"}}     | otlp.paths.logs must be a path such as
+            otlp: {endpoint: http://b, paths: {logs: "https://s3cret@b/"}} | otlp.paths.logs must be a path such as
+            otlp: {endpoint: http://b, paths: {logs: "/a b%2"}}            | otlp.paths.logs must be a path such as
+            otlp: {endpoint: grpc://b, paths: {metrics: /a}}               | otlp.paths.metrics is set, but gRPC
             otlp: {endpoint: http://b, tls: true}                          | otlp.tls is true, but
             otlp: {endpoint: https://b, tls: false}                        | otlp.tls is false, but
             otlp: {endpoint: grpc://b, ca_path: DIR/token}                 | the endpoint uses no TLS
@@ -395,6 +423,23 @@ class OutputsTest {
                 warning -> assertThat(warning).contains("redacts a listed value of d"),
                 warning -> assertThat(warning).contains("write http.response.status_code"),
                 warning -> assertThat(warning).contains("no output takes traces of other tenants or metrics"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            service.name                | select.services
+            k8s.namespace.name          | usually belongs to the resource
+            host.name                   | usually belongs to the resource
+            deployment.environment.name | usually belongs to the resource
+            url.path                    |
+            hostname                    |
+            """)
+    void excludingAnAttributeOfTheResourceIsAWarning(String key, String words) throws Exception {
+        Config config = read("outputs: [{name: x, flight.endpoint: b, select.exclude: {" + key + ": a}}]");
+
+        assertThat(ConfigRules.warnings(config, Instant.now()))
+                .hasSize(words == null ? 0 : 1)
+                .allSatisfy(warning -> assertThat(warning).contains("outputs[x]: ", key, words));
     }
 
     @Test

@@ -20,6 +20,6 @@ public final class UsualWays {
         return new OtlpEndpoint(
                 url, OtlpEndpoint.Protocol.HTTP, OtlpEndpoint.Encoding.GZIP, Map.of(), Optional.empty(),
                 OtlpEndpoint.DEFAULT_MAX_REQUEST_BYTES, OtlpEndpoint.DEFAULT_MAX_IN_FLIGHT_BYTES,
-                OtlpEndpoint.DEFAULT_TIMEOUT);
+                OtlpEndpoint.DEFAULT_TIMEOUT, Map.of());
     }
 }

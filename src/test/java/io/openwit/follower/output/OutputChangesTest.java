@@ -221,7 +221,7 @@ class OutputChangesTest {
         OtlpEndpoint usual = UsualWays.otlp(URI.create("http://127.0.0.1:" + port));
         OtlpEndpoint endpoint = new OtlpEndpoint(
                 usual.url(), usual.protocol(), usual.compression(), headers, usual.tokenFile(), usual.maxRequestBytes(),
-                usual.maxInFlightBytes(), usual.timeout());
+                usual.maxInFlightBytes(), usual.timeout(), usual.paths());
         return new OutputConfig(
                 name,
                 new OutputConfig.Backend.Otlp(endpoint),

@@ -1,5 +1,6 @@
 package io.openwit.follower.handoff.otlp;
 
+import io.openwit.base.model.Signal;
 import io.openwit.base.net.Hosts;
 import java.net.URI;
 import java.nio.file.Path;
@@ -9,12 +10,13 @@ import java.util.Optional;
 
 /// A backend that takes OTLP, and how it is called: the keys below `otlp` of an output.
 ///
-/// @param url begins with `http://` or `https://` for both protocols. Over HTTP, `/v1/SIGNAL` is added to its path
+/// @param url begins with `http://` or `https://` for both protocols. Over HTTP, [#pathOf] is added to its path
 /// @param headers by name. Their values are secrets, and [#TENANT] in a value stands for the tenant of the rows
 /// @param tokenFile holds a bearer token, which may change while the node runs
 /// @param maxRequestBytes the size of a request before compression; a larger row is sent alone
 /// @param maxInFlightBytes the size of all requests without an answer; one request may always be in flight
 /// @param timeout after this time a request counts as unanswered
+/// @param paths of the signals that the backend does not take at `/v1/SIGNAL`; percent-encoded
 public record OtlpEndpoint(
         URI url,
         Protocol protocol,
@@ -23,7 +25,8 @@ public record OtlpEndpoint(
         Optional<Path> tokenFile,
         int maxRequestBytes,
         long maxInFlightBytes,
-        Duration timeout) {
+        Duration timeout,
+        Map<Signal, String> paths) {
 
     public static final String TENANT = "{tenant}";
 
@@ -46,11 +49,17 @@ public record OtlpEndpoint(
 
     public OtlpEndpoint {
         headers = Map.copyOf(headers);
+        paths = Map.copyOf(paths);
     }
 
     public OtlpEndpoint withHeaders(Map<String, String> changed) {
         return new OtlpEndpoint(
-                url, protocol, compression, changed, tokenFile, maxRequestBytes, maxInFlightBytes, timeout);
+                url, protocol, compression, changed, tokenFile, maxRequestBytes, maxInFlightBytes, timeout, paths);
+    }
+
+    /// What follows the path of [#url] in a request over HTTP.
+    public String pathOf(Signal signal) {
+        return paths.getOrDefault(signal, "/v1/" + signal.label());
     }
 
     /// Whether a header names the tenant. Otherwise the rows of all tenants may share a request.

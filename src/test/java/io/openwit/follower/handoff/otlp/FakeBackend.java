@@ -239,7 +239,7 @@ public final class FakeBackend implements AutoCloseable {
         OtlpEndpoint usual = UsualWays.otlp(url());
         return new OtlpEndpoint(
                 url(), protocol, usual.compression(), usual.headers(), usual.tokenFile(), usual.maxRequestBytes(),
-                usual.maxInFlightBytes(), usual.timeout());
+                usual.maxInFlightBytes(), usual.timeout(), usual.paths());
     }
 
     /// The function is called for one request at a time. It must not block: see [Answer#later]. A request without rows

@@ -97,7 +97,7 @@ final class SteppedOutput implements AutoCloseable {
         open.clear();
         OtlpEndpoint endpoint = new OtlpEndpoint(
                 URI.create("http://127.0.0.1:1"), OtlpEndpoint.Protocol.HTTP, OtlpEndpoint.Encoding.NONE, headers,
-                Optional.empty(), maxRequestBytes, maxInFlightBytes, OtlpEndpoint.DEFAULT_TIMEOUT);
+                Optional.empty(), maxRequestBytes, maxInFlightBytes, OtlpEndpoint.DEFAULT_TIMEOUT, Map.of());
         follower = wal.follower("output:" + NAME, true);
         letters = new BatchLetters(new FileDisk(), data.resolve("letters"), maxLetterBytes, follower.name(), telemetry);
         Recipient recipient = new Recipient.Output(NAME, endpoint.toString(), selection, telemetry.metrics());

@@ -112,7 +112,7 @@ final class HttpTransport implements Transport {
         String query = url.getRawQuery() == null ? "" : "?" + url.getRawQuery();
         String host = Hosts.of(url) + (Hosts.portOf(url) < 0 ? "" : ":" + Hosts.portOf(url));
         String target = (forwarder.isPresent() ? "http://" + host : "")
-                + url.getRawPath().replaceFirst("/+$", "") + "/v1/" + signal.label() + query;
+                + url.getRawPath().replaceFirst("/+$", "") + endpoint.pathOf(signal) + query;
         HttpRequest head = new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, target);
         HttpHeaders headers = head.headers()
                 .set(HttpHeaderNames.HOST, host)

@@ -33,6 +33,7 @@ final class ClientFixture implements AutoCloseable {
 
     final TestClocks clocks = new TestClocks(Instant.parse("2026-01-01T00:00:00Z").toEpochMilli() * 1_000_000);
     final Map<String, String> headers = new HashMap<>();
+    final Map<Signal, String> paths = new HashMap<>();
     URI url;
     Encoding compression = Encoding.NONE;
     Optional<Path> tokenFile = Optional.empty();
@@ -63,7 +64,7 @@ final class ClientFixture implements AutoCloseable {
     CompletableFuture<Reply> start(Signal signal, byte[] request) {
         if (client == null) {
             client = BackendClient.to(
-                    new OtlpEndpoint(url, protocol, compression, headers, tokenFile, 1 << 20, 1 << 20, timeout),
+                    new OtlpEndpoint(url, protocol, compression, headers, tokenFile, 1 << 20, 1 << 20, timeout, paths),
                     tls, clocks);
         }
         byte[] lent = new byte[request.length + 8];

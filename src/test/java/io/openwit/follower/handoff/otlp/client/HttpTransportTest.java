@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.luben.zstd.Zstd;
+import io.openwit.base.model.Signal;
 import io.openwit.base.tls.Authority;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
@@ -66,6 +67,21 @@ class HttpTransportTest {
                 .startsWith("POST /insert/a%20b/v1/logs?key=k3y HTTP/1.1\r\n")
                 .contains("host: localhost:" + server.getLocalPort(), "authorization: Basic bWU6cHc=");
         assertThat(failed(reply.join()).why()).startsWith("HTTP 403: not *** or ***;");
+    }
+
+    @Test
+    void pathOfASignalReplacesTheUsualOneBetweenTheEndpointAndItsQuery() throws IOException {
+        client.url = URI.create("http://localhost:" + server.getLocalPort() + "/eu/?key=1");
+        client.paths.put(Signal.TRACES, "/v2/trace/otlp");
+        String created = "HTTP/1.0 201 Created\r\n\r\n";
+
+        CompletableFuture<Reply> spans = client.start(Signal.TRACES, ClientFixture.logs("a row"));
+        assertThat(answer(created)).startsWith("POST /eu/v2/trace/otlp?key=1 HTTP/1.1\r\n");
+        assertThat(spans.join()).isEqualTo(TAKEN);
+
+        CompletableFuture<Reply> logs = client.start("a row");
+        assertThat(answer(created)).startsWith("POST /eu/v1/logs?key=1 HTTP/1.1\r\n");
+        assertThat(logs.join()).isEqualTo(TAKEN);
     }
 
     @ParameterizedTest

@@ -121,7 +121,7 @@ class RoutesTest {
     private Reply send(String url, Optional<ClientTls> tls, Proxies proxies) {
         OtlpEndpoint endpoint = new OtlpEndpoint(
                 URI.create(url), protocol, Encoding.NONE, Map.of(), Optional.empty(), 1 << 20, 1 << 20,
-                Duration.ofMinutes(1));
+                Duration.ofMinutes(1), Map.of());
         BackendAddress usual = BackendAddress.of(endpoint.url(), tls);
         BackendAddress address = new BackendAddress(usual.host(), usual.port(), usual.tls(), proxies);
         TestClocks clocks = new TestClocks(0);
