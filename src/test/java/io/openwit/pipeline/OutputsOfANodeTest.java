@@ -3,6 +3,7 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.follower.handoff.otlp.FakeBackend;
 import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
@@ -11,6 +12,7 @@ import io.openwit.guards.Effort;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -72,6 +74,32 @@ class OutputsOfANodeTest {
             assertThat(grpc.takenRows()).isEqualTo(7);
             assertThat(flight.received()).hasSize(1);
         }
+    }
+
+    @Test
+    @Tag(Effort.WIDE)
+    void backendThatConfirmsInItsOwnWayGetsEachRowOnce() throws Exception {
+        List<Answer> answers = List.of(raw(201, ""), raw(200, "\"OK\""), raw(200, "{\"id\":\"7\",\"progress\":0}"));
+        try (FakeBackend backend = FakeBackend.of(Protocol.HTTP)) {
+            backend.answerWith(request -> answers.get(request.number() % answers.size()));
+            Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+            settings.put("handoff.enabled", "false");
+            settings.put("outputs", "[{name: own, otlp: {endpoint: \"" + backend.url() + "\"}}]");
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
+                for (int row = 0; row < answers.size(); row++) {
+                    Otlp.post(node, "logs", Otlp.logs("shop", row, 1));
+                    node.awaitDone("output:own", LIMIT);
+                }
+
+                assertThat(backend.requests()).hasSize(3).flatMap(FakeBackend.Request::logs).doesNotHaveDuplicates();
+                assertThat(rows(node, "own", "sent", "logs")).isEqualTo(3);
+                assertThat(node.errors()).doesNotContain("output-failing");
+            }
+        }
+    }
+
+    private static Answer raw(int status, String body) {
+        return new Answer.Raw(status, Map.of(), ByteString.copyFromUtf8(body));
     }
 
     private static double rows(RunningNode node, String output, String result, String signal) throws Exception {
