@@ -28,10 +28,10 @@ final class JsonErrors {
     private static final Pattern NUMBER = Pattern.compile("-?\\d+");
 
     /// A word of failure, unless it is counted as in "no errors", "0 rejected" or "failed: 0".
-    private static final Pattern FAILURE_WORD = Pattern.compile("(?<!\\b(no|0|without) )(?<![a-z])"
+    private static final Pattern FAILURE_WORD = Pattern.compile("(?<!\\b(no|0|without) )"
             + "(error|fail|fatal|reject|refus|denied|forbidden|blocked|drop|discard|invalid|missing|exceed|expired"
-            + "|unauth|unavailable|unsupported|unsuccessful|unable|cannot|too many|too large|bad[ _]|not[ _]|false)"
-            + "(?![a-z]*[:= ]+0\\b)");
+            + "|unauth|unavailable|unsupported|unsuccessful|unable|cannot|too.?(many|large)|\\bbad|\\bnot(?![ei])|false)"
+            + "(?![a-z]{0,8}[:= ]{1,3}0\\b)");
 
     private JsonErrors() {}
 

@@ -150,6 +150,7 @@ class RepliesTest {
         "{'message':'Unauthorized'}", "{'detail':'Not authenticated'}", "{'msg':'quota exceeded'}",
         "{'message':'10 errors'}", "{'ingested':1,'failed':1}", "{'rejectedSpans':3}", "{'data':{'error':'x'}}",
         "{'code':200,'status':[{'successful':0,'failed':2}]}", "{'items':[{'create':{'status':429}}]}",
+        "{'status':'AuthFailed'}", "{'result':'QuotaExceeded'}", "{'status':'NotFound'}", "{'title':'BadRequest'}",
         "{'data':{'partialSuccess':{'rejectedSpans':3}}}",
     })
     void anyOtherTextKeepsTheRowsAndIsQuoted(String text) {
