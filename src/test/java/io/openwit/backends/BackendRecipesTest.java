@@ -45,7 +45,17 @@ class BackendRecipesTest {
         assertThat(Files.readString(RecipeFile.PAGE)).contains(
                 "with " + Programs.COLLECTOR_VERSION,
                 "with " + Programs.PROMETHEUS_VERSION,
-                "with " + Programs.VICTORIA_LOGS_VERSION);
+                "with " + Programs.VICTORIA_LOGS_VERSION,
+                "with " + Programs.JAEGER_VERSION);
+    }
+
+    /// `sample` also leaves out the errors of the other traces, which a reader who sets `min_severity` expects to get.
+    @Test
+    void noExampleSamplesTheLogsThatItSelectsBySeverity() throws IOException {
+        for (Path page : List.of(RecipeFile.PAGE, Path.of("docs", "outputs.md"))) {
+            assertThat(Block.of(page)).flatMap(block -> List.of(block.text().split("- name: ")))
+                    .noneMatch(output -> output.contains("min_severity") && output.contains("sample"));
+        }
     }
 
     static List<String> recipes() throws IOException {

@@ -14,12 +14,16 @@ final class Programs {
 
     static final String PROMETHEUS_VERSION = "3.16.0";
     static final String VICTORIA_LOGS_VERSION = "1.52.2";
+    static final String JAEGER_VERSION = "2.12.0";
 
     /// For the first build, beside other tests.
     static final int MAX_BUILD_MINUTES = Installation.MAX_INSTALL_MINUTES + 1;
 
     /// The Go module of Prometheus writes 3.16.0 as 0.316.0.
     private static final String PROMETHEUS_MODULE_VERSION = "0." + PROMETHEUS_VERSION.replaceFirst("\\.", "");
+
+    /// The Go module of Jaeger has the number of the matching release of Jaeger 1.
+    private static final String JAEGER_MODULE_VERSION = "1.75.0";
 
     private static final Path COMPONENTS = Path.of("src", "test", "backends", "collector.yaml").toAbsolutePath();
     private static final String INSTALL = "CGO_ENABLED=0 GOBIN=\"$PWD\" go install -trimpath ";
@@ -45,6 +49,14 @@ final class Programs {
         return built("victoria-logs-" + VICTORIA_LOGS_VERSION, List.of(),
                 INSTALL + "github.com/VictoriaMetrics/VictoriaLogs/app/victoria-logs@v" + VICTORIA_LOGS_VERSION)
                 .resolve("victoria-logs");
+    }
+
+    static Path jaeger() throws IOException, InterruptedException {
+        String program = "github.com/jaegertracing/jaeger/cmd/jaeger";
+        return built("jaeger-" + JAEGER_VERSION, List.of(),
+                "rm -f go.mod && go mod init tools && go get -tool " + program + "@v" + JAEGER_MODULE_VERSION + " && "
+                        + INSTALL + program)
+                .resolve("jaeger");
     }
 
     private static Path built(String name, List<Path> lists, String script) throws IOException, InterruptedException {
