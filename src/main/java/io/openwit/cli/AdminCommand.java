@@ -3,6 +3,7 @@ package io.openwit.cli;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.client.AdminClient;
+import io.openwit.cli.client.TokenOptions;
 import io.openwit.config.SettingVariables;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,13 +23,12 @@ abstract class AdminCommand extends Subcommand {
 
     @Option(names = "--config", paramLabel = "FILE",
             description = "The configuration of the node on this machine. It gives the admin address, the certificate"
-                    + " to trust, and the token of admin.token_file.")
+                    + " to trust, and the operator's token if no other is given. Only that token sees all tenants, and"
+                    + " may drain a node or erase a tenant.")
     private @Nullable Path file;
 
-    @Option(names = "--token", paramLabel = "T",
-            description = "With authentication: the token of a tenant, or that of admin.token_file. Only the latter"
-                    + " sees all tenants and may drain a node or erase a tenant.")
-    private @Nullable String token;
+    @Mixin
+    private TokenOptions token = new TokenOptions();
 
     @Mixin
     private TlsOptions tls = new TlsOptions();
@@ -67,6 +67,7 @@ abstract class AdminCommand extends Subcommand {
     }
 
     private Optional<String> tokenOf(Optional<LocalNode> node) throws CommandException {
-        return token == null && node.isPresent() ? node.get().operatorsToken() : Optional.ofNullable(token);
+        Optional<String> given = token.read();
+        return given.isEmpty() && node.isPresent() ? node.get().operatorsToken() : given;
     }
 }

@@ -8,6 +8,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
+import io.openwit.cli.client.TokenOptions;
 import io.openwit.cli.files.ChunkUpload;
 import io.openwit.cli.files.FileImport;
 import io.openwit.cli.files.InputFile;
@@ -51,8 +52,8 @@ final class ImportCommand extends Subcommand {
             description = "The OTLP/HTTP port of a node. Default: ${DEFAULT-VALUE}")
     private String url;
 
-    @Option(names = "--token", paramLabel = "T", description = "With authentication: the token of the tenant.")
-    private @Nullable String token;
+    @Mixin
+    private TokenOptions token = new TokenOptions();
 
     @Option(names = "--tenant", paramLabel = "T", description = "Without authentication: the tenant of the rows.")
     private @Nullable String tenant;
@@ -65,7 +66,8 @@ final class ImportCommand extends Subcommand {
     private @Nullable String service;
 
     @Option(names = "--zone", paramLabel = "ZONE", defaultValue = "UTC",
-            description = "The zone of times without one, such as Europe/Berlin or +02:00. Default: ${DEFAULT-VALUE}")
+            description = "The zone of times without one, or with an ambiguous one like CST. For example Europe/Berlin"
+                    + " or +02:00. Default: ${DEFAULT-VALUE}")
     private String zone;
 
     @Option(names = "--raw", description = "Makes each line of text a row, and reads no time or level from it.")
@@ -139,7 +141,8 @@ final class ImportCommand extends Subcommand {
         String port = Objects.toString(parts.group(3), scheme.equals("http://") ? ":80" : ":443");
         String address = scheme + parts.group(2) + port + Objects.toString(parts.group(4), "");
         LoadOptions target = checked("--url: ", () -> LoadOptions.to(address, LoadOptions.Protocol.HTTP));
-        return checked(() -> Optional.ofNullable(token).map(target::token).orElse(target)).tls(tls.read());
+        Optional<String> secret = token.read();
+        return checked(() -> secret.map(target::token).orElse(target)).tls(tls.read());
     }
 
     /// @return whether the file was read to its end
@@ -151,7 +154,7 @@ final class ImportCommand extends Subcommand {
             FileImport.run(counting(in, bar), itsName, input.written(), options, upload);
             return true;
         } catch (IOException e) {
-            tell("openwit: " + input.label() + ": " + FailureText.of(e).replace("the body ", "the file "));
+            tell("openwit: " + input.label() + ": " + FailureText.of(e));
             return false;
         }
     }

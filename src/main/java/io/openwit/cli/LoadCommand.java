@@ -8,6 +8,7 @@ import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
+import io.openwit.cli.client.TokenOptions;
 import io.openwit.cli.demo.RandomLoad;
 import io.openwit.cli.load.LoadCounts;
 import io.openwit.cli.load.LoadOptions;
@@ -89,8 +90,8 @@ final class LoadCommand extends Subcommand {
             description = "The share of requests that are sent twice. Default: ${DEFAULT-VALUE}")
     private double duplicates;
 
-    @Option(names = "--token", paramLabel = "T", description = "The token to send as Authorization: Bearer.")
-    private @Nullable String token;
+    @Mixin
+    private TokenOptions token = new TokenOptions();
 
     @Mixin
     private TlsOptions tls = new TlsOptions();
@@ -140,9 +141,7 @@ final class LoadCommand extends Subcommand {
                     .duration(ValueType.duration(duration))
                     .duplicates(duplicates)
                     .tls(tls.read());
-            if (token != null) {
-                options.token(token);
-            }
+            token.read().ifPresent(options::token);
             return RandomLoad.start(options);
         } catch (IllegalArgumentException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);

@@ -56,7 +56,7 @@ record LocalNode(Config config) {
             return file.isEmpty() ? Optional.empty() : Optional.of(Files.readString(file.get()).strip());
         } catch (IOException e) {
             throw CommandException.usage(
-                    "admin.token_file cannot be read (" + FailureText.of(e) + "): give a token with --token", e);
+                    "admin.token_file cannot be read (" + FailureText.of(e) + "): give a token with --token-file", e);
         }
     }
 }

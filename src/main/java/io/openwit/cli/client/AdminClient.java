@@ -190,7 +190,8 @@ public final class AdminClient implements AutoCloseable {
             return CommandException.failed(url + " answered " + response.statusCode(), e);
         }
         return CommandException.failed(response.statusCode() == UNAUTHORIZED
-                ? said + "; --token or --config gives the token; see docs/security.md#tokens"
+                ? said + "; --token-file, " + TokenOptions.VARIABLE + " or --config gives the token;"
+                        + " see docs/security.md#tokens"
                 : said);
     }
 

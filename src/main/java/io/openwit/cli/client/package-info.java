@@ -1,4 +1,4 @@
-/// Calls the admin port of a running node, for the commands and the demo.
+/// Calls the admin port of a running node, for the commands and the demo. [TokenOptions] gives any command its token.
 @NullMarked
 package io.openwit.cli.client;
 
