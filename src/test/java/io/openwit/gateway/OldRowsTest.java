@@ -8,6 +8,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.gateway.GatewayFixture.Call;
 import io.openwit.wire.otlp.rules.ReaderLimits;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -20,7 +21,9 @@ class OldRowsTest {
         Map<TenantId, Integer> own = Map.of(new TenantId("short"), 1, new TenantId("long"), 11, new TenantId("all"), 0);
         GatewayFixture.Limits limits = new GatewayFixture.Limits();
         limits.rows = ReaderLimits.DEFAULT.withRetention(new RetentionDays(7, own));
-        byte[] request = LogsRequest.withTime(FakeClocks.START_NANOS - Duration.ofDays(10).toNanos(), 1);
+        long nanos = FakeClocks.START_NANOS - Duration.ofDays(10).toNanos();
+        Instant time = Instant.EPOCH.plusNanos(nanos);
+        byte[] request = LogsRequest.withTime(nanos, 1);
 
         try (GatewayFixture fixture = new GatewayFixture(limits)) {
             List<Call> calls = Stream.of("short", "long", "other", "all")
@@ -29,9 +32,9 @@ class OldRowsTest {
             fixture.finish();
 
             assertThat(calls.stream().map(call -> ((Accepted) call.outcome()).notice())).containsExactly(
-                    "time is older than the retention of 1 day (storage_node.retention.tenants.short.days)",
+                    "time is older than the retention of 1 day (storage_node.retention.tenants.short.days): " + time,
                     "",
-                    "time is older than the retention of 7 days (storage_node.retention.days)",
+                    "time is older than the retention of 7 days (storage_node.retention.days): " + time,
                     "");
         }
     }

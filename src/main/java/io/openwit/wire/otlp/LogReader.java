@@ -102,10 +102,11 @@ final class LogReader extends RowReader {
         long itsTime = timeOf(i);
         long itsObserved = observed[i];
         if (row.isOutOfRange(itsTime) || row.isOutOfRange(itsObserved)) {
+            long sent = itsTime != 0 ? itsTime : itsObserved;
             itsTime = row.inRange(itsTime);
             itsObserved = row.inRange(itsObserved);
             hasTimeOutOfRange = true;
-            row.judgeOutOfRange((itsTime | itsObserved) != 0 || isWithoutTimes(i));
+            row.judgeOutOfRange(sent, (itsTime | itsObserved) != 0 || isWithoutTimes(i));
         }
         if (itsObserved == 0) {
             row.mend(MendReason.OBSERVED_TIME);

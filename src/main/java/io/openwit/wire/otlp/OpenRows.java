@@ -310,8 +310,11 @@ final class OpenRows {
         if (rejected != null) {
             reader().check(block.count(), Slice.of(from, end - from));
             reader().truncate(block.count());
-            result().reject(rejected, 1, row.detail(rejected));
-            noteRejected(Slice.of(from, end - from));
+            // The answer and the dead letter name one time for each reason, however many rows are rejected.
+            boolean isFirst = result().rejected(rejected) == 0;
+            String detail = isFirst || result().namesNextRow() ? row.detail(rejected) : "";
+            result().reject(rejected, 1, isFirst ? detail : "");
+            result().noteRow(Slice.of(from, end - from), detail);
             return;
         }
         int entries = envelope.entries() + sharedEntries;
@@ -326,10 +329,6 @@ final class OpenRows {
             // Storing the block shows whether the row exceeds a limit. Only the last row of a block can do so then.
             store();
         }
-    }
-
-    private void noteRejected(long message) {
-        result().rejectedRows().add(message);
     }
 
     /// Counts bytes that stay in memory until the request has been read.
@@ -366,7 +365,7 @@ final class OpenRows {
         if (count > 0 && !row.limits.truncate() && (mends[count - 1] & MendReason.TRUNCATED.bit()) != 0) {
             result().reject(RejectReason.LIMIT_EXCEEDED, 1);
             count--;
-            noteRejected(messages[count]);
+            result().noteRow(messages[count], RejectReason.LIMIT_EXCEEDED.text());
             block.truncate(count);
             reader().truncate(count);
         }
@@ -404,8 +403,9 @@ final class OpenRows {
                 reader().check(i, messages[i]);
                 blockBytes -= block.bytes(i);
                 weight -= block.weight(i);
-                result().reject(row.judge.reason(i), 1, row.judge.detail(i));
-                noteRejected(messages[i]);
+                String detail = row.judge.detail(i);
+                result().reject(row.judge.reason(i), 1, detail);
+                result().noteRow(messages[i], detail);
                 continue;
             }
             block.move(i, kept);

@@ -254,7 +254,7 @@ final class PointReader extends RowReader {
         if (row.isOutOfRange(points.start[i]) || row.isOutOfRange(time)) {
             hasTimeOutOfRange = true;
             // The start does not say when the point was measured.
-            row.judgeOutOfRange(!row.isOutOfRange(time));
+            row.judgeOutOfRange(time, !row.isOutOfRange(time));
         }
         if (isCut) {
             row.mend(MendReason.TRUNCATED);

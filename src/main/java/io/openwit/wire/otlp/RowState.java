@@ -22,7 +22,9 @@ import io.openwit.wire.otlp.rules.RowRules;
 import io.openwit.wire.otlp.rules.Secrets.Verdict;
 import io.openwit.wire.otlp.wire.Wire;
 import io.openwit.wire.otlp.wire.WireCheck;
+import java.time.Instant;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// State that the readers of one request share: the wire, the limits, and the findings about the current row. Not
@@ -70,8 +72,8 @@ final class RowState {
     /// The tenant whose retention applies.
     private TenantId tenant = TenantId.DEFAULT;
 
-    /// What the client is told about a row that is too old; null until the tenant has sent one.
-    private @Nullable String olderThanRetention;
+    /// The time for which the current row is rejected.
+    private long rejectedNanos;
 
     /// Longest value that is stored of the current rows, resource or scope.
     private int maxValueBytes;
@@ -113,10 +115,7 @@ final class RowState {
     }
 
     void tenant(TenantId next) {
-        if (!next.equals(tenant)) {
-            tenant = next;
-            olderThanRetention = null;
-        }
+        tenant = next;
     }
 
     /// Begins a request.
@@ -168,15 +167,21 @@ final class RowState {
 
     /// One line for the client about a rejected row.
     String detail(RejectReason reason) {
-        if (reason != RejectReason.OLDER_THAN_RETENTION) {
+        if (reason != RejectReason.OLDER_THAN_RETENTION && reason != RejectReason.TIME_OUT_OF_RANGE) {
             return reason.text();
         }
-        if (olderThanRetention == null) {
+        long second = TimeUnit.SECONDS.toNanos(1);
+        Instant time = Instant.ofEpochSecond(
+                Long.divideUnsigned(rejectedNanos, second), Long.remainderUnsigned(rejectedNanos, second));
+        if (reason == RejectReason.OLDER_THAN_RETENTION) {
             int days = limits.retention().of(tenant);
-            olderThanRetention = reason.text() + " of " + days + (days == 1 ? " day (" : " days (")
-                    + limits.retention().keyOf(tenant) + ")";
+            return reason.text() + " of " + days + (days == 1 ? " day (" : " days (")
+                    + limits.retention().keyOf(tenant) + "): " + time;
         }
-        return olderThanRetention;
+        String limit = rejectedNanos < 0 ? "after the year 2262"
+                : rejectedNanos < earliest ? "earlier than validation.time.max_past allows"
+                        : "later than validation.time.max_future allows";
+        return "time is too far from the time of arrival: " + time + " is " + limit;
     }
 
     /// Whether a time of a row is too far from the arrival. 0 means no time. A negative value is an unsigned time after
@@ -192,12 +197,13 @@ final class RowState {
 
     /// Judges a row that has a time out of range.
     ///
+    /// @param nanos the time that is out of range
     /// @param isPlaced whether something else says when the row happened
-    void judgeOutOfRange(boolean isPlaced) {
+    void judgeOutOfRange(long nanos, boolean isPlaced) {
         if (isPlaced) {
             mend(MendReason.TIME_OUT_OF_RANGE);
         } else {
-            reject(RejectReason.TIME_OUT_OF_RANGE);
+            rejectTime(RejectReason.TIME_OUT_OF_RANGE, nanos);
         }
     }
 
@@ -207,8 +213,13 @@ final class RowState {
     /// @param nanos when the row happened; 0 if it has no time
     void judgeAge(long nanos) {
         if (nanos < oldestKept && nanos != 0) {
-            reject(RejectReason.OLDER_THAN_RETENTION);
+            rejectTime(RejectReason.OLDER_THAN_RETENTION, nanos);
         }
+    }
+
+    private void rejectTime(RejectReason reason, long nanos) {
+        rejectedNanos = reject == null ? nanos : rejectedNanos;
+        reject(reason);
     }
 
     /// Checks a time within a row. It may have any distance from the arrival, but it must fit in a column. Otherwise it

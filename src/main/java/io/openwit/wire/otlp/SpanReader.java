@@ -201,7 +201,7 @@ final class SpanReader extends RowReader {
             itsStart = row.inRange(itsStart);
             itsEnd = row.inRange(itsEnd);
             hasTimeOutOfRange = true;
-            row.judgeOutOfRange((itsStart | itsEnd) != 0);
+            row.judgeOutOfRange(start[i] != 0 ? start[i] : finish[i], (itsStart | itsEnd) != 0);
         } else if (itsEnd < itsStart) {
             row.mend(MendReason.END_BEFORE_START);
         }

@@ -69,9 +69,13 @@ class OtlpReaderBadInputTest {
     }
 
     private static void assertRejected(Reading reading, RejectReason reason, long rows) {
+        assertRejected(reading, reason, rows, reason.text());
+    }
+
+    private static void assertRejected(Reading reading, RejectReason reason, long rows, String text) {
         assertThat(reading.result.rejected(reason)).isEqualTo(rows);
         assertThat(reading.result.rejected()).isEqualTo(rows);
-        assertThat(reading.result.firstReason()).isEqualTo(reason.text());
+        assertThat(reading.result.firstReason()).isEqualTo(text);
     }
 
     @Test
@@ -160,7 +164,10 @@ class OtlpReaderBadInputTest {
                         log().setTimeUnixNano(Reading.ARRIVAL + 6 * day).build(),
                         log().setTimeUnixNano(Reading.ARRIVAL - 3600 * day).build()));
 
-        assertRejected(reading, RejectReason.TIME_OUT_OF_RANGE, 3);
+        String first = "time is too far from the time of arrival:"
+                + " 2554-07-21T23:34:33.709551615Z is after the year 2262";
+        assertRejected(reading, RejectReason.TIME_OUT_OF_RANGE, 3, first);
+        assertThat(reading.result.rowReasons()).isEqualTo(first);
         assertThat(reading.seal().header().maxTime()).isEqualTo(Reading.ARRIVAL + 6 * day);
     }
 

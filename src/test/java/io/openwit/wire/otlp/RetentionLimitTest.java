@@ -19,6 +19,7 @@ import io.openwit.wire.otlp.answer.ReadResult;
 import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.otlp.rules.ReaderLimits;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
+import java.time.Instant;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,8 +44,22 @@ class RetentionLimitTest {
             assertThat(result.rows()).isZero();
             assertThat(result.rejected(RejectReason.OLDER_THAN_RETENTION)).isEqualTo(1);
             assertThat(result.notice())
-                    .isEqualTo("time is older than the retention of 7 days (storage_node.retention.days)");
+                    .isEqualTo("time is older than the retention of 7 days (storage_node.retention.days): "
+                            + Instant.EPOCH.plusNanos(OLD));
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource(Signal.class)
+    void aTimeOutOfRangeIsNamedWithTheKeyOfItsLimit(Signal signal) throws Exception {
+        long early = TIME + 30 * DAY;
+
+        assertThat(read(signal, 1_500_000_000, 0).result.notice())
+                .endsWith(": 1970-01-01T00:00:01.500Z is earlier than validation.time.max_past allows");
+        assertThat(read(signal, early, 0).result.notice())
+                .endsWith(Instant.EPOCH.plusNanos(early) + " is later than validation.time.max_future allows");
+        assertThat(read(signal, -1, 0).result.notice())
+                .endsWith(": 2554-07-21T23:34:33.709551615Z is after the year 2262");
     }
 
     @ParameterizedTest

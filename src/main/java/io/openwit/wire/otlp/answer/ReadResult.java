@@ -1,6 +1,11 @@
 package io.openwit.wire.otlp.answer;
 
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.answer.FirstRejections.Row;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
 import java.util.stream.Collectors;
 
 /// Counts the accepted, mended and rejected rows of one request. Reused; not thread-safe.
@@ -32,6 +37,17 @@ public final class ReadResult {
 
     private final Places rejectedLines = new Places();
 
+    /// Whether the request asks for its [#firstRejections]. Otherwise the next three fields stay empty.
+    private boolean isLocating;
+
+    /// For each value of a text: its position in the protobuf in the upper half, and in the text in the lower half.
+    private final Places origins = new Places();
+
+    /// The first entries of [#rejectedRows] and [#rejectedLines], with their reasons.
+    private final List<Row> firstRows = new ArrayList<>();
+
+    private final List<Row> firstLines = new ArrayList<>();
+
     /// Number of rows written to columns.
     public long rows() {
         return rows;
@@ -54,7 +70,11 @@ public final class ReadResult {
 
     /// @param isText whether the request came as a text, in which invalid UTF-8 is probably another charset
     public String notice(boolean isText) {
-        StringBuilder notice = new StringBuilder(firstReason);
+        return notice(firstReason, isText);
+    }
+
+    private String notice(String start, boolean isText) {
+        StringBuilder notice = new StringBuilder(start);
         notice.append(notice.isEmpty() || advice.isEmpty() ? "" : "; ").append(advice);
         for (MendReason reason : MEND_REASONS) {
             String told = isText && reason == MendReason.UTF8 ? UNDECLARED_CHARSET : reason.notice();
@@ -119,6 +139,7 @@ public final class ReadResult {
         rejected = markedRejected;
         firstReason = rejected == 0 ? "" : firstReason;
         rejectedRows.truncate(markedPlaces);
+        firstRows.subList(Math.min(markedPlaces, firstRows.size()), firstRows.size()).clear();
     }
 
     public void clear() {
@@ -130,6 +151,64 @@ public final class ReadResult {
         advice = "";
         rejectedRows.truncate(0);
         rejectedLines.truncate(0);
+        isLocating = false;
+        origins.truncate(0);
+        firstRows.clear();
+        firstLines.clear();
+    }
+
+    /// Collects the [#firstRejections] until [#clear]. The request must be protobuf or log lines in JSON.
+    public void locateRejections() {
+        isLocating = true;
+    }
+
+    /// Whether the reason of the next rejected row is told on its own, and not only as a part of [#detail].
+    public boolean namesNextRow() {
+        return isLocating && firstRows.size() < FirstRejections.MAX_ROWS;
+    }
+
+    /// Notes that the protobuf from this position on comes from this position of the text.
+    public void noteOrigin(int inProtobuf, int inText) {
+        if (isLocating) {
+            origins.add((long) inProtobuf << Integer.SIZE | inText);
+        }
+    }
+
+    /// Notes the [Slice] of the protobuf with a row that was counted as rejected.
+    public void noteRow(long row, String reason) {
+        rejectedRows.add(row);
+        if (namesNextRow()) {
+            firstRows.add(new Row(Slice.at(row), reason));
+        }
+    }
+
+    /// Notes the [Slice] of the text with a line that was counted as rejected.
+    ///
+    /// @param problem a sentence without its subject
+    public void noteLine(long line, String problem) {
+        rejectedLines.add(line);
+        if (isLocating && firstLines.size() < FirstRejections.MAX_ROWS) {
+            firstLines.add(new Row(Slice.at(line), "the line " + problem));
+        }
+    }
+
+    /// Leaves out the rows behind the first [Places#MAX] values of a text.
+    public FirstRejections firstRejections() {
+        if (!isLocating || rejected == 0) {
+            return FirstRejections.NONE;
+        }
+        List<Row> all = new ArrayList<>(firstLines);
+        for (Row row : firstRows) {
+            int behind = 0;
+            while (behind < origins.count() && origins.slice(behind) >>> Integer.SIZE < row.position()) {
+                behind++;
+            }
+            if (behind < Places.MAX) {
+                all.add(behind == 0 ? row : new Row((int) origins.slice(behind - 1), row.reason()));
+            }
+        }
+        all.sort(Comparator.comparingInt(Row::position));
+        return new FirstRejections(all.stream().limit(FirstRejections.MAX_ROWS).toList(), notice("", false));
     }
 
     public Places rejectedRows() {

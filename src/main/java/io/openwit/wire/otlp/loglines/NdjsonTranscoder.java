@@ -89,6 +89,7 @@ public final class NdjsonTranscoder {
         int texts = 0;
         try {
             for (; findValue(); found++) {
+                result.noteOrigin(out.length(), at);
                 String problem = text[at] == '{' ? object(out) : criLine(out);
                 if (!problem.isEmpty()) {
                     texts += text[at] == '{' ? 0 : 1;
@@ -300,7 +301,7 @@ public final class NdjsonTranscoder {
     private void reject(String problem, ReadResult result) throws LargeRequestException {
         int behind = endOfElement();
         result.reject(RejectReason.LINE_INVALID, 1, "line " + lineNumber + ' ' + problem);
-        result.rejectedLines().add(Slice.of(at, behind - at));
+        result.noteLine(Slice.of(at, behind - at), problem);
         at = behind;
     }
 
