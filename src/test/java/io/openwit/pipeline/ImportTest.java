@@ -1,5 +1,6 @@
 package io.openwit.pipeline;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -96,6 +97,70 @@ class ImportTest {
         assertThat(ended.code()).isOne();
         assertThat(run(file, "--signal", "logs").errors()).contains("line 1 has metrics");
         awaitRows("metrics", 1);
+    }
+
+    @Test
+    void eachRejectedRowIsNamedByItsLineInTheFile() throws Exception {
+        String fine = ("{\"msg\":\"" + "x".repeat(900) + "\",\"ts\":" + System.currentTimeMillis() + "}\n\n");
+        String file = write("bad.log", (fine.repeat(1_000) + """
+                {"msg":nope}
+                {
+                  "msg": "pretty",
+                  "a": {"b": 1} "c"
+                }
+                2001-01-01 00:00:00 ERROR old
+                \tat a.B.c(B.java:1)
+
+                2200-01-01T00:00:00Z stdout F early
+                [{"msg":"fine","ts":NOW},
+                 {"msg":"old","time":"2002-01-01T00:00:00Z"}]
+                {"resourceLogs":[{"scopeLogs":[{"logRecords":[
+                  {"timeUnixNano":"NOW000000"},
+                  {"timeUnixNano":"1000000000"}]}]}]}
+                {"resourceMetrics":[{"scopeMetrics":[{"metrics":[{"name":"m",
+                  "gauge":{"dataPoints":[
+                    {"asInt":"no number"},
+                    {"asInt":1}]}}]}]}]}
+                """).replace("NOW", Long.toString(System.currentTimeMillis())).replace("\n", "\r\n"));
+
+        Ended ended = run(file, "--tenant", "bad");
+
+        assertThat(ended.out()).contains("1,002 accepted, 0 duplicate, 8 rejected");
+        assertThat(ended.errorLines()).map(line -> line.substring(line.indexOf("bad.log:") + "bad.log:".length()))
+                .satisfiesExactlyInAnyOrder(
+                        line -> assertThat(line).startsWith("2001: rejected: the line is not a JSON object"),
+                        line -> assertThat(line).startsWith("2002: rejected: the line is not a JSON object"),
+                        line -> assertThat(line).startsWith("2006: ").contains("2001-01-01T00:00:00Z", "max_past"),
+                        line -> assertThat(line).startsWith("2009: ").contains("2200-01-01T00:00:00Z", "max_future"),
+                        line -> assertThat(line).startsWith("2011: ").contains("2002-01-01T00:00:00Z"),
+                        line -> assertThat(line).startsWith("2014: ").contains("1970-01-01T00:00:01Z"),
+                        line -> assertThat(line).startsWith("2017: ").contains("not a number"),
+                        line -> assertThat(line).startsWith("2018: ").contains("without a time"));
+    }
+
+    @Test
+    void eachDoubtAboutATimeIsToldOnceAndManyRejectionsAreCounted() throws Exception {
+        Path file = directory.resolve("doubts.log");
+        Files.writeString(file, "2001-01-01 18:00:00 CST x\n1/2/2001 2:05:06 PM gr\u00fcn\n".repeat(30), ISO_8859_1);
+
+        Ended ended = run(file.toString());
+
+        assertThat(ended.out()).contains("60 rejected");
+        assertThat(ended.errors())
+                .containsOnlyOnce("--zone")
+                .containsOnlyOnce("time of an earlier line")
+                .containsOnlyOnce("convert the file to UTF-8")
+                .containsOnlyOnce("further rejected rows")
+                .contains("doubts.log:1: the zone CST", "doubts.log:2: invalid UTF-8", "doubts.log:10: rejected");
+        assertThat(ended.errorLines()).hasSize(14);
+    }
+
+    @Test
+    void aRequestOfOneRowThatIsTooLargeIsRejectedAndOtherRefusalsStopTheImport() throws Exception {
+        String file = write("large.log", Instant.now() + " a\n" + "x".repeat(1_100_000) + "\nb");
+
+        assertThat(throughProxy(List.of(200, 413, 200), file).errors()).contains("large.log:2: rejected: a row is");
+        assertThat(throughProxy(List.of(200, 400), file).errors()).contains("large.log:2: cannot send");
     }
 
     @Test

@@ -7,9 +7,13 @@ import io.openwit.base.process.CommandException;
 import io.openwit.cli.load.Answer;
 import io.openwit.cli.load.Export;
 import io.openwit.cli.load.Sender;
+import io.openwit.wire.otlp.answer.FirstRejections;
+import io.openwit.wire.otlp.loglines.TimeDoubt;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Locale;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
@@ -28,7 +32,7 @@ public final class ChunkUpload implements FileImport.Target {
 
     private static final String CHECK_URL = "; --url needs the HTTP port, usually 4318, and https if that has TLS";
 
-    /// For each file, of rejections and of warnings.
+    /// For each file, of rejections, of warnings, and of unknown zones.
     private static final int MAX_MESSAGES = 10;
 
     private final Sender sender;
@@ -40,6 +44,7 @@ public final class ChunkUpload implements FileImport.Target {
     private final AtomicLong duplicate = new AtomicLong();
     private final AtomicLong rejected = new AtomicLong();
     private final Set<String> warnings = new HashSet<>();
+    private final Set<TimeDoubt> doubts = new HashSet<>();
     private volatile boolean isCounted = true;
     private boolean hasAnswered;
     private String file = "";
@@ -58,20 +63,22 @@ public final class ChunkUpload implements FileImport.Target {
         file = label;
         rejections = 0;
         warnings.clear();
+        doubts.clear();
     }
 
     @Override
-    public void send(Export request, long line) throws CommandException {
+    public void send(Export request, NavigableMap<Integer, Long> lines) throws CommandException {
+        long line = lines.firstEntry().getValue();
         long start = clocks.monotonicNanos();
         for (int failures = 0;; failures++) {
             switch (attempt(request, line)) {
                 case Answer.Acknowledged answer -> {
-                    count(answer, line);
+                    count(answer, lines);
                     return;
                 }
-                case Answer.Refused(String why) -> {
+                case Answer.Refused(String why, boolean isTooLarge) -> {
                     // Only a single row makes a request this large.
-                    if (!why.startsWith("413") || request.body().remaining() <= 2 * Chunks.BYTES) {
+                    if (!isTooLarge || request.body().remaining() <= 2 * Chunks.BYTES) {
                         throw stopped(line, why);
                     }
                     reject(line, "a row is larger than the server allows for a request");
@@ -105,19 +112,25 @@ public final class ChunkUpload implements FileImport.Target {
         return CommandException.failed(file + ':' + line + ": cannot send to " + url + ": " + why);
     }
 
-    private void count(Answer.Acknowledged answer, long line) {
+    private void count(Answer.Acknowledged answer, NavigableMap<Integer, Long> lines) {
         hasAnswered = true;
         answer.taken().ifPresentOrElse(rows -> {
             accepted.addAndGet(rows.accepted());
             duplicate.addAndGet(rows.duplicate());
         }, () -> isCounted = false);
-        String notice = "in the request that begins here: "
-                + answer.why().replace("check the charset in Content-Type", "convert the file to UTF-8");
-        if (answer.rejected() > 0) {
-            rejected.addAndGet(answer.rejected() - 1);
-            reject(line, notice);
-        } else if (!answer.why().isEmpty()) {
-            warn(line, notice);
+        List<FirstRejections.Row> named = answer.first().rows();
+        named.forEach(row -> reject(lines.floorEntry(row.position()).getValue(), row.reason()));
+        long first = lines.firstEntry().getValue();
+        String why = named.isEmpty() ? answer.why() : answer.first().corrections();
+        String notice = "in the request that begins here: " + why;
+        if (!why.isEmpty() && (answer.rejected() == 0 || !named.isEmpty())) {
+            warn(first, notice);
+        }
+        if (answer.rejected() > named.size()) {
+            // The node names only the first rows of a request, and another server names none.
+            rejections = named.isEmpty() ? rejections : Math.max(rejections, MAX_MESSAGES);
+            rejected.addAndGet(answer.rejected() - named.size() - 1);
+            reject(first, notice);
         }
     }
 
@@ -139,8 +152,11 @@ public final class ChunkUpload implements FileImport.Target {
     }
 
     @Override
-    public void timeless(long line) {
-        warn(line, "no time was recognised, so this row and others like it are dated at their arrival");
+    public void doubt(long line, TimeDoubt doubt) {
+        boolean hasRoom = doubts.size() < MAX_MESSAGES || doubt.kind() != TimeDoubt.Kind.UNKNOWN_ZONE;
+        if (doubt.kind() != TimeDoubt.Kind.NONE && hasRoom && doubts.add(doubt)) {
+            messages.accept(file + ':' + line + ": " + doubt.warning());
+        }
     }
 
     public boolean hasRejected() {

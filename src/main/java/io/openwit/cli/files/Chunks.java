@@ -3,6 +3,7 @@ package io.openwit.cli.files;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.Utf8;
 import com.google.common.hash.Hashing;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
@@ -13,7 +14,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /// Packs the rows of one file into requests, and names each with an `Idempotency-Key`. Not thread-safe.
 ///
@@ -35,7 +38,9 @@ final class Chunks {
     private final class Chunk {
         final ByteArrayOutputStream body = new ByteArrayOutputStream();
         String key = "";
-        long firstLine;
+
+        /// The line of the file for each position of the body where a row begins.
+        NavigableMap<Integer, Long> lines = new TreeMap<>();
     }
 
     Chunks(String name, Optional<Signal> expected, FileImport.Target target) {
@@ -44,28 +49,35 @@ final class Chunks {
         this.target = target;
     }
 
-    /// @param continues whether the node joins this line to the one before, which it can do only within a request
-    void addLine(String text, long line, boolean continues) throws IOException, CommandException {
-        byte[] bytes = (text + '\n').getBytes(ISO_8859_1);
-        add(new Kind(Signal.LOGS, true), bytes, bytes.length, line, continues ? 2 * BYTES : BYTES);
+    /// @param text has a character for each byte
+    void addLine(String text, long line) throws IOException, CommandException {
+        // The node would reject each line of an invalid object on its own.
+        byte[] bytes = (text.replace('\n', ' ') + '\n').getBytes(ISO_8859_1);
+        if (!Utf8.isWellFormed(bytes)) {
+            target.warn(line, "invalid UTF-8 becomes U+FFFD in this row and others like it; convert the file to UTF-8");
+            bytes = new String(bytes, UTF_8).getBytes(UTF_8);
+        }
+        add(new Kind(Signal.LOGS, true), bytes, bytes.length, Map.of(0, line));
     }
 
     /// Requests in protobuf that follow each other are one request.
-    void addRequest(Signal signal, ByteSink protobuf, long line) throws IOException, CommandException {
-        add(new Kind(signal, false), protobuf.array(), protobuf.length(), line, BYTES);
+    ///
+    /// @param lines the lines of the file by positions in the protobuf, of which one is 0
+    void addRequest(Signal signal, ByteSink protobuf, Map<Integer, Long> lines) throws IOException, CommandException {
+        add(new Kind(signal, false), protobuf.array(), protobuf.length(), lines);
     }
 
-    private void add(Kind kind, byte[] bytes, int length, long line, int limit) throws IOException, CommandException {
+    private void add(Kind kind, byte[] bytes, int length, Map<Integer, Long> lines)
+            throws IOException, CommandException {
         if (kind.signal != expected.orElse(kind.signal)) {
-            throw new IOException("line " + line + " has " + kind.signal.label() + ", which --signal does not name");
+            throw new IOException(
+                    "line " + lines.get(0) + " has " + kind.signal.label() + ", which --signal does not name");
         }
         Chunk chunk = open.computeIfAbsent(kind, _ -> new Chunk());
-        if (chunk.body.size() + length > limit) {
+        if (chunk.body.size() + length > BYTES) {
             send(kind, chunk);
         }
-        if (chunk.body.size() == 0) {
-            chunk.firstLine = line;
-        }
+        lines.forEach((position, line) -> chunk.lines.put(chunk.body.size() + position, line));
         chunk.body.write(bytes, 0, length);
     }
 
@@ -77,14 +89,16 @@ final class Chunks {
 
     private void send(Kind kind, Chunk chunk) throws IOException, CommandException {
         byte[] body = chunk.body.toByteArray();
+        NavigableMap<Integer, Long> lines = chunk.lines;
         chunk.body.reset();
+        chunk.lines = new TreeMap<>();
         if (body.length > 0) {
             name = name.isEmpty() ? PipeName.of(kind.signal, kind.isLines, body, target) : name;
             String before = name + '\0' + chunk.key;
             chunk.key = Hashing.sha256().newHasher().putString(before, UTF_8).putBytes(body).hash().toString();
             Optional<String> key = Optional.of("import-" + chunk.key);
             target.send(new Export(kind.signal, Optional.empty(), ByteBuffer.wrap(body), false, kind.isLines, key),
-                    chunk.firstLine);
+                    lines);
         }
     }
 }

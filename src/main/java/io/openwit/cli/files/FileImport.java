@@ -4,13 +4,16 @@ import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.load.Export;
+import io.openwit.door.CorruptBodyException;
 import io.openwit.wire.otlp.loglines.LineDefaults;
 import io.openwit.wire.otlp.loglines.LineHeads;
 import io.openwit.wire.otlp.loglines.NdjsonTranscoder;
+import io.openwit.wire.otlp.loglines.TimeDoubt;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.util.NavigableMap;
 import java.util.Optional;
 
 /// Reads one file, and tells OTLP, log lines in JSON and text apart. It decides for each line, because programs mix
@@ -27,7 +30,9 @@ public final class FileImport {
     private final LineDefaults defaults;
     private final Chunks chunks;
     private final TextRows text;
+    private final ContainerRows containers;
     private final OtlpPieces otlp;
+    private final boolean isRaw;
 
     /// @param signal the only signal that the file may have
     /// @param service of log lines that name none
@@ -37,16 +42,17 @@ public final class FileImport {
 
     /// Takes what a file yields, with the number of the line where it begins.
     public interface Target {
+        /// @param lines for each position of the body where a row begins, and for 0
         /// @throws CommandException the import cannot go on
-        void send(Export request, long line) throws CommandException;
+        void send(Export request, NavigableMap<Integer, Long> lines) throws CommandException;
 
         /// Counts a row that cannot be sent.
         void reject(long line, String why);
 
         void warn(long line, String what);
 
-        /// Notes a line of text for which no time is known.
-        default void timeless(long line) {}
+        /// Notes how certain the time of a row is.
+        void doubt(long line, TimeDoubt doubt);
     }
 
     private FileImport(InputStream plain, String name, Instant written, Options options, Target target) {
@@ -54,8 +60,10 @@ public final class FileImport {
         this.target = target;
         defaults = new LineDefaults(options.service, options.zone);
         chunks = new Chunks(name, options.signal, target);
-        text = new TextRows(new LineHeads(options.zone, written), defaults.serviceMember(), options.isRaw, chunks,
-                target);
+        isRaw = options.isRaw;
+        LineHeads heads = new LineHeads(options.zone, written);
+        text = new TextRows(heads, defaults.serviceMember(), "message", isRaw, chunks, target);
+        containers = new ContainerRows(heads, defaults, chunks, target);
         otlp = new OtlpPieces(chunks, target);
     }
 
@@ -70,14 +78,22 @@ public final class FileImport {
                 file.read();
             } catch (IOException e) {
                 file.finish();
-                throw new IOException("stopped at line " + file.in.line() + ": " + FailureText.of(e), e);
+                throw new IOException("stopped at line " + file.in.line() + ": " + why(e), e);
             }
             file.finish();
+        } catch (CorruptBodyException e) {
+            throw new IOException(why(e), e);
         }
+    }
+
+    /// The messages of the decompressors are about the body of a request.
+    private static String why(IOException e) {
+        return e instanceof CorruptBodyException ? "the compressed data is truncated or damaged" : FailureText.of(e);
     }
 
     private void finish() throws IOException, CommandException {
         text.finishRow();
+        containers.finishFile();
         chunks.finish();
     }
 
@@ -125,9 +141,28 @@ public final class FileImport {
             text.finishRow();
             target.reject(in.line(), "a line has more than " + (NdjsonTranscoder.MAX_LINE_BYTES >> 20) + " MiB");
         } else {
-            text.add(in.take(length > 0 && in.peek(length - 1) == '\r' ? length - 1 : length), in.line());
+            addText(in.take(length > 0 && in.peek(length - 1) == '\r' ? length - 1 : length), in.line());
         }
         in.skipLine();
+    }
+
+    private void addText(String written, long line) throws IOException, CommandException {
+        if (!isRaw && containers.addCri(written, line, text)) {
+            return;
+        }
+        if (!written.isBlank()) {
+            containers.finishRows();
+        }
+        text.add(written, line, 0);
+    }
+
+    private void addObject(String object, long line) throws IOException, CommandException {
+        if (isRaw || !containers.addDocker(object, line)) {
+            LineDefaults.Line whole = defaults.addTo(object);
+            containers.finishRows();
+            target.doubt(line, whole.doubt());
+            chunks.addLine(whole.json(), line);
+        }
     }
 
     private void json() throws IOException, CommandException {
@@ -171,7 +206,7 @@ public final class FileImport {
         if (signal.isPresent()) {
             return otlp.read(signal.get(), in);
         } else if (isObject && length > 0) {
-            chunks.addLine(defaults.addTo(in.take(length)), line, false);
+            addObject(in.take(length), line);
         } else if (JsonExtent.skip(in)) {
             target.reject(line, isObject ? TextWindow.TOO_LARGE : "an element of the array is not an object");
         } else {

@@ -11,6 +11,7 @@ import io.openwit.wire.otlp.json.TextStart;
 import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -19,6 +20,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.regex.Matcher;
@@ -53,8 +55,16 @@ final class OtlpPieces {
     private Signal signal = Signal.LOGS;
     private long line;
 
+    /// Follows the places of a divided request in ascending order, to count its lines.
+    private TextWindow counter = new TextWindow(InputStream.nullInputStream());
+
     /// A place in a request, with the text that makes a whole request of the values there.
-    private record Place(FileChannel file, int level, String before, String after) {}
+    private record Place(FileChannel file, int level, String before, String after) {
+        /// The request begins on the same line as the values.
+        String around(String values) {
+            return before.replace('\n', ' ') + values + after;
+        }
+    }
 
     OtlpPieces(Chunks chunks, FileImport.Target target) {
         this.chunks = chunks;
@@ -78,7 +88,7 @@ final class OtlpPieces {
         signal = itsSignal;
         line = in.line();
         int length = JsonExtent.length(in, 0, PIECE_BYTES);
-        if (length > 0 && convert(in.look(length)).isEmpty()) {
+        if (length > 0 && convert(in.look(length), line).isEmpty()) {
             in.skip(length);
             return true;
         }
@@ -86,6 +96,7 @@ final class OtlpPieces {
                 StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.DELETE_ON_CLOSE)) {
             boolean isWhole = JsonExtent.move(in, Channels.newOutputStream(file));
             if (isWhole) {
+                counter = window(file, 0);
                 alone(new Place(file, 0, "", ""), 0);
             }
             return isWhole;
@@ -98,9 +109,9 @@ final class OtlpPieces {
         if (isRow || !divide(place, at)) {
             TextWindow in = window(place.file, at);
             int length = JsonExtent.length(in, 0, TextWindow.MAX_ROW_BYTES);
-            String problem = length < 0 ? TextWindow.TOO_LARGE : convert(place.before + in.take(length) + place.after);
+            String problem = length < 0 ? TextWindow.TOO_LARGE : convert(place.around(in.take(length)), lineAt(at));
             if (!problem.isEmpty()) {
-                target.reject(line, "at byte " + at + " of this request: " + problem);
+                target.reject(lineAt(at), "at byte " + at + " of this request: " + problem);
             }
         }
     }
@@ -147,16 +158,19 @@ final class OtlpPieces {
             List<Long> starts = new ArrayList<>();
             for (int length; (length = JsonExtent.length(in, 0, PIECE_BYTES - piece.length())) > 0;) {
                 starts.add(at + in.position());
-                piece.add(in.take(length));
+                String value = in.take(length);
+                long lastLine = in.line();
                 in.skipAll(BETWEEN);
+                piece.add(value + "\n".repeat((int) Math.min(in.line() - lastLine, PIECE_BYTES)));
             }
             if (starts.isEmpty()) {
                 starts.add(at + in.position());
                 if (!JsonExtent.skip(in)) {
-                    target.reject(line, "at byte " + starts.getFirst() + " of this request: an array is damaged");
+                    target.reject(lineAt(starts.getFirst()),
+                            "at byte " + starts.getFirst() + " of this request: an array is damaged");
                     return;
                 }
-            } else if (convert(place.before + piece + place.after).isEmpty()) {
+            } else if (convert(place.around(piece.toString()), lineAt(starts.getFirst())).isEmpty()) {
                 continue;
             }
             for (long start : starts) {
@@ -165,21 +179,32 @@ final class OtlpPieces {
         }
     }
 
+    private long lineAt(long at) throws IOException {
+        while (counter.position() < at && counter.peek(0) != TextWindow.END) {
+            counter.skip(1);
+        }
+        return line + counter.line() - 1;
+    }
+
     /// @return why the request is invalid; empty if it was added to the chunks
-    private String convert(String request) throws IOException, CommandException {
+    private String convert(String request, long firstLine) throws IOException, CommandException {
         protobuf.clear();
+        Map<Integer, Long> lines;
         try {
             transcoder.toProtobuf(signal, request.getBytes(ISO_8859_1), 0, request.length(), protobuf);
+            lines = request.contains("\n")
+                    ? new OtlpRows(signal, protobuf).lines(request, firstLine)
+                    : Map.of(0, firstLine);
         } catch (MalformedRequestException e) {
             return FailureText.of(e);
         }
         String unknown = transcoder.unknownNames().toString();
         if (OTHER_ROWS.matcher(unknown).find()) {
-            target.reject(line, "a request of " + signal.label() + " cannot have these members: " + unknown);
+            target.reject(firstLine, "a request of " + signal.label() + " cannot have these members: " + unknown);
         } else if (!unknown.isEmpty()) {
-            target.warn(line, "members that OTLP does not define are ignored: " + unknown);
+            target.warn(firstLine, "members that OTLP does not define are ignored: " + unknown);
         }
-        chunks.addRequest(signal, protobuf, line);
+        chunks.addRequest(signal, protobuf, lines);
         return "";
     }
 

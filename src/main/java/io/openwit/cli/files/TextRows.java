@@ -3,9 +3,10 @@ package io.openwit.cli.files;
 import io.openwit.base.process.CommandException;
 import io.openwit.wire.otlp.loglines.LineHeads;
 import io.openwit.wire.otlp.loglines.LineHeads.Head;
+import io.openwit.wire.otlp.loglines.TimeDoubt;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.regex.Matcher;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /// Turns lines of text into log lines in JSON, and keeps a stack trace with the line before it. Not thread-safe.
@@ -25,26 +26,37 @@ final class TextRows {
     /// The message of an exception can have any lines. So many of them in a row stay with their trace.
     private static final int MAX_LOOSE_LINES = 10;
 
-    /// The node reads the lines of container runtimes itself. `P` marks a line that the next one continues.
-    private static final Pattern CONTAINER = Pattern.compile("\\d{4}-\\S{15,30} std(?:out|err) ([PF])(?:[ :]|$)");
+    /// In the output of a container, a line that comes this much later than the one before begins a row.
+    private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /// An indented line of this form with a time in it is a row, and not a part of a trace.
+    private static final Pattern PADDED_DATE = Pattern.compile(" {1,2}\\d");
 
     private final LineHeads heads;
-    private final String serviceMember;
+    private final String members;
+    private final String bodyName;
     private final boolean isRaw;
     private final Chunks chunks;
     private final FileImport.Target target;
     private final StringBuilder body = new StringBuilder();
+
+    /// The level of the open row, and the last time that a line has named.
     private Head head = Head.NONE;
+
+    private long rowNanos;
+    private long lastRuntimeNanos;
     private long firstLine;
-    private long lastLine;
-    private boolean isPartial;
+    private long blankLines;
 
     /// How many more lines of any form the row takes.
     private int looseLines;
 
-    TextRows(LineHeads heads, String serviceMember, boolean isRaw, Chunks chunks, FileImport.Target target) {
+    /// @param members of each row, in JSON and each with a comma
+    /// @param bodyName the member that gets the text
+    TextRows(LineHeads heads, String members, String bodyName, boolean isRaw, Chunks chunks, FileImport.Target target) {
         this.heads = heads;
-        this.serviceMember = serviceMember;
+        this.members = members;
+        this.bodyName = bodyName;
         this.isRaw = isRaw;
         this.chunks = chunks;
         this.target = target;
@@ -55,35 +67,39 @@ final class TextRows {
         return !body.isEmpty();
     }
 
-    void add(String text, long line) throws IOException, CommandException {
+    /// @param runtimeNanos the time that a container runtime has given the line, which wins; 0 if there is none
+    void add(String text, long line, long runtimeNanos) throws IOException, CommandException {
         if (text.isBlank()) {
+            blankLines++;
             return;
         }
         Head own = isRaw ? Head.NONE : heads.read(text);
-        Matcher container = CONTAINER.matcher(text);
-        if (own.nanos() != 0 && container.lookingAt()) {
-            finishRow();
-            chunks.addLine(text, line, isPartial);
-            isPartial = container.group(1).equals("P");
-            return;
-        }
-        boolean continues = !isRaw && isOpen() && own.equals(Head.NONE) && isOfTrace(text);
-        if (continues && line - lastLine + body.length() + text.length() <= MAX_JOINED_BYTES) {
-            body.repeat('\n', (int) (line - lastLine));
+        boolean continues = !isRaw && isOpen() && runtimeNanos - lastRuntimeNanos <= MAX_PAUSE_NANOS
+                && !beginsRow(own, text) && isOfTrace(text);
+        if (continues && 1 + blankLines + body.length() + text.length() <= MAX_JOINED_BYTES) {
+            body.repeat('\n', 1 + (int) blankLines);
         } else {
             finishRow();
             if (!continues) {
                 // A line without a time happened at about the time of the line before.
                 head = new Head(own.nanos() == 0 ? head.nanos() : own.nanos(), own.level());
+                rowNanos = runtimeNanos == 0 ? head.nanos() : runtimeNanos;
                 looseLines = 0;
-            }
-            if (head.nanos() == 0 && !isRaw) {
-                target.timeless(line);
+                if (runtimeNanos == 0 && !isRaw) {
+                    target.doubt(line, rowNanos == 0 ? TimeDoubt.NO_TIME : own.doubt());
+                }
             }
             firstLine = line;
         }
         body.append(text);
-        lastLine = line;
+        blankLines = 0;
+        lastRuntimeNanos = runtimeNanos;
+    }
+
+    /// A time of an unknown form begins a row too, except in a line that has the form of a trace.
+    private static boolean beginsRow(Head own, String text) {
+        return own.nanos() != 0 || !own.level().isEmpty() || (own.doubt().equals(TimeDoubt.UNKNOWN_FORM)
+                && (!TRACE.matcher(text).lookingAt() || PADDED_DATE.matcher(text).lookingAt()));
     }
 
     private boolean isOfTrace(String text) {
@@ -97,11 +113,11 @@ final class TextRows {
 
     void finishRow() throws IOException, CommandException {
         if (isOpen()) {
-            String time = head.nanos() == 0 ? "" : "\"time\":\"" + Instant.EPOCH.plusNanos(head.nanos()) + "\",";
+            String time = rowNanos == 0 ? "" : "\"time\":\"" + Instant.EPOCH.plusNanos(rowNanos) + "\",";
             String level = head.level().isEmpty() ? "" : "\"level\":" + quoted(head.level()) + ',';
             String message = quoted(body.toString());
             body.setLength(0);
-            chunks.addLine('{' + serviceMember + time + level + "\"message\":" + message + '}', firstLine, false);
+            chunks.addLine('{' + members + time + level + quoted(bodyName) + ':' + message + '}', firstLine);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.openwit.cli.load;
 
+import io.openwit.wire.otlp.answer.FirstRejections;
 import java.util.Optional;
 
 /// The answer to one attempt to send a request.
@@ -9,9 +10,9 @@ public sealed interface Answer {
     /// @param rejected 0 or more
     /// @param why empty if no row was rejected
     /// @param taken empty if the server does not tell
-    record Acknowledged(long rejected, String why, Optional<Taken> taken) implements Answer {
+    record Acknowledged(long rejected, String why, Optional<Taken> taken, FirstRejections first) implements Answer {
         public Acknowledged(long rejected, String why) {
-            this(rejected, why, Optional.empty());
+            this(rejected, why, Optional.empty(), FirstRejections.NONE);
         }
     }
 
@@ -32,5 +33,11 @@ public sealed interface Answer {
     }
 
     /// The request was refused for good. Another attempt would not help.
-    record Refused(String why) implements Answer {}
+    ///
+    /// @param isTooLarge whether the answer over HTTP blames the size of the request
+    record Refused(String why, boolean isTooLarge) implements Answer {
+        Refused(String why) {
+            this(why, false);
+        }
+    }
 }

@@ -8,6 +8,7 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.net.Hosts;
 import io.openwit.base.tls.TlsFailure;
+import io.openwit.wire.otlp.answer.FirstRejections;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -118,15 +119,17 @@ final class HttpSender implements Sender {
             String retryAfter = response.headers().firstValue("Retry-After").orElse("");
             return new Answer.Again(retryAfterNanos(retryAfter, clocks.wallNanos()), code == 429 || code == 503, why);
         }
-        return new Answer.Refused(why);
+        return new Answer.Refused(why, code == 413);
     }
 
     private static Answer acknowledged(HttpResponse<byte[]> response) throws IOException {
         Answer.Acknowledged body = hasType(response, JSON)
                 ? AnswerReader.exportResponseInJson(response.body())
                 : AnswerReader.exportResponse(response.body());
-        return new Answer.Acknowledged(body.rejected(), body.why(), rows(response, "Accepted")
-                .flatMap(accepted -> rows(response, "Duplicate").map(known -> new Answer.Taken(accepted, known))));
+        Optional<Answer.Taken> taken = rows(response, "Accepted")
+                .flatMap(accepted -> rows(response, "Duplicate").map(known -> new Answer.Taken(accepted, known)));
+        return new Answer.Acknowledged(body.rejected(), body.why(), taken,
+                FirstRejections.ofHeaders(name -> response.headers().firstValue(name).orElse("")));
     }
 
     private static Optional<Long> rows(HttpResponse<?> response, String kind) {

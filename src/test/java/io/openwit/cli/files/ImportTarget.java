@@ -9,6 +9,7 @@ import io.openwit.base.process.CommandException;
 import io.openwit.cli.load.Export;
 import io.openwit.wire.otlp.answer.ReadResult;
 import io.openwit.wire.otlp.loglines.NdjsonTranscoder;
+import io.openwit.wire.otlp.loglines.TimeDoubt;
 import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
 import java.io.ByteArrayInputStream;
@@ -19,6 +20,7 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Optional;
 
 /// Keeps what a file yields. Also the fuzzing target: treats any bytes as a file to import.
@@ -30,6 +32,7 @@ public final class ImportTarget implements FileImport.Target {
 
     final List<Export> requests = new ArrayList<>();
     final List<String> faults = new ArrayList<>();
+    final List<String> doubts = new ArrayList<>();
 
     /// @param step most bytes of a read
     static ImportTarget of(byte[] file, String name, FileImport.Options options, int step) throws CommandException {
@@ -56,7 +59,7 @@ public final class ImportTarget implements FileImport.Target {
     }
 
     @Override
-    public void send(Export request, long line) {
+    public void send(Export request, NavigableMap<Integer, Long> lines) {
         requests.add(request);
     }
 
@@ -68,6 +71,13 @@ public final class ImportTarget implements FileImport.Target {
     @Override
     public void warn(long line, String what) {
         faults.add(what);
+    }
+
+    @Override
+    public void doubt(long line, TimeDoubt doubt) {
+        if (!doubt.equals(TimeDoubt.NONE)) {
+            doubts.add(line + ": " + doubt.warning());
+        }
     }
 
     List<String> keys() {

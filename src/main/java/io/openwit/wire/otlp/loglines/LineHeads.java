@@ -3,17 +3,13 @@ package io.openwit.wire.otlp.loglines;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import java.time.Instant;
-import java.time.LocalDate;
 import java.time.Month;
 import java.time.ZoneId;
-import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /// Finds the time and the level in a line of text. Immutable.
 ///
@@ -34,22 +30,7 @@ public final class LineHeads {
     /// No time or level is longer.
     static final int MAX_VALUE_CHARS = 100;
 
-    /// The longest distance between two 29ths of February.
-    private static final int MAX_YEARS_BACK = 8;
-
-    private static final String CLOCK = "\\d\\d:\\d\\d:\\d\\d(?:[.,]\\d{1,12})?";
-    private static final String OFFSET = "(?:[Zz]\\b| ?[+-]\\d\\d:?\\d\\d\\b|[+-]\\d\\d\\b| [+-]\\d\\d(?= \\[))?";
-
-    /// Any other word behind a time belongs to the message.
-    private static final String ZONE = " (?:UTC|GMT|MSK|[CEW]ES?T|[EMP]ST|[ECMP]DT|(?:B|J|K|SA)ST|(?:AE|NZ)[SD]T)\\b";
-
-    private static final String DAY = "[A-Z][a-z]{2} {1,2}\\d\\d? ";
-    private static final Pattern TIME = Pattern.compile(
-            "\\s*+(?:\\[?(?<level>[A-Za-z]{1,11}+) *+[\\]:,]?\\s*+)??[\\[\"]?(?:[A-Z][a-z]{2},? )??(?:(?<time>"
-                    + "(?:\\d{4}[-/.]\\d\\d[-/.]\\d\\d[Tt ]|\\d\\d?[ /-][A-Za-z]{3}[ /-]\\d{4}[ :]|" + DAY + "\\d{4} )"
-                    + CLOCK + OFFSET + "(?:" + ZONE + "(?:[+-]\\d\\d:?\\d\\d)?)?"
-                    + "|" + DAY + CLOCK + "(?:" + ZONE + ")? 20\\d\\d(?![\\w.-]))"
-                    + "|(?<yearless>" + DAY + CLOCK + "))(?! ?[AP]M\\b|[.,]?\\d)");
+    private static final String CLOCK = LineTimes.CLOCK;
     private static final Pattern KLOG = Pattern.compile("([IWEF])(0[1-9]|1[0-2])(\\d\\d " + CLOCK + ") ");
     private static final List<String> KLOG_LEVELS = List.of("INFO", "WARN", "ERROR", "FATAL");
     private static final Pattern DATELESS = Pattern.compile("(?:[\\d/-]{5,8} )?" + CLOCK + " |\\[?([A-Z]{4,8})[]: ]");
@@ -70,28 +51,50 @@ public final class LineHeads {
             List.of("emerg", "alert", "crit", "err", "warning", "notice", "info", "debug");
 
     private final ZoneId zone;
-    private final LocalDate end;
+    private final LineTimes times;
 
     /// @param nanos since 1970; 0 if the line has no time
     /// @param level a name that [LogSeverities] knows; empty if the line has none
-    public record Head(long nanos, String level) {
+    public record Head(long nanos, String level, TimeDoubt doubt) {
         public static final Head NONE = new Head(LogTimes.NONE, "");
+
+        public Head(long nanos, String level) {
+            this(nanos, level, TimeDoubt.NONE);
+        }
+
+        Head withLevel(String other) {
+            return new Head(nanos, other, doubt);
+        }
     }
 
     /// @param zone of the times that name none
     /// @param written when the last line was written. A time without a year lies in the year before it
     public LineHeads(ZoneId zone, Instant written) {
         this.zone = zone;
-        // Leaves room for a wrong zone.
-        end = LocalDate.ofInstant(written, ZoneOffset.UTC).plusDays(2);
+        times = new LineTimes(zone, written);
     }
 
+    /// @param written has a character for each byte
     public Head read(String written) {
-        String line = written.indexOf('\u001b') < 0 ? written : COLOUR.matcher(written).replaceAll("");
+        String plain = written.indexOf('\u001b') < 0 ? written : COLOUR.matcher(written).replaceAll("");
+        String line = LineTimes.withPlainSpaces(plain);
+        Head head = ofLine(line);
+        boolean hasMissedTime = head.nanos == LogTimes.NONE && LineTimes.seemsToHaveTime(line);
+        return hasMissedTime ? new Head(LogTimes.NONE, head.level, TimeDoubt.UNKNOWN_FORM) : head;
+    }
+
+    /// Reads the time that a container runtime has given a line.
+    ///
+    /// @return nanoseconds since 1970; 0 if the text is no time
+    public static long ofRuntime(String time) {
+        return time.length() > MAX_VALUE_CHARS ? LogTimes.NONE : LogTimes.ofText(time);
+    }
+
+    private Head ofLine(String line) {
         Matcher priority = PRIORITY.matcher(line);
         if (priority.lookingAt()) {
             String level = SYSLOG_LEVELS.get(Integer.parseInt(priority.group(1)) % SYSLOG_LEVELS.size());
-            return new Head(ofTime(line.substring(priority.end())).nanos, level);
+            return ofTime(line.substring(priority.end())).withLevel(level);
         }
         Head head = ofTime(line);
         if (head.nanos != LogTimes.NONE) {
@@ -100,12 +103,13 @@ public final class LineHeads {
         Matcher access = ACCESS.matcher(line);
         if (access.lookingAt()) {
             String level = access.group(2).equals("5") ? "ERROR" : access.group(2).equals("4") ? "WARN" : "INFO";
-            return new Head(LogTimes.ofText(access.group(1), zone), level);
+            return LineTimes.ofValue(access.group(1), zone).withLevel(level);
         }
         Matcher klog = KLOG.matcher(line);
         if (klog.lookingAt()) {
             String month = Month.of(Integer.parseInt(klog.group(2))).name().substring(0, 3);
-            return new Head(withYear(month + ' ' + klog.group(3)), KLOG_LEVELS.get("IWEF".indexOf(klog.group(1))));
+            String level = KLOG_LEVELS.get("IWEF".indexOf(klog.group(1)));
+            return times.withYear(month + ' ' + klog.group(3)).withLevel(level);
         }
         Matcher dateless = DATELESS.matcher(line);
         if (dateless.lookingAt()) {
@@ -116,27 +120,11 @@ public final class LineHeads {
     }
 
     private Head ofTime(String line) {
-        Matcher time = TIME.matcher(line);
-        if (!time.lookingAt()) {
+        LineTimes.Found time = times.findAtStart(line);
+        if (time == null) {
             return Head.NONE;
         }
-        String before = time.group("level");
-        if (before != null && LogSeverities.ofName(before) <= 0) {
-            return Head.NONE;
-        }
-        String whole = time.group("time");
-        long nanos = whole == null ? withYear(time.group("yearless")) : LogTimes.ofText(whole, zone);
-        return new Head(nanos, before == null ? levelBehind(line, time.end()) : before);
-    }
-
-    private long withYear(String time) {
-        for (int year = end.getYear(); year >= end.getYear() - MAX_YEARS_BACK; year--) {
-            long nanos = LogTimes.ofText(time + ' ' + year, zone);
-            if (nanos != LogTimes.NONE && TimeUnit.NANOSECONDS.toDays(nanos) < end.toEpochDay()) {
-                return nanos;
-            }
-        }
-        return LogTimes.NONE;
+        return time.head().level().isEmpty() ? time.head().withLevel(levelBehind(line, time.end())) : time.head();
     }
 
     /// A word counts as the level if it is in capitals, comes first, or is marked as in `[warn]` and `level=warn`.
@@ -157,7 +145,7 @@ public final class LineHeads {
     }
 
     private Head ofPairs(String line) {
-        long nanos = LogTimes.NONE;
+        Head head = Head.NONE;
         int timeRank = Integer.MAX_VALUE;
         String level = "";
         for (Matcher pair = PAIR.matcher(line); pair.find();) {
@@ -165,25 +153,27 @@ public final class LineHeads {
             if (value == null && pair.start() == 0) {
                 break;
             }
-            LogNames.Name name = findName(pair.group(1));
+            LogNames.Name name = LogNames.find(plain(pair.group(1)));
             if (value == null || value.length() > MAX_VALUE_CHARS || name == null) {
                 continue;
             }
             if (name.field() == LogNames.Field.TIME && name.rank() < timeRank) {
-                long time = LogTimes.ofText(value, zone);
-                if (time != LogTimes.NONE) {
-                    nanos = time;
+                Head time = LineTimes.ofValue(value, zone);
+                if (time.nanos != LogTimes.NONE) {
+                    head = time;
                     timeRank = name.rank();
+                } else if (head.nanos == LogTimes.NONE && LineTimes.seemsToHaveTime(value)) {
+                    head = new Head(LogTimes.NONE, "", TimeDoubt.UNKNOWN_FORM);
                 }
             } else if (name.field() == LogNames.Field.SEVERITY && !name.guarded() && level.isEmpty()) {
                 level = LogSeverities.ofName(value) > 0 ? value : "";
             }
         }
-        return new Head(nanos, level);
+        return head.withLevel(level);
     }
 
-    static LogNames.@Nullable Name findName(String key) {
+    static String plain(String key) {
         byte[] bytes = key.getBytes(ISO_8859_1);
-        return LogNames.find(LogNames.plain("", bytes, 0, bytes.length));
+        return LogNames.plain("", bytes, 0, bytes.length);
     }
 }

@@ -15,21 +15,23 @@ import java.time.Year;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Locale;
-import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// Reads a time in the forms in which loggers write it. Not thread-safe.
 ///
 /// | form | example |
 /// |---|---|
 /// | date and time | `2026-01-31T14:05:06.123Z`, `2026/01/31 14:05:06,123 +0100` |
+/// | day first, and 12 hours | `31.01.2026 14:05:06 UTC+1`, `Jan 31, 2026 2:05:06 PM` |
 /// | date with the name of the month | `31/Jan/2026:14:05:06 +0000`, `Sat Jan 31 14:05:06 CET 2026` |
 /// | number since 1970, also as a string | `1769868306.123` (s), `1769868306123` (ms), and µs and ns |
 /// | .NET's JSON, as PowerShell 5 writes it | `/Date(1769868306123)/` |
 /// | object | `{"seconds":1769868306,"nanos":5}`, `{"$date":"2026-01-31T14:05:06Z"}` |
 ///
-/// A time without a zone is in UTC.
+/// A time without a zone is in UTC. A time whose zone [ZoneNames] does not find is no time.
 final class LogTimes {
     /// The value is no time.
     static final long NONE = 0;
@@ -40,48 +42,28 @@ final class LogTimes {
     /// Deepest nesting of objects: `{"$date":{"$numberLong":"1769868306123"}}`.
     private static final int MAX_DEPTH = 2;
 
-    private static final String CLOCK =
-            "(?<hour>\\d\\d):?(?<minute>\\d\\d)(?::?(?<second>\\d\\d)(?:[.,](?<fraction>\\d+))?)?";
+    /// Since release 20, Java writes a narrow space before `PM`.
+    private static final String CLOCK = "(?<hour>\\d\\d|\\d(?=:)):?(?<minute>\\d\\d)"
+            + "(?::?(?<second>\\d\\d)(?:[.,:](?<fraction>\\d+))?)?(?:[ \u202f]?(?<half>[AaPp])(?:\\. ?)?[Mm]\\b\\.?)?";
 
     /// An offset or the name of a zone. Java appends the region in brackets, and Go appends the name and its own clock.
-    private static final String ZONE = " ?(?:GMT(?=[+-]))?(?<zone>[+-]\\d\\d(?::?\\d\\d){0,2}|[A-Za-z][A-Za-z/_]*)?"
-            + "(?:\\[.*]| [A-Z]{3,5}(?: m=.*)?| \\(.*\\))?";
+    private static final String ZONE = " {0,2}(?:\\(?(?:GMT|UTC) ?(?=[+-]))?"
+            + "(?<zone>[+-]\\d\\d?(?::?\\d\\d){0,2}|[A-Za-z][\\w/+-]*|[A-Z][\\w. ]+ Time)?"
+            + "(?:\\[.*]| (?:[A-Z]{3,5}|[+-]\\d+)(?: m=.*)?| \\(.*\\))?";
 
-    private static final Pattern YEAR_FIRST = Pattern.compile(
-            "(?<year>\\d{4})(?<dash>[-/.]?)(?<month>\\d\\d)\\k<dash>(?<day>\\d\\d)[Tt ]" + CLOCK + ZONE);
+    private static final Pattern YEAR_FIRST = Pattern.compile("(?<year>\\d{4})(?<dash>[-/.]?)"
+            + "(?<month>\\d\\d|\\d(?=[-/.]))\\k<dash>(?<day>\\d\\d|(?<=[-/.])\\d)(?:[Tt]|  ?)" + CLOCK + ZONE);
 
-    private static final Pattern DAY_FIRST = Pattern.compile(
-            "(?:[A-Za-z]{3}, )?(?<day>\\d\\d?)[ /-](?<month>[A-Za-z]{3})[ /-](?<year>\\d{4})[ :]" + CLOCK + ZONE);
+    /// A month in digits comes second only between dots. Between slashes or dashes it may also come first.
+    private static final Pattern DAY_FIRST = Pattern.compile("(?:[A-Za-z]{3}, )?(?<day>\\d\\d?)[ /.-]"
+            + "(?<month>[A-Za-z]{3}|(?<=\\.)\\d\\d?)[ /.-](?<year>\\d{4})(?::|  ?)" + CLOCK + ZONE);
 
     /// The forms of C, Java and JavaScript, with the year at the end or before the clock.
     private static final Pattern MONTH_FIRST = Pattern.compile(
-            "^(?:[A-Za-z]{3} )?([A-Za-z]{3}) +(\\d\\d?) (?:(\\d{4}) (\\d\\d:.*)|(\\d\\d:.*) (\\d{4}))");
+            "^(?:[A-Za-z]{3} )?([A-Za-z]{3}) +(\\d\\d?),? +(?:(\\d{4}),? (\\d\\d?:.*)|(\\d\\d?:.*) (\\d{4}))");
 
     /// Milliseconds since 1970 in UTC. The offset only tells the writer's zone.
     private static final Pattern DOT_NET = Pattern.compile("/Date\\((\\d+)(?:[+-]\\d{4})?\\)/");
-
-    /// Abbreviations that Java does not know as zones, but that Postgres and Java write. Those with several common
-    /// meanings are left out: CST, IST.
-    private static final Map<String, String> ZONES = Map.ofEntries(
-            Map.entry("WEST", "+01:00"),
-            Map.entry("BST", "+01:00"),
-            Map.entry("CEST", "+02:00"),
-            Map.entry("SAST", "+02:00"),
-            Map.entry("EEST", "+03:00"),
-            Map.entry("MSK", "+03:00"),
-            Map.entry("JST", "+09:00"),
-            Map.entry("KST", "+09:00"),
-            Map.entry("AEST", "+10:00"),
-            Map.entry("AEDT", "+11:00"),
-            Map.entry("NZST", "+12:00"),
-            Map.entry("NZDT", "+13:00"),
-            Map.entry("EST", "-05:00"),
-            Map.entry("EDT", "-04:00"),
-            Map.entry("CDT", "-05:00"),
-            Map.entry("MST", "-07:00"),
-            Map.entry("MDT", "-06:00"),
-            Map.entry("PST", "-08:00"),
-            Map.entry("PDT", "-07:00"));
 
     /// All moments of these years are positive numbers of nanoseconds.
     private static final int FIRST_YEAR = 1971;
@@ -100,6 +82,17 @@ final class LogTimes {
 
     private final JsonText json;
     private final JsonValues values;
+
+    /// A date and a time as they are written.
+    ///
+    /// @param zone empty if the text names none
+    record Written(LocalDateTime time, String zone) {
+        /// @return nanoseconds since 1970, or [#NONE]
+        long nanosIn(ZoneId id) {
+            long whole = time.atZone(id).toEpochSecond();
+            return whole <= 0 || whole >= Long.MAX_VALUE / SECOND ? NONE : whole * SECOND + time.getNano();
+        }
+    }
 
     /// @param json the text to read; its owner opens and closes it
     LogTimes(JsonText json, JsonValues values) {
@@ -163,39 +156,46 @@ final class LogTimes {
 
     /// Converts a text, which is a date and a time, or a number.
     static long ofText(String written) {
-        return ofText(written, ZoneOffset.UTC);
-    }
-
-    /// @param local the zone of a time that names none
-    static long ofText(String written, ZoneId local) {
-        String text = written.strip();
-        if (text.startsWith("[") && text.endsWith("]")) {
-            text = text.substring(1, text.length() - 1); // Apache
-        }
-        if (text.isEmpty()) {
-            return NONE;
-        }
+        String text = bare(written);
         long usual = ofUsual(text);
-        if (usual != NONE) {
+        if (usual != NONE || text.isEmpty()) {
             return usual;
         }
+        Written date = findDate(text);
+        if (date == null) {
+            return ofNumber(text.startsWith("/") ? DOT_NET.matcher(text).replaceFirst("$1") : text);
+        }
+        ZoneId zone = ZoneNames.find(date.zone, date.time, ZoneOffset.UTC);
+        return zone == null ? NONE : date.nanosIn(zone);
+    }
+
+    /// Removes white space, and the brackets that Apache writes.
+    static String bare(String written) {
+        String text = written.strip();
+        return text.startsWith("[") && text.endsWith("]") ? text.substring(1, text.length() - 1) : text;
+    }
+
+    /// @return null if the text is not a date with a time, or there is no such day
+    static @Nullable Written findDate(String text) {
         Matcher matcher = YEAR_FIRST.matcher(text);
-        if (matcher.matches()) {
-            return nanos(matcher, Integer.parseInt(matcher.group("month")), local);
+        if (!matcher.matches()) {
+            matcher = DAY_FIRST.matcher(MONTH_FIRST.matcher(text).replaceFirst("$2 $1 $3$6 $4$5"));
+            if (!matcher.matches()) {
+                return null;
+            }
         }
-        matcher = DAY_FIRST.matcher(MONTH_FIRST.matcher(text).replaceFirst("$2 $1 $3$6 $4$5"));
-        if (matcher.matches()) {
-            int month = MONTHS.indexOf(matcher.group("month").toLowerCase(Locale.ROOT));
-            return month % 3 == 0 ? nanos(matcher, month / 3 + 1, local) : NONE;
+        try {
+            return new Written(localTime(matcher), Objects.toString(matcher.group("zone"), ""));
+        } catch (DateTimeException _) {
+            return null;
         }
-        return ofNumber(text.startsWith("/") ? DOT_NET.matcher(text).replaceFirst("$1") : text);
     }
 
     /// Reads the form that most loggers write, such as `2026-01-31T14:05:06.123Z`. A pattern would take a third of the
     /// time for a whole line.
     ///
     /// @return [#NONE] if the text has another form
-    private static long ofUsual(String text) {
+    static long ofUsual(String text) {
         int end = text.length() - 1;
         int fraction = USUAL_SECONDS.length() + 1;
         if (end < fraction - 1 || end > fraction + 9 || end == fraction || text.charAt(end) != 'Z') {
@@ -235,27 +235,33 @@ final class LogTimes {
         return number;
     }
 
-    private static long nanos(Matcher matcher, int month, ZoneId local) {
-        try {
-            String second = matcher.group("second");
-            int seconds = second == null ? 0 : Integer.parseInt(second);
-            int leap = seconds == 60 ? 1 : 0;
-            LocalDateTime time = LocalDateTime.of(
-                    Integer.parseInt(matcher.group("year")),
-                    month,
-                    Integer.parseInt(matcher.group("day")),
-                    Integer.parseInt(matcher.group("hour")),
-                    Integer.parseInt(matcher.group("minute")),
-                    seconds - leap);
-            String zone = matcher.group("zone");
-            ZoneId id = zone == null ? local : zone.equalsIgnoreCase("z") ? ZoneOffset.UTC : ZoneId.of(zone, ZONES);
-            long whole = time.atZone(id).toEpochSecond() + leap;
-            String fraction = matcher.group("fraction");
-            long nanos = fraction == null ? 0 : Long.parseLong((fraction + "000000000").substring(0, 9));
-            return whole <= 0 ? NONE : Math.addExact(Math.multiplyExact(whole, SECOND), nanos);
-        } catch (DateTimeException | ArithmeticException e) {
-            return NONE; // no such day or zone, or after the year 2262
+    private static LocalDateTime localTime(Matcher matcher) {
+        int hour = Integer.parseInt(matcher.group("hour"));
+        String half = matcher.group("half");
+        if (half != null && hour <= 12) {
+            hour = hour % 12 + (half.equalsIgnoreCase("p") ? 12 : 0);
         }
+        int second = Integer.parseInt(Objects.toString(matcher.group("second"), "0"));
+        int leap = second == 60 ? 1 : 0;
+        String fraction = Objects.toString(matcher.group("fraction"), "") + "000000000";
+        return LocalDateTime.of(
+                Integer.parseInt(matcher.group("year")),
+                month(matcher.group("month")),
+                Integer.parseInt(matcher.group("day")),
+                hour,
+                Integer.parseInt(matcher.group("minute")),
+                second - leap,
+                number(fraction, 0, 9))
+                .plusSeconds(leap);
+    }
+
+    /// @return 0 if the name is unknown
+    private static int month(String written) {
+        if (Character.isDigit(written.charAt(0))) {
+            return Integer.parseInt(written);
+        }
+        int at = MONTHS.indexOf(written.toLowerCase(Locale.ROOT));
+        return at % 3 == 0 ? at / 3 + 1 : 0;
     }
 
     /// Converts a number since 1970. Its size tells the unit: seconds have 10 digits until 2286, and each smaller unit

@@ -8,6 +8,7 @@
 /// 5. [BulkTranscoder] reads the lines of Elasticsearch's clients, and [LokiTranscoder] and [LokiJsonTranscoder] those
 ///    of Loki's.
 /// 6. [LineHeads] and [LineDefaults] give the lines of a file their time, level and service, for `import`.
+///    [LineTimes] finds the time, and a [TimeDoubt] says why it may be wrong.
 @NullMarked
 package io.openwit.wire.otlp.loglines;
 

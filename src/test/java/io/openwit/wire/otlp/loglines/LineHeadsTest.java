@@ -46,7 +46,7 @@ final class LineHeadsTest {
             2026-01-31T14:05:06Z \033[33mWRN\033[0m x                   ; 2026-01-31T14:05:06Z     ; WRN
             2026-01-31 14:05:06 GET /error over HTTP                    ; 2026-01-31T13:05:06Z     ;
             2026-01-31 14:05:06 config loaded                           ; 2026-01-31T13:05:06Z     ;
-            2026-01-31 02:05:06.123 PM INFO x                           ;                          ;
+            2026-01-31 02:05:06.123 PM INFO x                           ; 2026-01-31T13:05:06.123Z ; INFO
             2026-02-31 14:05:06 INFO no such day                        ;                          ;
             E0131 14:05:06.123456       1 a.go:1] x                     ; 2026-01-31T13:05:06.123456Z ; ERROR
             14:05:06.123 [main] WARN x                                  ;                          ; WARN
@@ -54,7 +54,8 @@ final class LineHeadsTest {
             expires 2026-01-31 14:05:06 at level=error                  ;                          ;
             """)
     void aLineGetsItsTimeAndLevel(String line, Instant time, String level) {
-        assertThat(HEADS.read(line)).isEqualTo(new Head(time == null ? 0 : nanos(time), level == null ? "" : level));
+        assertThat(HEADS.read(line)).extracting(Head::nanos, Head::level)
+                .containsExactly(time == null ? 0 : nanos(time), level == null ? "" : level);
     }
 
     @Property
