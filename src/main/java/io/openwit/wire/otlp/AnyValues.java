@@ -268,18 +268,24 @@ public final class AnyValues {
         fingerprint.add((long) (VALUE_TAG | 'a') << 32, 0);
         text.put((byte) '[');
         long first = wire.first(ArrayTag.VALUES, value);
-        for (long element = first; element != 0; element = wire.after(element, ArrayTag.VALUES, value)) {
+        long previous = 0;
+        int count = 0;
+        for (long element = first, next; element != 0; element = next) {
             if (element != first) {
                 text.put((byte) ',');
             }
-            render(element, depth + 1, text, owner);
+            next = wire.after(element, ArrayTag.VALUES, value);
+            boolean isPair = ++count == 2 && next == 0;
+            Verdict verdict = owner == null ? null : row.namedValues.ofElement(owner, previous, isPair);
+            previous = render(element, depth + 1, text, verdict) == 's' ? content : 0;
             text.truncate(Math.min(text.size(), textEnd));
         }
         text.put((byte) ']');
         fingerprint.add((long) END_TAG << 32, 0);
     }
 
-    private void render(long value, int depth, Bytes text, @Nullable Verdict owner) throws MalformedRequestException {
+    /// @return the type letter of the value
+    private byte render(long value, int depth, Bytes text, @Nullable Verdict owner) throws MalformedRequestException {
         open(value, depth);
         byte kind = letter;
         add(kind, content, depth, text, owner);
@@ -288,6 +294,7 @@ public final class AnyValues {
         if (!isNested(kind)) {
             plain(text, owner);
         }
+        return kind;
     }
 
     /// Adds a value to the fingerprint, and renders its hash.
@@ -312,6 +319,11 @@ public final class AnyValues {
 
     /// Writes the open value as JSON. It is neither an array nor a kvlist.
     private void plain(Bytes text, @Nullable Verdict owner) {
+        Bytes masked = letter == 's' ? null : row.namedValues.masked(letter, content, owner);
+        if (masked != null) {
+            escaped(masked.array(), 0, masked.size(), text);
+            return;
+        }
         switch (letter) {
             case 's' -> string(content, owner, text);
             case 'i' -> decimals.put(content, text);
@@ -338,9 +350,14 @@ public final class AnyValues {
     private void kvlist(long value, int depth, Bytes text, @Nullable Verdict owner) throws MalformedRequestException {
         int first = entryCount;
         int tag = KvlistTag.VALUES;
+        KeyHint ofNames = KeyHint.NONE;
         for (long entry = wire.first(tag, value); entry != 0; entry = wire.after(entry, tag, value)) {
             findEntry(entry, depth + 1);
             push();
+            if (owner != null && row.namedValues.isNameKey(key)) {
+                open(content, depth + 1);
+                ofNames = ofNames.or(row.namedValues.hintOfName(letter, content));
+            }
         }
         // Keys may be equal after their replacements.
         boolean redactsKeys = owner != null && owner.hint() != KeyHint.EXCEPTED && findsInKeys(first);
@@ -349,9 +366,7 @@ public final class AnyValues {
         put(asPairs ? KV_OPEN : OBJECT_OPEN, text);
         int firstAt = text.size();
         for (int i = first; i < entryCount; i++) {
-            Verdict verdict = owner == null
-                    ? null
-                    : row.rules.secrets().ofMember(owner, KeyNames.text(wire.bytes(), entries[2 * i]));
+            Verdict verdict = owner == null ? null : ofMember(owner, entries[2 * i], ofNames);
             int entryAt = text.size();
             if (entryAt > firstAt) {
                 text.put((byte) ',');
@@ -375,6 +390,14 @@ public final class AnyValues {
         }
         put(asPairs ? KV_CLOSE : OBJECT_CLOSE, text);
         entryCount = first;
+    }
+
+    /// The verdict on an entry of a kvlist.
+    ///
+    /// @param ofNames as for [NamedValues#ofEntry]
+    Verdict ofMember(Verdict owner, long member, KeyHint ofNames) {
+        Verdict verdict = row.rules.secrets().ofMember(owner, KeyNames.text(wire.bytes(), member));
+        return row.namedValues.ofEntry(verdict, member, ofNames);
     }
 
     private boolean findsInKeys(int first) {

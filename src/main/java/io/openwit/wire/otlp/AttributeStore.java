@@ -8,6 +8,7 @@ import io.openwit.wire.columnar.TextKeys;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.find.KeyHint;
 import io.openwit.wire.otlp.rules.Conversions;
 import io.openwit.wire.otlp.rules.KeyRule;
 import io.openwit.wire.otlp.rules.Secrets;
@@ -15,6 +16,7 @@ import io.openwit.wire.otlp.rules.Secrets.Verdict;
 import io.openwit.wire.otlp.rules.TextHashes;
 import io.openwit.wire.otlp.wire.Wire;
 import java.util.Arrays;
+import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /// Stores each attribute list as a map and adds it to a fingerprint. Lists with the same keys are processed together,
@@ -52,6 +54,12 @@ final class AttributeStore {
 
     private int[] numbers = new int[64];
 
+    /// For each list of a group whose keys can be a pair: the hint of its name.
+    private KeyHint[] ofNames = new KeyHint[64];
+
+    /// The indexes into the table of the group's values that `redact` has made strings.
+    private final BitSet masked = new BitSet();
+
     AttributeStore(RowState row, ListValues table) {
         this.row = row;
         this.table = table;
@@ -71,6 +79,7 @@ final class AttributeStore {
         lows = new long[lists];
         textKeys = new TextKeys(lists);
         numbers = new int[lists];
+        ofNames = new KeyHint[lists];
     }
 
     void open(KeyList[] keysOf, int lists, MapColumn map) {
@@ -107,6 +116,10 @@ final class AttributeStore {
             map.keys(keyList.numbers(), mapsFrom, count);
         }
         fingerprint.add(keyList.high(), keyList.low(), count, highs, lows);
+        if (row.redactor.isOn() && keyList.namesOfPair().length > 0) {
+            readNames(group);
+        }
+        masked.clear();
         for (int place = 0; place < keyList.count(); place++) {
             storePlace(group, place, letters, table.contents, map);
         }
@@ -121,6 +134,20 @@ final class AttributeStore {
         }
         for (int a = 1; a < count && group.isMixed; a++) {
             this.types[members[first + a]] = keyList.typesNumber(letters, group.valuesAt + a, group.stride, types);
+        }
+        for (int a = 0; a < count && !masked.isEmpty(); a++) {
+            int list = members[first + a];
+            this.types[list] = keyList.typesNumber(letters, group.valuesAt + a, group.stride, masked, types);
+        }
+    }
+
+    private void readNames(AlikeLists group) {
+        Arrays.fill(ofNames, 0, group.size, KeyHint.NONE);
+        for (int name : group.keys.namesOfPair()) {
+            int at = group.valuesAt(name);
+            for (int a = 0; a < group.size; a++) {
+                ofNames[a] = ofNames[a].or(row.namedValues.hintOfName(table.letters[at + a], table.contents[at + a]));
+            }
         }
     }
 
@@ -138,15 +165,16 @@ final class AttributeStore {
         byte letter = letters[at];
         byte target = keyList.names().target(place);
         boolean isUsual = letter == 's' || letter == 'i' || letter == 'd';
-        // A string that the schema has made a number must stay one.
-        boolean isSearched = row.rules.secrets().reachesIntoValues() && (target == 0 || target == 's');
-        Verdict owner = isSearched ? ownerOfSecrets(keyList.texts()[keyList.at(place)], at, count) : null;
+        Secrets secrets = row.rules.secrets();
+        Verdict ofKey = secrets.reachesIntoValues() ? secrets.inside(keyList.texts()[keyList.at(place)]) : null;
+        boolean isOfPair = row.redactor.isOn() && keyList.isValueOfPair(keyList.at(place));
+        Verdict owner = ofKey != null && mayHaveSecrets(ofKey, isOfPair, target, at, count) ? ofKey : null;
         if (!isUsual
                 || owner != null
                 || group.isCut
                 || group.isMixed && !isOneKind(letters, at, count)
                 || changesText(letter, target)) {
-            storeMixed(at, entry, target, owner, count, map);
+            storeMixed(at, entry, target, owner, isOfPair, count, map);
             return;
         }
         if (entry == KeyList.LEFT_OUT) {
@@ -177,17 +205,25 @@ final class AttributeStore {
         }
     }
 
-    /// As `Secrets.inside`; null if none of the strings has a secret in it.
-    private @Nullable Verdict ownerOfSecrets(String key, int at, int count) {
-        Verdict owner = row.rules.secrets().inside(key);
-        for (int i = at; i < at + count && owner != null; i++) {
-            long text = table.contents[i];
-            if (table.letters[i] == 's'
-                    && (row.mayHaveKeys(text) || row.redactor.finds(wire.bytes(), text, owner.hint()))) {
-                return owner;
+    /// Whether one of the values at a position may be a secret, or have one in it.
+    private boolean mayHaveSecrets(Verdict owner, boolean isOfPair, byte target, int at, int count) {
+        for (int i = 0; i < count; i++) {
+            byte letter = table.letters[at + i];
+            long text = table.contents[at + i];
+            KeyHint hint = isOfPair ? owner.hint().or(ofNames[i]) : owner.hint();
+            boolean mayHaveSecret = isStoredAsString(letter, target)
+                    ? row.mayHaveKeys(text) || row.redactor.finds(wire.bytes(), text, hint)
+                    : NamedValues.mayBeSecret(letter, hint);
+            if (mayHaveSecret) {
+                return true;
             }
         }
-        return null;
+        return false;
+    }
+
+    /// A string that the schema has made a number is not searched, so that it stays a number.
+    private static boolean isStoredAsString(byte letter, byte target) {
+        return letter == 's' && (target == 0 || target == 's');
     }
 
     /// Whether values of a type are stored with another text than they were received.
@@ -271,7 +307,9 @@ final class AttributeStore {
     /// than received.
     ///
     /// @param owner as from [Secrets#inside]
-    private void storeMixed(int at, int entry, byte target, @Nullable Verdict owner, int count, MapColumn map) {
+    /// @param isOfPair whether [#ofNames] apply to the values
+    private void storeMixed(
+            int at, int entry, byte target, @Nullable Verdict owner, boolean isOfPair, int count, MapColumn map) {
         for (int i = 0; i < count; i++) {
             byte letter = table.letters[at + i];
             long content = table.contents[at + i];
@@ -279,6 +317,14 @@ final class AttributeStore {
             values.add(letter, content, texts);
             fingerprint.save(highs, lows, i);
             if (entry == KeyList.LEFT_OUT) {
+                continue;
+            }
+            Verdict verdict = owner != null && isOfPair ? owner.or(ofNames[i]) : owner;
+            boolean isString = isStoredAsString(letter, target);
+            Bytes mask = isString ? null : row.namedValues.masked(letter, content, verdict);
+            if (mask != null) {
+                map.value(mapsFrom[i] + entry, map.texts().index(mask.array(), 0, row.kept(mask)));
+                masked.set(at + i);
                 continue;
             }
             byte type = KeyRule.type(target);
@@ -290,7 +336,7 @@ final class AttributeStore {
                 byte[] hash = row.hashedValues.of(letter, content, texts);
                 map.value(mapsFrom[i] + entry, map.texts().index(hash, 0, TextHashes.LENGTH));
             } else {
-                store(letter, content, owner, map, mapsFrom[i] + entry);
+                store(letter, content, isString ? verdict : null, map, mapsFrom[i] + entry);
             }
         }
     }

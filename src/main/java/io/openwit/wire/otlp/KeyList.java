@@ -8,8 +8,13 @@ import io.openwit.wire.columnar.MapColumn;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.find.Pairs;
+import io.openwit.wire.otlp.find.Text;
 import io.openwit.wire.otlp.rules.KeyRule;
 import io.openwit.wire.otlp.rules.KeyRules;
+import java.util.BitSet;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// The keys of an attribute list in the order received, with everything that is computed once for them: their canonical
@@ -52,6 +57,9 @@ final class KeyList {
 
     /// The keys as strings; null until they are needed.
     private String @Nullable [] texts;
+
+    /// The result of [#namesOfPair]; null until it is needed.
+    private int @Nullable [] namesOfPair;
 
     /// What the schema says of these keys. Only the lists of rows have it, after [RowJudge] has seen them.
     @Nullable
@@ -149,6 +157,26 @@ final class KeyList {
         return found;
     }
 
+    /// The positions, in the order received, of the keys that can hold the name of one of the [Pairs]. Empty if no key
+    /// can hold its value. The caller must not change the array.
+    int[] namesOfPair() {
+        int[] found = namesOfPair;
+        if (found == null) {
+            boolean hasValue = IntStream.range(0, keys.length).anyMatch(i -> Pairs.isValueKey(text(i)));
+            found = IntStream.range(0, hasValue ? keys.length : 0).filter(i -> Pairs.isNameKey(text(i))).toArray();
+            namesOfPair = found;
+        }
+        return found;
+    }
+
+    boolean isValueOfPair(int i) {
+        return namesOfPair().length > 0 && Pairs.isValueKey(text(i));
+    }
+
+    private Text text(int i) {
+        return new Text(bytes, Slice.at(keys[i]), Slice.length(keys[i]));
+    }
+
     /// Whether the `i`th key in the order received has these bytes. False if there is no `i`th key.
     boolean has(int i, byte[] wire, int keyAt, int keyLength) {
         if (i >= keys.length) {
@@ -224,22 +252,37 @@ final class KeyList {
             others |= letters[i] ^ source[from + i * stride];
         }
         if (others != 0 || typesNumber == UNKNOWN) {
-            boolean allTexts = true;
             typesVersion += others == 0 ? 0 : 2;
             for (int i = 0; i < keys.length; i++) {
                 letters[i] = source[from + i * stride];
             }
-            for (int place = 0; place < order.length; place++) {
-                int stored = names.entry(place);
-                if (stored != LEFT_OUT) {
-                    byte letter = stored(letters[order[place]], names.target(place));
-                    types[stored] = names.isRepeated(place) ? (byte) (letter - 'a' + 'A') : letter;
-                    allTexts &= types[stored] == 's';
-                }
-            }
-            typesNumber = allTexts ? NO_TYPES : column.indexOf(types, 0, numbers.length);
+            typesNumber = enterTypes(place -> stored(letters[order[place]], names.target(place)), column);
         }
         return typesNumber;
+    }
+
+    /// As [#typesNumber], for a list in which `redact` has made strings of other values.
+    ///
+    /// @param masked the indexes into `source` of those values
+    int typesNumber(byte[] source, int from, int stride, BitSet masked, DictColumn column) {
+        return enterTypes(place -> {
+            int at = from + order[place] * stride;
+            return masked.get(at) ? 's' : stored(source[at], names.target(place));
+        }, column);
+    }
+
+    /// @param letterAt gives the stored type letter for a place in the canonical order
+    private int enterTypes(IntUnaryOperator letterAt, DictColumn column) {
+        boolean allTexts = true;
+        for (int place = 0; place < order.length; place++) {
+            int stored = names.entry(place);
+            if (stored != LEFT_OUT) {
+                int letter = letterAt.applyAsInt(place);
+                types[stored] = (byte) (names.isRepeated(place) ? letter - 'a' + 'A' : letter);
+                allTexts &= types[stored] == 's';
+            }
+        }
+        return allTexts ? NO_TYPES : column.indexOf(types, 0, numbers.length);
     }
 
     /// The type letter with which a value is stored. An unset value stays unset.

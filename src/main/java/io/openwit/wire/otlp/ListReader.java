@@ -2,6 +2,7 @@ package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.otlp.answer.MendReason;
+import io.openwit.wire.otlp.find.KeyHint;
 import io.openwit.wire.otlp.rules.KeyRules;
 import io.openwit.wire.otlp.rules.Secrets;
 import io.openwit.wire.otlp.rules.Secrets.Verdict;
@@ -186,7 +187,7 @@ final class ListReader {
 
     /// Reads the `i`th value of a list, of any type. It begins `head` bytes after the start of its KeyValue.
     ///
-    /// @return whether the value ends its KeyValue and is not too long
+    /// @return whether the value ends its KeyValue and can be read here
     private boolean readOther(int list, int i, int head, int at, KeyList keys) throws MalformedRequestException {
         int end = Slice.end(table.contents[at]);
         long value = wire.slice(Slice.at(table.contents[at]) + head, end);
@@ -200,7 +201,9 @@ final class ListReader {
         boolean isNested = AnyValues.isNested(letter);
         long growth = isNested ? AnyValues.JSON_GROWTH : 1;
         long mostBytes = AnyValues.isSized(letter) ? Slice.length(content) * growth : 0;
-        boolean fits = mostBytes <= row.maxValueBytes();
+        // The name of a pair may not have been read yet.
+        boolean needsWholeList = isNested && row.redactor.isOn() && keys.isValueOfPair(i);
+        boolean fits = mostBytes <= row.maxValueBytes() && !needsWholeList;
         if (fits) {
             table.letters[at] = letter;
             table.contents[at] = isNested ? values.rendered(letter, content, table.texts, inside(keys, i)) : content;
@@ -240,16 +243,21 @@ final class ListReader {
         order.clear();
         int mendsBefore = row.takeMends();
         int keyBytes = 0;
+        KeyHint ofNames = null;
         for (int i = 0; i < count; i++) {
             values.openEntry(entries.slice(first + i), 1);
             byte letter = values.letter;
             long content = values.content;
-            order.add(values.key);
-            keyBytes += Slice.length(values.key);
+            long key = values.key;
+            order.add(key);
+            keyBytes += Slice.length(key);
             if (AnyValues.isNested(letter)) {
                 Secrets secrets = rules.secrets();
-                Verdict owner =
-                        secrets.reachesIntoValues() ? secrets.inside(KeyNames.text(wire.bytes(), values.key)) : null;
+                Verdict owner = secrets.reachesIntoValues() ? secrets.inside(KeyNames.text(wire.bytes(), key)) : null;
+                if (owner != null && row.namedValues.isValueKey(key)) {
+                    ofNames = ofNames == null ? hintOfNames(first, count) : ofNames;
+                    owner = owner.or(ofNames);
+                }
                 content = values.rendered(letter, content, table.texts, owner);
             }
             table.letters[at + i] = letter;
@@ -261,6 +269,16 @@ final class ListReader {
         group.isMixed = true;
         group.keys = keys(list, count, keyBytes, group.isCut ? unstorable(at, count) : NONE);
         table.keysOf[list] = group.keys;
+    }
+
+    /// The strongest [NamedValues#hintOfName] among entries.
+    private KeyHint hintOfNames(int first, int count) throws MalformedRequestException {
+        KeyHint hint = KeyHint.NONE;
+        for (int i = 0; i < count; i++) {
+            values.openEntry(entries.slice(first + i), 1);
+            hint = hint.or(row.namedValues.hintOfOpenEntry());
+        }
+        return hint;
     }
 
     /// Returns the known keys of a list that has been read, or makes them known.

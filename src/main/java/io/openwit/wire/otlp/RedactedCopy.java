@@ -71,7 +71,7 @@ final class RedactedCopy {
     /// Copies a line that is not valid JSON. The secrets are removed as far as their keys can be recognised.
     void line(byte[] text, long line, int maxBytes, ByteArrayOutputStream out) {
         Secrets secrets = row.rules.secrets();
-        Bytes rest = secrets.isEmpty()
+        Bytes rest = !secrets.searchesRejectedInput()
                 ? null
                 : RedactedJson.ofRefused(
                         secrets, row.hashedValues.hashes, text, Slice.at(line), Slice.end(line), maxBytes);
@@ -161,9 +161,11 @@ final class RedactedCopy {
     /// Judges the attributes of a list together, because a rule can name the number that a repeated key gets.
     private Verdict[] verdicts(List<Long> entries, KeyRules rules) throws MalformedRequestException {
         keys.clear();
+        KeyHint ofNames = KeyHint.NONE;
         for (long entry : entries) {
             row.values.openEntry(entry, 1);
             keys.add(row.values.key);
+            ofNames = ofNames.or(row.namedValues.hintOfOpenEntry());
         }
         byte[] bytes = row.wire.bytes();
         boolean repeats = keys.sort(bytes);
@@ -171,13 +173,14 @@ final class RedactedCopy {
         Verdict[] verdicts = new Verdict[entries.size()];
         for (int place = 0; place < verdicts.length; place++) {
             String key = KeyNames.text(bytes, keys.key(keys.at(place)));
-            verdicts[keys.at(place)] = key.isEmpty()
+            Verdict verdict = key.isEmpty()
                     ? new Verdict(rules.of(key).isDropped(), rules.of(key).isHashed(), List.of())
                     : new Verdict(
                             names.entry(place) == KeyList.LEFT_OUT,
                             KeyRule.isHashed(names.target(place)),
                             rules.secrets().of(key).paths(),
                             rules.secrets().of(key).hint());
+            verdicts[keys.at(place)] = row.namedValues.ofEntry(verdict, keys.key(keys.at(place)), ofNames);
         }
         return verdicts;
     }

@@ -9,6 +9,7 @@ import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
 import io.openwit.wire.otlp.wire.Tags.ArrayTag;
 import io.openwit.wire.otlp.wire.Tags.KeyValueTag;
+import io.openwit.wire.otlp.wire.Tags.KvlistTag;
 import io.openwit.wire.otlp.wire.Tags.ValueTag;
 import io.openwit.wire.otlp.wire.Wire;
 import org.jspecify.annotations.Nullable;
@@ -56,11 +57,17 @@ final class RedactedValues {
     void value(int tag, Verdict owner, int depth, ByteSink out) throws MalformedRequestException {
         long content = values.content;
         int start = out.openShort(tag);
+        Bytes masked = values.letter == 's' ? null : row.namedValues.masked(values.letter, content, owner);
+        if (masked != null) {
+            put(ValueTag.STRING_VALUE, content, masked, out);
+            out.closeShort(start);
+            return;
+        }
         switch (values.letter) {
             case 's' -> text(ValueTag.STRING_VALUE, content, owner, out);
             case 'x' -> out.putField(ValueTag.BYTES_VALUE, wire.bytes(), content);
-            case 'a' -> elements(ValueTag.ARRAY_VALUE, content, owner, depth + 1, out);
-            case 'k' -> elements(ValueTag.KVLIST_VALUE, content, owner, depth + 1, out);
+            case 'a' -> elements(content, owner, depth + 1, out);
+            case 'k' -> entries(content, owner, depth + 1, out);
             case 'b', 'i' -> {
                 out.putTag(values.letter == 'b' ? ValueTag.BOOL_VALUE : ValueTag.INT_VALUE);
                 out.putVarint(content);
@@ -90,20 +97,34 @@ final class RedactedValues {
         }
     }
 
-    private void elements(int tag, long content, Verdict owner, int depth, ByteSink out)
-            throws MalformedRequestException {
-        int start = out.openShort(tag);
-        long first = wire.first(ArrayTag.VALUES, content);
-        for (long element = first; element != 0; element = wire.after(element, ArrayTag.VALUES, content)) {
-            if (tag == ValueTag.ARRAY_VALUE) {
-                values.open(element, depth);
-                value(ArrayTag.VALUES, owner, depth, out);
-                continue;
-            }
-            values.openEntry(element, depth);
-            Verdict verdict = row.rules.secrets().ofMember(owner, KeyNames.text(wire.bytes(), values.key));
+    private void elements(long array, Verdict owner, int depth, ByteSink out) throws MalformedRequestException {
+        int start = out.openShort(ValueTag.ARRAY_VALUE);
+        long previous = 0;
+        int count = 0;
+        for (long element = wire.first(ArrayTag.VALUES, array), next; element != 0; element = next) {
+            next = wire.after(element, ArrayTag.VALUES, array);
+            boolean isPair = ++count == 2 && next == 0;
+            Verdict verdict = row.namedValues.ofElement(owner, previous, isPair);
+            values.open(element, depth);
+            previous = values.letter == 's' ? values.content : 0;
+            value(ArrayTag.VALUES, verdict, depth, out);
+        }
+        out.closeShort(start);
+    }
+
+    private void entries(long kvlist, Verdict owner, int depth, ByteSink out) throws MalformedRequestException {
+        int tag = KvlistTag.VALUES;
+        KeyHint ofNames = KeyHint.NONE;
+        for (long entry = wire.first(tag, kvlist); entry != 0; entry = wire.after(entry, tag, kvlist)) {
+            values.openEntry(entry, depth);
+            ofNames = ofNames.or(row.namedValues.hintOfOpenEntry());
+        }
+        int start = out.openShort(ValueTag.KVLIST_VALUE);
+        for (long entry = wire.first(tag, kvlist); entry != 0; entry = wire.after(entry, tag, kvlist)) {
+            values.openEntry(entry, depth);
+            Verdict verdict = values.ofMember(owner, values.key, ofNames);
             if (!verdict.isDropped()) {
-                entry(ArrayTag.VALUES, verdict, depth, out);
+                entry(tag, verdict, depth, out);
             }
         }
         out.closeShort(start);

@@ -48,6 +48,7 @@ final class RowState {
     final RowJudge judge;
     final HashedValues hashedValues = new HashedValues(this);
     final Redactor redactor = new Redactor(hashedValues.hashes);
+    final NamedValues namedValues = new NamedValues(this);
     final NameColumns names = new NameColumns(this);
 
     final RequestTimes times = new RequestTimes();

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.openwit.base.model.Signal;
@@ -22,6 +23,10 @@ import io.openwit.wire.otlp.rules.SeenKeys;
 import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.LargeRequestException;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.opentelemetry.proto.common.v1.AnyValue;
+import io.opentelemetry.proto.common.v1.KeyValue;
+import io.opentelemetry.proto.logs.v1.LogsData;
+import io.opentelemetry.proto.logs.v1.ResourceLogs;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +35,9 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// `normalisation.redact` in the decoder and in dead letters.
 class RedactedRowsTest {
@@ -99,6 +106,93 @@ class RedactedRowsTest {
         assertThat(read.row().toString()).contains("<ip> {\"token\":\"ba7816bf").doesNotContain("leak");
     }
 
+    /// In a line, `«»` encloses a secret, and `'` stands for `"`.
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "{'password':«987654»,'pwd':«1.5»,'token':«123456»,'n':987654,'max_tokens':123456,'pass':2,'secret':true}",
+        "{'time_to_first_token':234567,'cost.token':0.234567,'password1':«'a'»,'SECRET_KEY_BASE':«'b'»}",
+        "{'password':{'old':«'a'»,'more':[{'pin':«9876»}],'minLength':8},'user':{'pwd':«12»,'n':12}}",
+        "{'message':{'password':[«1»,«'a'»],'token':{'type':'Bearer','id':«'abc123'»}}}",
+        "{'name':'DB_PASSWORD','value':«'a'»,'other':'b'}",
+        "{'value':«987654»,'key':'DB_PASSWORD'}",
+        "{'value':[«'a'»],'name':'x-api-key'}",
+        "{'env':[{'name':'DB_PASSWORD','value':«'a'»},{'name':'HOST','value':'db'},{'Value':«1»,'Key':'pwd'}]}",
+        "{'headers':[['x-api-key',«'a'»],['host','b']],'args':['run','--password',«'c'»,'d']}",
+        "{'fields':['user','password','email'],'nested':[['a','password'],'b']}"
+    })
+    void aValueOfAnyTypeUnderASecretsNameIsMaskedInRowsAndDeadLetters(String line) throws Exception {
+        String json = line.replace('\'', '"') + '\n';
+        // The first line makes its keys known, so the others take another way through the decoder.
+        byte[] sent = request(json.replaceAll("[«»]", "").repeat(3));
+        Reading masked = new Reading(Signal.LOGS).read(request(json.replaceAll("«.*?»", "\"<secret>\"").repeat(3)));
+        RejectedRows letters = new RejectedRows(ReaderLimits.DEFAULT);
+        letters.rules(rules(ALL), false);
+        byte[] letter =
+                letters.whole(Signal.LOGS, Arrays.copyOf(sent, sent.length + Bytes.SLACK), sent.length, 1 << 20);
+        Reading warm = reading(Signal.LOGS, rules(ALL)).read(sent).read(sent);
+
+        assertThat(warm.rows().subList(0, 3)).isEqualTo(warm.rows().subList(3, 6)).isEqualTo(masked.rows());
+        assertThat(new Reading(Signal.LOGS).read(letter).rows()).isEqualTo(masked.rows());
+        assertThat(warm.fingerprints()).isEqualTo(new Reading(Signal.LOGS).read(sent).read(sent).fingerprints());
+    }
+
+    @Test
+    void bytesUnderASecretsNameAreMaskedInTheResourceToo() throws Exception {
+        AnyValue bytes = AnyValue.newBuilder().setBytesValue(ByteString.copyFromUtf8("made up")).build();
+        AnyValue mask = AnyValue.newBuilder().setStringValue("<secret>").build();
+
+        assertThat(reading(Signal.LOGS, rules(ALL)).read(withPrivateKey(bytes)).row())
+                .isEqualTo(new Reading(Signal.LOGS).read(withPrivateKey(mask)).row());
+    }
+
+    private static Message withPrivateKey(AnyValue value) {
+        KeyValue attribute = KeyValue.newBuilder().setKey("private_key").setValue(value).build();
+        LogsData.Builder request = LogsData.newBuilder();
+        ResourceLogs.Builder logs = request.addResourceLogsBuilder();
+        logs.getResourceBuilder().addAttributes(attribute);
+        logs.addScopeLogsBuilder().addLogRecordsBuilder().addAttributes(attribute);
+        return request.build();
+    }
+
+    @Test
+    void rowsWithTheSameKeysAreJudgedEachByItsOwnName() throws Exception {
+        String lines = """
+                {"name":"port","value":5432}
+                {"name":"password","value":%s}
+                {"name":"port","value":5433}
+                """;
+        byte[] sent = request(lines.formatted("987654"));
+        byte[] masked = request(lines.formatted("\"<secret>\""));
+
+        assertThat(reading(Signal.LOGS, rules(ALL)).read(sent).read(sent).rows())
+                .isEqualTo(new Reading(Signal.LOGS).read(masked).read(masked).rows());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"pass,password", "password,pass", "password,note", "pw,password", "password,version"})
+    void theStrongerOfTwoNamesCountsInRowsAndInvalidLines(String sentAs, String storedAs) throws Exception {
+        Normalisation renaming =
+                new Normalisation(List.of(), List.of(), Map.of(sentAs, storedAs), Normalisation.KeyCase.KEEP);
+        RowRules rules = new RowRules(Optional.empty(), false, renaming.with(Optional.empty(), ALL));
+        String line = "{\"" + sentAs + "\":\"letmein\",\"a\":1";
+        RejectedRows letters = new RejectedRows(ReaderLimits.DEFAULT);
+        letters.rules(rules, false);
+
+        assertThat(lines(rules, line + "}").row().toString()).contains("<secret>").doesNotContain("letmein");
+        assertThat(letters.text(line.getBytes(UTF_8), 100)).asString(UTF_8).contains("\"a\":1")
+                .doesNotContain("letmein");
+    }
+
+    @Test
+    void aSecretIsMaskedEvenIfTheSchemaMakesItANumber() throws Exception {
+        RowSchema schema = new RowSchema(
+                Map.of("password", new Declared(RowSchema.Type.INT, false, List.of())), RowSchema.Unknown.KEEP);
+        RowRules rules = new RowRules(Optional.of(schema), false, rules(ALL).normalisation());
+
+        assertThat(lines(rules, "{\"password\":\"987654\"}").row())
+                .isEqualTo(lines(RowRules.NONE, "{\"password\":\"<secret>\"}").row());
+    }
+
     @Test
     void aStringThatTheSchemaMakesANumberStaysOne() throws Exception {
         RowSchema schema = new RowSchema(
@@ -137,8 +231,12 @@ class RedactedRowsTest {
     }
 
     private static Reading lines(RowRules rules, String text) throws MalformedRequestException {
+        return reading(Signal.LOGS, rules).read(request(text));
+    }
+
+    private static byte[] request(String text) throws MalformedRequestException {
         ByteSink request = new ByteSink(ByteSink.MAX_BYTES);
         new NdjsonTranscoder().toProtobuf(text.getBytes(UTF_8), 0, text.length(), request, new ReadResult());
-        return reading(Signal.LOGS, rules).read(Arrays.copyOf(request.array(), request.length()));
+        return Arrays.copyOf(request.array(), request.length());
     }
 }

@@ -1,5 +1,7 @@
 package io.openwit.wire.otlp.find;
 
+import static io.openwit.wire.otlp.find.Clue.NOT_FOUND;
+
 import java.util.Locale;
 import java.util.regex.Pattern;
 
@@ -14,6 +16,15 @@ final class AccountNumbers {
     private static final int[][] LAYOUTS =
             {{16}, {15}, {14}, {13}, {4, 4, 4, 4, 3}, {4, 4, 4, 4}, {4, 4, 4, 3}, {4, 4, 4, 2}, {4, 6, 5}, {4, 6, 4}};
 
+    private static final int MIN_CARD_DIGITS = 13;
+
+    /// A form writes a blank as `+`.
+    private static final String BLANKS = " +";
+    private static final String CARD_SEPARATORS = BLANKS + "-";
+
+    /// An IBAN is written in groups of this size, and its first group has the country and the check digits.
+    private static final int IBAN_GROUP = 4;
+
     /// Each country with the length of its IBANs. Source: SWIFT's IBAN registry.
     private static final String COUNTRIES = """
             AD24 AE23 AL28 AT20 AZ28 BA20 BE16 BG22 BH22 BI27 BR29 BY28 CH21 CR22 CY28 CZ24 DE22 DJ27 DK18 DO28 EE20
@@ -25,32 +36,45 @@ final class AccountNumbers {
     private AccountNumbers() {}
 
     static int card(Text text, int from) {
-        if (!text.isDigit(from + 12) || (text.isIn(from - 1, ".-") && text.isDigit(from - 2))) {
-            return 0;
+        boolean isLongEnough = text.isDigit(from + MIN_CARD_DIGITS - 1);
+        boolean isTailOfNumber = text.isIn(from - 1, ".-") && text.isDigit(from - 2);
+        boolean isDate = text.at(from + "2026-12".length()) == '-';
+        if (isDate || !isLongEnough || isTailOfNumber) {
+            return NOT_FOUND;
         }
+        int firstGroup = text.behindDigits(from) - from;
         for (int[] layout : LAYOUTS) {
-            int end = endOf(layout, text, from);
-            String digits = end == 0 ? "" : text.string(from, end).replace(" ", "").replace("-", "").replace("+", "");
-            if (end > 0 && passesLuhn(digits) && ISSUED.matcher(digits).matches() && !KeyHint.isTechnical(text, from)) {
-                return text.mark(from, end, Sensitive.CARD.ordinal());
+            int end = layout[0] == firstGroup ? endOf(layout, text, from) : NOT_FOUND;
+            if (end != NOT_FOUND && isCardNumber(text.string(from, end)) && !SecretNames.isTechnical(text, from)) {
+                return text.mark(from, end, Sensitive.CARD);
             }
         }
-        return 0;
+        return NOT_FOUND;
     }
 
     private static int endOf(int[] layout, Text text, int from) {
+        int firstSeparator = from + layout[0];
         int at = from;
         for (int digits : layout) {
-            if (at > from && (!text.isIn(at, " -+") || text.at(at++) != text.at(from + layout[0]))) {
-                return 0;
+            if (at > from) {
+                boolean hasSameSeparator = text.isIn(at, CARD_SEPARATORS) && text.at(at) == text.at(firstSeparator);
+                if (!hasSameSeparator) {
+                    return NOT_FOUND;
+                }
+                at++;
             }
             for (int i = 0; i < digits; i++) {
                 if (!text.isDigit(at++)) {
-                    return 0;
+                    return NOT_FOUND;
                 }
             }
         }
-        return text.isWord(at) || (text.at(at) == '.' && text.isDigit(at + 1)) ? 0 : at;
+        return text.continuesNumber(at) ? NOT_FOUND : at;
+    }
+
+    private static boolean isCardNumber(String written) {
+        String digits = written.replace(" ", "").replace("-", "").replace("+", "");
+        return passesLuhn(digits) && ISSUED.matcher(digits).matches();
     }
 
     private static boolean passesLuhn(String digits) {
@@ -66,31 +90,35 @@ final class AccountNumbers {
     static int iban(Text text, int from) {
         int country = COUNTRIES.indexOf(text.string(from, from + 2).toUpperCase(Locale.ROOT));
         if (country < 0) {
-            return 0;
+            return NOT_FOUND;
         }
         int length = Integer.parseInt(COUNTRIES, country + 2, country + 4, 10);
-        int at = from + 4;
-        int rest = 0;
+        int at = from + IBAN_GROUP;
+        int remainder = 0;
         boolean isHex = text.isHex(from) && text.isHex(from + 1);
         boolean hasLetters = false;
-        for (int count = 4; count < length; count++, at++) {
-            at += count % 4 == 0 && text.isIn(at, " +") ? 1 : 0;
+        for (int count = IBAN_GROUP; count < length; count++, at++) {
+            boolean isBlankBetweenGroups = count % IBAN_GROUP == 0 && text.isIn(at, BLANKS);
+            at += isBlankBetweenGroups ? 1 : 0;
             if (!text.isWord(at)) {
-                return 0;
+                return NOT_FOUND;
             }
             isHex &= text.isHex(at);
             hasLetters |= text.isLetter(at);
-            rest = append(rest, text.at(at));
+            remainder = appendModulo97(remainder, text.at(at));
         }
-        for (int i = from; i < from + 4; i++) {
-            rest = append(rest, text.at(i));
+        for (int i = from; i < from + IBAN_GROUP; i++) {
+            remainder = appendModulo97(remainder, text.at(i));
         }
-        boolean isId = isHex && hasLetters;
-        return rest != 1 || isId || text.isWord(at) ? 0 : text.mark(from, at, Sensitive.IBAN.ordinal());
+        boolean hasRightCheckDigits = remainder == 1;
+        boolean isHexId = isHex && hasLetters;
+        boolean isTooLong = text.isWord(at);
+        return hasRightCheckDigits && !isHexId && !isTooLong ? text.mark(from, at, Sensitive.IBAN) : NOT_FOUND;
     }
 
-    private static int append(int rest, int character) {
+    /// A letter counts as a number from 10 to 35.
+    private static int appendModulo97(int remainder, int character) {
         int value = Character.digit(character, Character.MAX_RADIX);
-        return (rest * (value < 10 ? 10 : 100) + value) % 97;
+        return (remainder * (value < 10 ? 10 : 100) + value) % 97;
     }
 }

@@ -11,20 +11,59 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Source: Baeza-Yates and Gonnet, "A new approach to text searching" (Shift-And).
 enum Clue {
-    ESCAPE(null, "[\\\\%\\e]"),
-    AT(Sensitive.EMAIL, "@"),
-    CARD(Sensitive.CARD, "\\P{Alnum} [2-6] \\d \\d \\d [-+\\d\\s] \\d \\d"),
-    IBAN(Sensitive.IBAN, "\\P{Alnum} \\p{Alpha} \\p{Alpha} \\d \\d"),
-    IPV4(Sensitive.IP, "\\d \\. \\d"),
-    IPV6(Sensitive.IP, "[^g-zG-Z] : [:\\p{XDigit}]"),
-    URL(Sensitive.SECRET, ": / /"),
-    ASSIGNMENT(Sensitive.SECRET, "(?i)[densty\"'\\]\\s\\e] [:=]"),
-    OPTION(Sensitive.SECRET, "- - [a-z]"),
-    SCHEME(Sensitive.SECRET, "(?i)a (?i)[rs] (?i)[ei] (?i)[rc] [\\s+]"),
-    JWT(Sensitive.SECRET, "[^-\\w] e y J"),
-    PRIVATE_KEY(Sensitive.SECRET, "- B E G"),
-    PREFIX(Sensitive.SECRET, "[aehpr-uwx] [bcfikmopr-u] [-_]"),
-    CAPITAL_PREFIX(Sensitive.SECRET, "[AS] [KSIG] [Iz.]");
+    /// A backslash, a percent sign, or the start of a colour code.
+    ESCAPE(null, "[\\\\%\\e]", 0, (_, _) -> Clue.NOT_FOUND),
+
+    AT_SIGN(Sensitive.EMAIL, "@", 0, MailAddresses::mark),
+
+    /// The byte before a card number, and the number's first seven.
+    CARD(Sensitive.CARD, "\\P{Alnum} [2-6] \\d \\d \\d [-+\\d\\s] \\d \\d", 1, AccountNumbers::card),
+
+    /// The byte before an IBAN, its country and its check digits.
+    IBAN(Sensitive.IBAN, "\\P{Alnum} \\p{Alpha} \\p{Alpha} \\d \\d", 1, AccountNumbers::iban),
+
+    /// The end of an IPv4 address's first number, and what follows it. Host names have hyphens for the dots.
+    IPV4(Sensitive.IP, "\\d [-.] \\d [-.\\d] [-.\\d]", 1, IpAddresses::ipv4),
+
+    /// The end of an IPv6 address's first group. Addresses in use have four digits there, unlike times and MAC
+    /// addresses.
+    IPV6(Sensitive.IP, "\\p{XDigit} \\p{XDigit} \\p{XDigit} :", 3, IpAddresses::ipv6WithFullGroup),
+
+    /// The byte before an IPv6 address, and its `::` or `0:`.
+    IPV6_WITH_ZEROS(Sensitive.IP, "\\P{Alnum} [0:] :", 1, IpAddresses::ipv6),
+
+    URL(Sensitive.SECRET, ": / /", 2, UrlSecrets::password),
+
+    /// The end of a path's segment such as `services/`, `hooks/` or `key/`.
+    WEBHOOK(Sensitive.SECRET, "[ghilo/] [ceko] [ekorw] [ksy] /", 4, UrlSecrets::webhook),
+
+    /// The end of a name, and the sign between it and its value, or the end of its tag in XML. A bot's
+    /// token has such a colon too.
+    ASSIGNMENT(Sensitive.SECRET, "[\\w\"'\\]\\s\\e] [:=>]", 1, NamedSecrets::afterSign),
+
+    /// The end of a string in a list.
+    LIST_ELEMENT(Sensitive.SECRET, "[\"'] ,", 1, NamedSecrets::nextInList),
+
+    OPTION(Sensitive.SECRET, "- - [a-z]", 2, NamedSecrets::ofOption),
+
+    /// The end of `password`, `identified`, `secret`, `_key` or `token`, and a blank or a parenthesis.
+    SQL_KEYWORD(Sensitive.SECRET, "(?i)[wfc_o] (?i)[oirk] (?i)[re] (?i)[dtyn] [\\s(]", 4, SqlSecrets::afterKeyword),
+
+    /// The end of `Bearer` or `Basic`, and a blank.
+    AUTH_SCHEME(Sensitive.SECRET, "(?i)a (?i)[rs] (?i)[ei] (?i)[rc] [\\s+]", 4, SecretForms::afterScheme),
+
+    /// The `{"` that begins a JWT, in base64.
+    JWT(Sensitive.SECRET, "e y J", 0, SecretForms::jwt),
+
+    /// A part of `-----BEGIN`.
+    PRIVATE_KEY(Sensitive.SECRET, "B E G", 0, SecretForms::privateKey),
+
+    /// Three bytes of each of [SecretForms#PREFIXES], such as `hp_` and `AKI`.
+    KEY_PREFIX(Sensitive.SECRET, "[aehpr-uwx] [bcfikmopr-u] [-_]", 2, SecretForms::apiKey),
+    CAPITAL_KEY_PREFIX(Sensitive.SECRET, "[AS] [KSIG] [Iz.]", 2, SecretForms::apiKey);
+
+    /// The result of [#follow] that lets the search continue at the next byte.
+    static final int NOT_FOUND = 0;
 
     /// For each byte: the places of clues at which it may stand.
     static final long[] PLACES = new long[256];
@@ -37,6 +76,16 @@ enum Clue {
 
     private final @Nullable Sensitive kind;
     private final String classes;
+    private final int bytesBehindAnchor;
+
+    @SuppressWarnings("ImmutableEnumChecker") // has no state
+    private final Check check;
+
+    /// Design note: in a switch, the compiler would inline all checks into one method, and reach its limits.
+    private interface Check {
+        /// Returns as [Clue#follow] does.
+        int mark(Text text, int anchor);
+    }
 
     static {
         long starts = 0;
@@ -56,9 +105,12 @@ enum Clue {
 
     /// @param kind null if the clue matters for all kinds
     /// @param classes a class of characters for each byte, with blanks between them
-    Clue(@Nullable Sensitive kind, String classes) {
+    /// @param anchor the index of the byte whose position the check gets
+    Clue(@Nullable Sensitive kind, String classes, int anchor, Check check) {
         this.kind = kind;
         this.classes = classes;
+        this.check = check;
+        bytesBehindAnchor = classes.split(" ", -1).length - 1 - anchor;
     }
 
     /// The bit of the last place.
@@ -73,22 +125,8 @@ enum Clue {
     /// Marks the value at this clue.
     ///
     /// @param last the position of the clue's last byte
-    /// @return where the search goes on; 0 if there is no value
+    /// @return where the search continues, or [#NOT_FOUND]
     int follow(Text text, int last) {
-        return switch (this) {
-            case ESCAPE -> 0;
-            case AT -> Addresses.email(text, last);
-            case CARD -> AccountNumbers.card(text, last - 6);
-            case IBAN -> AccountNumbers.iban(text, last - 3);
-            case IPV4 -> Addresses.ipv4(text, last - 1);
-            case IPV6 -> Addresses.ipv6(text, last - 1);
-            case URL -> SecretForms.inUrl(text, last + 1);
-            case ASSIGNMENT -> NamedSecrets.assigned(text, last);
-            case OPTION -> NamedSecrets.ofOption(text, last);
-            case SCHEME -> SecretForms.afterScheme(text, last);
-            case JWT -> SecretForms.jwt(text, last - 2);
-            case PRIVATE_KEY -> SecretForms.privateKey(text, last - 7);
-            case PREFIX, CAPITAL_PREFIX -> SecretForms.apiKey(text, last);
-        };
+        return check.mark(text, last - bytesBehindAnchor);
     }
 }

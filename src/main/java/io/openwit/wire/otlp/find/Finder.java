@@ -12,7 +12,8 @@ public final class Finder {
 
     private static final int HASH_DIGITS = 64;
     private static final long ESCAPES = Clue.ESCAPE.end();
-    private static final long NUMBERS = Clue.CARD.end() | Clue.IPV4.end();
+    private static final long CARDS_AND_IPV4 = Clue.CARD.end() | Clue.IPV4.end();
+    private static final Clue[] CLUES = Clue.OWNERS.toArray(Clue[]::new);
 
     private final long clues;
     private final boolean findsSecrets;
@@ -40,20 +41,21 @@ public final class Finder {
             return null;
         }
         Text text = original;
-        long wanted = hint == KeyHint.TECHNICAL ? clues & ~NUMBERS : clues;
+        long wanted = hint == KeyHint.TECHNICAL ? clues & ~CARDS_AND_IPV4 : clues;
         if (!followClues(text, wanted)) {
-            text = original.unescaped();
+            text = Escapes.removedFrom(original);
             followClues(text, wanted & ~ESCAPES);
         }
         for (int i = 0; i < patterns.size(); i++) {
             int kind = names.size() - patterns.size() + i;
             patterns.get(i).mark(original, text, kind);
-            if (text.length() != original.length()) {
+            boolean hasEscapes = text.length() != original.length();
+            if (hasEscapes) {
                 patterns.get(i).mark(text, text, kind);
             }
         }
-        if (findsSecrets) {
-            NamedSecrets.whole(text, hint);
+        if (findsSecrets && hint.namesSecret()) {
+            SecretValues.markWhole(text, hint);
         }
         if (!text.hasMarks()) {
             return null;
@@ -62,12 +64,17 @@ public final class Finder {
         return text;
     }
 
+    /// Whether the key of a value makes the value a secret.
+    public boolean isSecret(Text value, KeyHint hint) {
+        return findsSecrets && hint.fits(value, 0, value.length());
+    }
+
     /// @return false if the search has stopped at an escape
     private static boolean followClues(Text text, long wanted) {
         byte[] bytes = text.bytes;
         int end = text.offset + text.length();
         long state = Clue.STARTS & Clue.PLACES[0];
-        int marked = 0;
+        int resumeAt = 0;
         for (int at = text.offset; at < end; at++) {
             // The inner loop calls nothing, so its variables stay in registers.
             for (; at < end; at++) {
@@ -79,8 +86,8 @@ public final class Finder {
             if ((state & wanted & ESCAPES) != 0) {
                 return false;
             }
-            for (long found = state & wanted; found != 0 && at - text.offset >= marked; found &= found - 1) {
-                marked = Clue.OWNERS.get(Long.numberOfTrailingZeros(found)).follow(text, at - text.offset);
+            for (long found = state & wanted; found != 0 && at - text.offset >= resumeAt; found &= found - 1) {
+                resumeAt = CLUES[Long.numberOfTrailingZeros(found)].follow(text, at - text.offset);
             }
         }
         return true;
@@ -88,18 +95,26 @@ public final class Finder {
 
     /// Leaves `<email>` and `<email:HEX>` as they are, so that a dead letter can be redacted again.
     private void spareReplacements(Text text, Set<String> spared) {
-        for (int at = 0; at < text.length(); at++) {
-            if (text.at(at) == '"' && !spared.isEmpty()) {
+        char beforeHash = spared.isEmpty() ? '<' : '"';
+        for (int at = text.next(0, '<', beforeHash); at < text.length(); at = text.next(at + 1, '<', beforeHash)) {
+            if (text.at(at) == '"') {
                 int end = text.behindWord(at + 1, "");
-                text.mark(spared.contains(text.string(at + 1, end)) ? at + 1 : end, end, -1);
-            } else if (text.at(at) == '<') {
-                int name = text.behindWord(at + 1, "_-");
-                int digits = text.at(name) == ':' ? text.behind(name + 1, "0123456789abcdef") : name;
-                int end = digits == name + 1 + HASH_DIGITS ? digits : name;
-                if (text.at(end) == '>' && names.contains(text.string(at + 1, name))) {
-                    text.mark(at, end + 1, -1);
+                if (spared.contains(text.string(at + 1, end))) {
+                    text.unmark(at + 1, end);
                 }
+            } else {
+                text.unmark(at, endOfReplacement(text, at));
             }
         }
+    }
+
+    /// Returns `from` if no replacement begins there.
+    private int endOfReplacement(Text text, int from) {
+        int nameEnd = text.behindWord(from + 1, "_-");
+        int hashEnd = nameEnd + 1 + HASH_DIGITS;
+        boolean hasHash = text.at(nameEnd) == ':' && text.behind(nameEnd + 1, "0123456789abcdef") == hashEnd;
+        int closing = hasHash ? hashEnd : nameEnd;
+        boolean isReplacement = text.at(closing) == '>' && names.contains(text.string(from + 1, nameEnd));
+        return isReplacement ? closing + 1 : from;
     }
 }

@@ -1,5 +1,7 @@
 package io.openwit.wire.otlp.find;
 
+import static io.openwit.wire.otlp.find.Text.WHITE_SPACE;
+
 import java.util.Arrays;
 import java.util.regex.Pattern;
 
@@ -13,7 +15,9 @@ public final class JsonShape {
     private static final int MAX_WIDTH = 64;
 
     private static final byte[] NO_JSON = {};
-    private static final String BLANKS = " \t\r\n";
+    private static final String OPENING = "{[";
+    private static final String CLOSING = "}]";
+    private static final String QUOTE_OR_OUTSIDE = "\"" + Text.OUTSIDE;
     private static final Pattern BARE = Pattern.compile("true|false|null|-?\\d++(?:\\.\\d++)?(?:[eE][-+]?\\d++)?");
 
     private final Text text;
@@ -23,7 +27,7 @@ public final class JsonShape {
 
     public JsonShape(Text text) {
         this.text = text;
-        content(0, 0);
+        content(text.next(0, '{', '['), 0);
     }
 
     public boolean isSyntax(int i) {
@@ -37,8 +41,12 @@ public final class JsonShape {
 
     /// The quote that a string needs in place of a bare value.
     public String quote(int i) {
-        return Integer.bitCount(roles[i]) == 1 ? "\\".repeat(roles[i] - 1) + '"'
-                : roles[i] == 3 ? "%22" : "\\".repeat(roles[i] - 5) + "u0022";
+        int width = roles[i];
+        boolean hasOnlyBackslashes = Integer.bitCount(width) == 1;
+        if (hasOnlyBackslashes) {
+            return "\\".repeat(width - 1) + '"';
+        }
+        return width == "%22".length() ? "%22" : "\\".repeat(width - "u0022".length()) + "u0022";
     }
 
     /// Passes over content, and returns the position of the quote that ends it.
@@ -46,27 +54,36 @@ public final class JsonShape {
     /// @param width of that quote; 0 for the whole text
     private int content(int from, int width) {
         int at = from;
-        while (at < text.length() && !(text.at(at) == '"' && text.width(at) <= width)) {
-            at = (text.at(at) | 0x20) == '{' ? brackets(at, width) : at + 1;
+        while (at < text.length() && !endsString(at, width)) {
+            boolean isOpeningBracket = text.at(at) == '{' || text.at(at) == '[';
+            at = isOpeningBracket ? brackets(at, width) : at + 1;
         }
         return at;
     }
 
+    /// A quote that is escaped more often belongs to the string.
+    private boolean endsString(int at, int width) {
+        return text.at(at) == '"' && text.width(at) <= width;
+    }
+
     /// Passes over the JSON that begins with a bracket, or else over what shows that there is none.
     private int brackets(int from, int outerWidth) {
-        int first = text.behind(from, "{[" + BLANKS);
-        int quote = text.at(from) == '{' ? first : text.behindWord(first, "{}[],.+-" + BLANKS);
-        boolean hasQuote = text.at(quote) == '"' && text.width(quote) > outerWidth;
-        boolean isAll = text.at(quote - 1) == ']' && text.isIn(from - 1, "\0\"") && text.isIn(quote, "\0\"");
-        int width = hasQuote ? text.width(quote) : Math.max(1, 2 * outerWidth);
-        if (!(hasQuote || isAll) || width > MAX_WIDTH) {
+        int first = text.behind(from, OPENING + WHITE_SPACE);
+        int quote = text.at(from) == '{' ? first : text.behindWord(first, OPENING + CLOSING + ",.+-" + WHITE_SPACE);
+        boolean hasString = text.at(quote) == '"' && !endsString(quote, outerWidth);
+        // Among other text, `[1]` is rather an index or a process id.
+        boolean isArrayAlone = text.at(quote - 1) == ']' && text.isIn(from - 1, QUOTE_OR_OUTSIDE)
+                && text.isIn(quote, QUOTE_OR_OUTSIDE);
+        int width = hasString ? text.width(quote) : Math.max(1, 2 * outerWidth);
+        boolean isJson = hasString || isArrayAlone;
+        if (!isJson || width > MAX_WIDTH) {
             return quote;
         }
         roles = roles.length > 0 ? roles : new byte[text.length()];
         int end = values(from, width);
         // In `[main] INFO {"a":1}`, the JSON begins at the last bracket.
         int next = quote;
-        while (next > end && text.isIn(next - 1, "{[" + BLANKS)) {
+        while (next > end && text.isIn(next - 1, OPENING + WHITE_SPACE)) {
             next--;
         }
         return Math.max(end, next);
@@ -76,19 +93,22 @@ public final class JsonShape {
         int at = from;
         int depth = 0;
         do {
-            if (text.isIn(at, "{}[],:" + BLANKS)) {
-                depth += text.isIn(at, "{[") ? 1 : text.isIn(at, "}]") ? -1 : 0;
+            boolean isPunctuation = text.isIn(at, OPENING + CLOSING + ",:" + WHITE_SPACE);
+            boolean beginsString = text.at(at) == '"' && text.width(at) == width;
+            if (isPunctuation) {
+                depth += text.isIn(at, OPENING) ? 1 : text.isIn(at, CLOSING) ? -1 : 0;
                 roles[at++] = SYNTAX;
-            } else if (text.at(at) == '"' && text.width(at) == width) {
+            } else if (beginsString) {
                 roles[at] = SYNTAX;
                 at = content(at + 1, width);
-                if (at == text.length() || text.width(at) < width) {
+                boolean isCutOff = at == text.length() || text.width(at) < width;
+                if (isCutOff) {
                     break;
                 }
                 roles[at++] = SYNTAX;
             } else {
                 int end = text.behindWord(at, "+-.");
-                if (!text.isIn(text.behind(end, BLANKS), ",}]") || !BARE.matcher(text.string(at, end)).matches()) {
+                if (!isNumberOrLiteral(at, end)) {
                     break;
                 }
                 Arrays.fill(roles, at, end, (byte) width);
@@ -96,5 +116,10 @@ public final class JsonShape {
             }
         } while (depth > 0);
         return at;
+    }
+
+    private boolean isNumberOrLiteral(int from, int end) {
+        boolean isComplete = text.isIn(text.behind(end, WHITE_SPACE), "," + CLOSING);
+        return isComplete && BARE.matcher(text.string(from, end)).matches();
     }
 }

@@ -1,61 +1,78 @@
 package io.openwit.wire.otlp.find;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import java.util.regex.Pattern;
 
-/// What the key of a value says about the search in it.
+/// What the key of a value says about the search in it. Of two hints for one value, the later constant counts.
 public enum KeyHint {
-    /// The ending keeps its keys from counting as versions.
-    NONE("conversion"),
-
-    /// The operator has excepted the key.
-    EXCEPTED,
+    NONE,
 
     /// The value may look like an address or a card, and is neither.
-    TECHNICAL("version", "spanid", "traceid"),
+    TECHNICAL,
 
-    PASSWORD("password", "passwd", "pwd", "passphrase", "secret", "apikey", "accesskey", "secretkey", "privatekey",
-            "accountkey", "passwordconfirmation"),
+    /// The name often has a harmless value, as `signature` does. Only a long generated value is a secret.
+    SIGNATURE,
 
-    /// These words have other meanings too, so the value must look like a secret.
-    TOKEN("token", "authorization", "pass");
+    /// The name has other meanings too, as `token` does. A value that is not a short word is a secret.
+    TOKEN,
 
-    private static final KeyHint[] ALL = values();
-    private static final int MAX_GAP = 16;
+    /// The value is a part of a password's object, or its name is a plural. A count, such as a length, is no secret.
+    PASSWORD_OR_COUNT,
 
-    @SuppressWarnings("ImmutableEnumChecker") // never changed
-    private final String[] endings;
+    /// Any value but a placeholder is a secret.
+    PASSWORD,
 
-    KeyHint(String... endings) {
-        this.endings = endings;
-    }
+    /// The operator has excepted the key.
+    EXCEPTED;
+
+    private static final Pattern PLACEHOLDER = Pattern.compile(
+            "(?i)|null|nil|none|undefined|true|false|yes|no|\\*+|\\?|\\$\\d|\\[(?:redacted|filtered)]?");
+    private static final int MAX_COUNT_DIGITS = 3;
 
     public static KeyHint of(String key) {
-        byte[] bytes = key.getBytes(UTF_8);
-        return before(new Text(bytes, 0, bytes.length), bytes.length, "");
+        Text name = Text.of(key);
+        return SecretNames.hint(name, name.length());
     }
 
-    /// The hint of the key before a position.
-    ///
-    /// @param gap the characters that may stand between them
-    static KeyHint before(Text text, int position, String gap) {
-        int end = position;
-        while (!text.isLetter(end - 1)) {
-            if (position - end == MAX_GAP || !text.isIn(--end, gap)) {
-                return NONE;
-            }
-        }
-        int last = text.at(end - 1) | 0x20;
-        for (KeyHint hint : ALL) {
-            for (String ending : hint.endings) {
-                if (ending.charAt(ending.length() - 1) == last && text.endsWith(end, ending)) {
-                    return hint;
-                }
-            }
-        }
-        return NONE;
+    /// The stronger of two hints.
+    public KeyHint or(KeyHint other) {
+        return compareTo(other) >= 0 ? this : other;
     }
 
-    static boolean isTechnical(Text text, int value) {
-        return before(text, value, "\"':= ") == TECHNICAL;
+    /// The hint for a member of an object that has this hint.
+    public KeyHint ofMember(String key) {
+        return this == EXCEPTED || key.equals("value") ? this : ofAnyMember().or(of(key));
+    }
+
+    /// What all members of an object inherit from its hint.
+    KeyHint ofAnyMember() {
+        return this == PASSWORD ? PASSWORD_OR_COUNT : namesSecret() ? this : NONE;
+    }
+
+    public boolean namesSecret() {
+        return this == SIGNATURE || this == TOKEN || namesPassword();
+    }
+
+    public boolean namesPassword() {
+        return this == PASSWORD || this == PASSWORD_OR_COUNT;
+    }
+
+    /// Whether a value with this hint is a secret. Only the value's head decides.
+    boolean fits(Text text, int from, int to) {
+        int end = Math.min(to, from + Text.HEAD_BYTES);
+        return switch (this) {
+            case NONE, TECHNICAL, EXCEPTED -> false;
+            case SIGNATURE -> SecretForms.looksGenerated(text, from, end);
+            case TOKEN -> SecretForms.looksLikeToken(text, from, end);
+            case PASSWORD_OR_COUNT -> !isCount(text, from, end) && !isPlaceholder(text, from, end);
+            case PASSWORD -> !isPlaceholder(text, from, end);
+        };
+    }
+
+    private static boolean isCount(Text text, int from, int end) {
+        return end - from <= MAX_COUNT_DIGITS && text.behindDigits(from) == end;
+    }
+
+    private static boolean isPlaceholder(Text text, int from, int end) {
+        return PLACEHOLDER.matcher(text.string(from, end)).matches();
     }
 }

@@ -1,134 +1,165 @@
 package io.openwit.wire.otlp.find;
 
-import java.util.function.IntBinaryOperator;
-import java.util.regex.Matcher;
+import static io.openwit.wire.otlp.find.Clue.NOT_FOUND;
+import static io.openwit.wire.otlp.find.Text.QUOTES;
+import static io.openwit.wire.otlp.find.Text.WHITE_SPACE;
+
 import java.util.regex.Pattern;
 
-/// Marks the secrets that their name gives away: `password=x`, `"api_key": "x"`, `--token x`. Each method returns as
-/// [Clue#follow] does.
+/// Marks the secrets that their name gives away. Each method returns as [Clue#follow] does.
 final class NamedSecrets {
     private static final String BLANKS = " \t" + Text.COLOUR;
-    private static final String QUOTES = "\"'";
-    private static final String VALUE = "\"value\"";
 
-    /// What languages and formats write before the quote of a string.
-    private static final Pattern WRAPPER = Pattern.compile("(?:[\\[bu]|\\w+\\(|\\{\\s*\"stringValue\":\\s*)(?=[\"'])");
+    /// The parameters that sign a URL, such as `sig` and `X-Amz-Signature`, have no shorter values.
+    private static final Pattern SIGNATURE_IN_QUERY = Pattern.compile("[^\\s&\"']{6}");
 
-    /// A quote that ends a string of JSON, by what follows it.
-    private static final Pattern END_OF_STRING = Pattern.compile("\"\\s*(?:,\\s*[\"{\\[]|[}\\]]+(?:[,\\s\"]|$))");
-    private static final Pattern NO_SECRET = Pattern.compile(
-            "(?i)|null|nil|none|undefined|true|false|yes|no|\\*+|\\?|\\$\\d|\\[(?:redacted|filtered)]?");
-    private static final Pattern SCHEME = Pattern.compile("(?i)(?:bearer|basic|apikey|token|negotiate|splunk) +");
+    /// Prose calls `--password` so.
+    private static final Pattern NOUN_FOR_OPTION = Pattern.compile(" (?:option|flag|argument)\\.?(?:[\\s\"]|$)");
 
     private NamedSecrets() {}
 
-    static int assigned(Text text, int sign) {
-        KeyHint hint = hintOfName(text, sign);
-        if (!namesSecret(hint) || text.has(sign, "::") || text.has(sign - 3, "PWD=/")
-                || text.has(sign - 7, "<secret:")) {
-            return 0;
+    static int afterSign(Text text, int sign) {
+        boolean endsTag = text.at(sign) == '>';
+        if (endsTag) {
+            return inXmlElement(text, sign);
         }
-        int from = text.has(sign, "=>") || text.has(sign, "== ") ? sign + 2 : sign + 1;
-        // In `password= user=ann`, the password is empty.
-        boolean isEmpty = text.has(sign, "= ") && text.at(sign - 1) != ' ' && beginsPair(text, sign + 2);
-        return isEmpty ? 0 : value(text, sign, text.behind(from, BLANKS), hint);
+        int tokenEnd = text.isDigit(sign - 1) ? UrlSecrets.botToken(text, sign) : NOT_FOUND;
+        return tokenEnd != NOT_FOUND ? tokenEnd : assigned(text, sign);
     }
 
-    private static KeyHint hintOfName(Text text, int sign) {
-        // OTLP and Kubernetes write `"name":"DB_PASSWORD","value":…`.
-        if (text.has(sign - VALUE.length(), VALUE)) {
-            return KeyHint.before(text, sign - VALUE.length(), BLANKS + "\r\n,\"");
+    /// Marks the value of `password=x`, `"api_key": "x"` or `name=password value=x`.
+    private static int assigned(Text text, int sign) {
+        if (followsNumberAlone(text, sign)) {
+            return NOT_FOUND;
         }
-        KeyHint hint = KeyHint.before(text, sign, BLANKS + QUOTES + "]");
-        // Errors read `/etc/passwd: permission denied` and `cannot get secret: not found`.
-        boolean mayBeProse = hint == KeyHint.PASSWORD && text.has(sign, ": ") && text.isLetter(sign + 2)
-                && (text.has(sign - 7, "/passwd") || (text.has(sign - 7, " secret") && text.isLetter(sign - 8)));
-        return mayBeProse ? KeyHint.TOKEN : hint;
+        int nameEnd = SecretNames.endOfName(text, sign, BLANKS + QUOTES + "]");
+        KeyHint ofName = hintOfName(text, nameEnd, sign);
+        boolean isValueOfRecord = !ofName.namesSecret() && Pairs.isValueKey(text, nameEnd);
+        KeyHint hint = isValueOfRecord ? Pairs.hintOfRecord(text, sign) : ofName;
+        if (!hint.namesSecret() || onlyResemblesAssignment(text, sign) || isEmptyBeforeNextPair(text, sign)) {
+            return NOT_FOUND;
+        }
+        boolean hasLongSign = text.has(sign, "=>") || text.has(sign, "== ");
+        int value = text.behind(hasLongSign ? sign + 2 : sign + 1, BLANKS);
+        boolean isFieldOfGoStruct = isValueOfRecord && text.at(sign) == ':' && value == sign + 1;
+        return SecretValues.mark(text, sign, value, hint, hasQuotedName(text, sign) || isFieldOfGoStruct);
     }
 
+    /// Recognises most colons of times, which are frequent.
+    private static boolean followsNumberAlone(Text text, int sign) {
+        int beforeNumber = text.startOfDigits(sign) - 1;
+        return beforeNumber < sign - 1 && (text.at(beforeNumber) == ':' || text.isBlankOrControl(beforeNumber));
+    }
+
+    private static KeyHint hintOfName(Text text, int nameEnd, int sign) {
+        KeyHint hint = SecretNames.hint(text, nameEnd);
+        if (!hint.namesSecret()) {
+            boolean mayBeKey = text.at(sign) == '='
+                    && (isQueryParameter(text, sign, "key") || isQueryParameter(text, sign, "code"));
+            return mayBeKey ? KeyHint.SIGNATURE : hint;
+        }
+        boolean isBeforeSentence = text.has(sign, ": ") && text.isLetter(sign + 2);
+        if (isBeforeSentence && isPlural(text, nameEnd)) {
+            return KeyHint.NONE;
+        }
+        if (isBeforeSentence && hint == KeyHint.PASSWORD && (isPasswdFile(text, sign) || isNounSecret(text, sign))) {
+            return KeyHint.TOKEN;
+        }
+        return hint == KeyHint.SIGNATURE && signsUrl(text, sign) ? KeyHint.PASSWORD : hint;
+    }
+
+    private static boolean isQueryParameter(Text text, int sign, String name) {
+        return text.hasBefore(sign, name) && text.isIn(sign - name.length() - 1, "?&");
+    }
+
+    /// Recognises `?sig=…` and `&X-Amz-Signature=…`.
+    private static boolean signsUrl(Text text, int sign) {
+        int name = text.startOfWord(sign, Pairs.IN_NAME);
+        boolean isInQuery = text.isIn(name - 1, "?&") || text.hasBefore(name, "&amp;");
+        return isInQuery && !isPlural(text, sign) && text.has(sign + 1, SIGNATURE_IN_QUERY);
+    }
+
+    /// Recognises the name in `weak passwords: none found`.
+    private static boolean isPlural(Text text, int nameEnd) {
+        return text.smallLetter(nameEnd - 1) == 's' && !text.endsWith(nameEnd, "ss");
+    }
+
+    /// Recognises `/etc/passwd: permission denied` and `passwd.5: Correct the example`.
+    private static boolean isPasswdFile(Text text, int sign) {
+        int name = text.startOfWord(sign, ".");
+        return text.has(name - 1, "/passwd") || text.has(name, "passwd.");
+    }
+
+    /// Recognises `cannot get secret: not found`.
+    private static boolean isNounSecret(Text text, int sign) {
+        String noun = " secret";
+        boolean followsWord = text.isLetter(sign - noun.length() - 1);
+        return text.hasBefore(sign, noun) && followsWord;
+    }
+
+    private static boolean onlyResemblesAssignment(Text text, int sign) {
+        boolean isScopeOperator = text.has(sign, "::");
+        boolean isWorkingDirectory = text.hasBefore(sign, "PWD") && text.has(sign, "=/");
+        boolean isOwnReplacement = text.hasBefore(sign + 1, "<secret:");
+        boolean isSyslogTagWithPid = text.hasBefore(sign + 1, "]:") && text.isDigit(sign - 2);
+        return isScopeOperator || isWorkingDirectory || isOwnReplacement || isSyslogTagWithPid;
+    }
+
+    /// Recognises `password= user=ann`.
+    private static boolean isEmptyBeforeNextPair(Text text, int sign) {
+        boolean hasBlankOnlyBehind = text.has(sign, "= ") && text.at(sign - 1) != ' ';
+        return hasBlankOnlyBehind && SecretValues.beginsAssignment(text, sign + 2);
+    }
+
+    private static boolean hasQuotedName(Text text, int sign) {
+        return text.isIn(text.at(sign - 1) == ' ' ? sign - 2 : sign - 1, QUOTES);
+    }
+
+    /// Marks the value of `--password x`.
+    ///
+    /// @param name the position behind the dashes
     static int ofOption(Text text, int name) {
-        int blank = text.isIn(name - 3, "\0 \"") ? text.behindWord(name, "-") : name;
-        KeyHint hint = KeyHint.before(text, blank, "");
-        boolean hasValue = text.at(blank) == ' ' && text.at(blank + 1) != '-';
-        return hasValue && namesSecret(hint) ? value(text, blank, blank + 1, hint) : 0;
-    }
-
-    /// Marks the value of an attribute.
-    static int whole(Text text, KeyHint hint) {
-        return namesSecret(hint) ? mark(text, 0, hint, (_, limit) -> limit) : 0;
-    }
-
-    private static boolean namesSecret(KeyHint hint) {
-        return hint == KeyHint.PASSWORD || hint == KeyHint.TOKEN;
-    }
-
-    private static int value(Text text, int sign, int first, KeyHint hint) {
-        Matcher wrapper = WRAPPER.matcher(head(text, first));
-        int quote = wrapper.lookingAt() ? first + wrapper.end() : first;
-        boolean isMember = text.isIn(sign - 1, QUOTES) || (text.at(sign - 1) == ' ' && text.isIn(sign - 2, QUOTES));
-        if (text.isIn(quote, QUOTES)) {
-            // In `"enter a password:",` the quote ends a string.
-            boolean closes = !isMember && (endsString(text, quote) || text.at(quote + 1) == ' ');
-            return closes ? 0 : mark(text, quote + 1, hint, (_, limit) -> closingQuote(text, quote, limit));
+        boolean beginsArgument = text.isIn(name - "--".length() - 1, Text.OUTSIDE + " \"");
+        if (!beginsArgument) {
+            return NOT_FOUND;
         }
-        return isMember && text.isIn(first, "{[") ? 0
-                : mark(text, first, hint, (from, limit) -> endOfBare(text, sign, from, limit, isMember));
+        int blank = text.behindWord(name, "-");
+        KeyHint hint = SecretNames.hint(text, blank);
+        boolean hasValue = text.at(blank) == ' ' && text.at(blank + 1) != '-' && !isPlural(text, blank);
+        boolean isSecret = hasValue && hint.namesSecret() && !text.has(blank, NOUN_FOR_OPTION);
+        return isSecret ? SecretValues.mark(text, blank, blank + 1, hint, false) : NOT_FOUND;
     }
 
-    /// @param end finds the end of the value from its start, up to a limit
-    private static int mark(Text text, int start, KeyHint hint, IntBinaryOperator end) {
-        if (text.has(start, "-----BEGIN ")) {
-            return 0; // a private key has blanks and lines, and a clue of its own
+    /// Marks the second string of `('x-api-key', 'x')` or `"--password", "x"`.
+    static int nextInList(Text text, int comma) {
+        int nameEnd = comma - 1;
+        if (!SecretNames.hint(text, nameEnd).namesSecret()) {
+            return NOT_FOUND;
         }
-        int limit = Math.min(text.length(), start + SecretForms.HEAD_BYTES);
-        Matcher scheme = SCHEME.matcher(head(text, start));
-        int from = scheme.lookingAt() ? start + scheme.end() : start;
-        int head = end.applyAsInt(from, limit);
-        boolean isSecret = hint == KeyHint.PASSWORD || from > start
-                ? !NO_SECRET.matcher(text.string(from, head)).matches()
-                : SecretForms.looksRandom(text, from, head);
-        return isSecret ? text.mark(from, end.applyAsInt(from, text.length()), SecretForms.KIND) : 0;
-    }
-
-    /// A quote that is escaped more often than the opening one belongs to the value.
-    private static int closingQuote(Text text, int opening, int limit) {
-        int at = opening + 1;
-        while (at < limit && !(text.at(at) == text.at(opening) && text.width(at) <= text.width(opening))
-                && !(text.at(at) == '\n' && text.width(at) == 1)
-                && !(text.at(opening) == '\'' && endsString(text, at))) {
-            at++;
+        int name = text.startOfWord(nameEnd, Pairs.IN_NAME);
+        int quote = SecretValues.behindPrefix(text, text.behind(comma + 1, WHITE_SPACE));
+        boolean areBothStrings = text.at(name - 1) == text.at(nameEnd) && text.isIn(quote, QUOTES);
+        if (!areBothStrings) {
+            return NOT_FOUND;
         }
-        return at;
+        int beforeName = SecretNames.endOfName(text, text.startOfWord(name - 1, ""), WHITE_SPACE) - 1;
+        int behindValue = text.behind(SecretValues.closingQuote(text, quote, text.length()) + 1, WHITE_SPACE);
+        boolean isNextKeyOfObject = text.isIn(behindValue, ":=");
+        boolean isPair = text.isIn(beforeName, "([") && text.isIn(behindValue, ")]");
+        KeyHint hint = isNextKeyOfObject ? KeyHint.NONE : Pairs.hintOfElement(text, name, nameEnd, isPair);
+        return hint.namesSecret() ? SecretValues.markQuoted(text, quote, hint) : NOT_FOUND;
     }
 
-    private static boolean endsString(Text text, int quote) {
-        return text.at(quote) == '"' && END_OF_STRING.matcher(head(text, quote)).lookingAt();
-    }
-
-    private static String head(Text text, int from) {
-        return text.string(from, Math.min(text.length(), from + SecretForms.HEAD_BYTES));
-    }
-
-    /// A password may have punctuation, so that ends it only before another pair, a blank or a quote.
-    private static int endOfBare(Text text, int sign, int from, int limit, boolean isMember) {
-        int end = from;
-        for (int at = from; at < limit; at++) {
-            boolean isEscaped = text.isOfUrl(at) && !text.isOfUrl(sign);
-            boolean ends = text.at(at) <= ' ' || text.at(at) == '"' || (isMember && text.isIn(at, ",}]"))
-                    || (text.isIn(at, "&;,") && beginsPair(text, at + 1));
-            if (ends && !isEscaped) {
-                break;
-            }
-            end = isEscaped || !text.isIn(at, "&;,)]}'") ? at + 1 : end;
+    /// Marks the content of `<password>x</password>`.
+    private static int inXmlElement(Text text, int tagEnd) {
+        KeyHint hint = SecretNames.hint(text, tagEnd);
+        int name = hint.namesSecret() ? text.startOfWord(tagEnd, Pairs.IN_NAME + ":") : tagEnd;
+        boolean isOpeningTag = name < tagEnd && text.at(name - 1) == '<';
+        if (!isOpeningTag) {
+            return NOT_FOUND;
         }
-        return end;
-    }
-
-    private static boolean beginsPair(Text text, int from) {
-        int end = text.behindWord(from, "_-.");
-        // The names in connection strings may have two words: `;User Id=`.
-        boolean hasTwo = text.at(from - 1) == ';' && Character.isUpperCase(text.at(from)) && text.at(end) == ' ';
-        int second = hasTwo ? text.behindWord(end + 1, "") : end;
-        return end > from && text.at(second) == '=';
+        int end = text.next(tagEnd, '<', '<');
+        boolean isClosed = text.has(end, "</" + text.string(name, tagEnd + 1));
+        return isClosed && hint.fits(text, tagEnd + 1, end) ? text.mark(tagEnd + 1, end, Sensitive.SECRET) : NOT_FOUND;
     }
 }

@@ -1,27 +1,41 @@
 package io.openwit.wire.otlp.find;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// A text that is being searched, and the marks on the values found in it. Positions count from 0. Not thread-safe.
 ///
-/// After [#unescaped], each escape of JSON or of a URL and each colour code is one character. So the finders see
-/// `ann%40example.com` as an address, and no mark covers half of an escape.
+/// After [Escapes#removedFrom], each escape of JSON or of a URL and each colour code is one character. So the finders
+/// see `ann%40example.com` as an address, and no mark covers half of an escape.
 public final class Text {
     /// Stands for a colour code.
     static final char COLOUR = '\033';
 
+    /// What [#at] returns outside the text.
+    static final char OUTSIDE = 0;
+
+    static final String QUOTES = "\"'";
+    static final String WHITE_SPACE = " \t\r\n";
+
+    /// Only so many bytes of a candidate decide, so that a rejected one costs a bounded time.
+    static final int HEAD_BYTES = 64;
+
+    private static final int URL_ESCAPE_BYTES = 3;
+
     /// Set in the mark of a value's first character, so that neighbours of one kind stay apart.
     private static final int FIRST = 0x80;
     private static final byte[] NO_MARKS = {};
+    private static final int[] NOT_SEARCHED = {};
 
     final byte[] bytes;
     final int offset;
-    private int length;
+    private final int length;
 
     /// For each position, and for the end: the position in the original. Null if they are the same.
     private final int @Nullable [] origins;
@@ -29,29 +43,52 @@ public final class Text {
     /// For each position: 0, or 1 more than the kind of its value.
     private byte[] marks = NO_MARKS;
 
+    /// For each [KeyHint]: the end of the last object or list whose values have been marked.
+    private int[] searchedUntil = NOT_SEARCHED;
+
     public Text(byte[] bytes, int offset, int length) {
         this(bytes, offset, length, null);
     }
 
-    private Text(byte[] bytes, int offset, int length, int @Nullable [] origins) {
+    Text(byte[] bytes, int offset, int length, int @Nullable [] origins) {
         this.bytes = bytes;
         this.offset = offset;
         this.length = length;
         this.origins = origins;
     }
 
+    public static Text of(String string) {
+        byte[] bytes = string.getBytes(UTF_8);
+        return new Text(bytes, 0, bytes.length);
+    }
+
     public int length() {
         return length;
     }
 
-    /// The byte at a position; 0 outside the text.
+    /// The byte at a position, or [#OUTSIDE].
     int at(int i) {
-        return i < 0 || i >= length ? 0 : bytes[offset + i] & 0xFF;
+        return i < 0 || i >= length ? OUTSIDE : bytes[offset + i] & 0xFF;
     }
 
     /// Has a character for each byte.
     String string(int from, int to) {
         return new String(bytes, offset + from, to - from, ISO_8859_1);
+    }
+
+    /// The next [#HEAD_BYTES].
+    String head(int from) {
+        return from >= length ? "" : string(from, Math.min(length, from + HEAD_BYTES));
+    }
+
+    /// The end of a pattern's match in the [#head] at `from`; `from` if the pattern does not match there.
+    int behind(int from, Pattern pattern) {
+        Matcher matcher = pattern.matcher(head(from));
+        return matcher.lookingAt() ? from + matcher.end() : from;
+    }
+
+    boolean has(int from, Pattern pattern) {
+        return behind(from, pattern) > from;
     }
 
     public byte[] copy(int from, int to) {
@@ -67,16 +104,35 @@ public final class Text {
         return true;
     }
 
+    boolean hasBefore(int end, String ascii) {
+        return has(end - ascii.length(), ascii);
+    }
+
     /// Whether a word in small letters ends at `end`, in any case and with `_`, `-` or `.` between its letters.
     boolean endsWith(int end, String word) {
-        int i = end - 1;
-        for (int letter = word.length() - 1; letter >= 0; letter--, i--) {
-            i -= i < end - 1 && (at(i) == '_' || at(i) == '-' || at(i) == '.') ? 1 : 0;
-            if ((at(i) | 0x20) != word.charAt(letter)) {
-                return false;
+        return startOf(word, end) >= 0;
+    }
+
+    /// Where the word of [#endsWith] begins; -1 if it is not there.
+    int startOf(String word, int end) {
+        int start = end;
+        for (int letter = word.length() - 1; letter >= 0; letter--) {
+            start -= start < end && joinsWords(start - 1) ? 2 : 1;
+            if (smallLetter(start) != word.charAt(letter)) {
+                return -1;
             }
         }
-        return true;
+        return start;
+    }
+
+    /// A letter in lower case. Any other byte gives no letter.
+    int smallLetter(int i) {
+        return at(i) | 0x20;
+    }
+
+    boolean joinsWords(int i) {
+        int character = at(i);
+        return character == '_' || character == '-' || character == '.';
     }
 
     boolean isIn(int i, String set) {
@@ -88,7 +144,11 @@ public final class Text {
     }
 
     boolean isLetter(int i) {
-        return (char) ((at(i) | 0x20) - 'a') < 26;
+        return (char) (smallLetter(i) - 'a') < 26;
+    }
+
+    boolean isCapital(int i) {
+        return (char) (at(i) - 'A') < 26;
     }
 
     boolean isWord(int i) {
@@ -97,6 +157,59 @@ public final class Text {
 
     boolean isHex(int i) {
         return HexFormat.isHexDigit(at(i));
+    }
+
+    /// True outside the text too.
+    boolean isBlankOrControl(int i) {
+        return at(i) <= ' ';
+    }
+
+    /// Whether the digits before a position are only a part of a word or of a dotted number.
+    boolean continuesNumber(int i) {
+        return isWord(i) || (at(i) == '.' && isDigit(i + 1));
+    }
+
+    boolean hasDigit(int from, int to) {
+        int i = from;
+        while (i < to && !isDigit(i)) {
+            i++;
+        }
+        return i < to;
+    }
+
+    /// The position of the next of two characters, or the end of the text.
+    int next(int from, char one, char other) {
+        for (int i = offset + from; i < offset + length; i++) {
+            if (bytes[i] == one || bytes[i] == other) {
+                return i - offset;
+            }
+        }
+        return length;
+    }
+
+    int startOfDigits(int end) {
+        int i = end;
+        while (isDigit(i - 1)) {
+            i--;
+        }
+        return i;
+    }
+
+    int behindDigits(int from) {
+        int i = from;
+        while (isDigit(i)) {
+            i++;
+        }
+        return i;
+    }
+
+    /// The start of the letters, digits and `others` that end at `end`, but at most [#HEAD_BYTES] before it.
+    int startOfWord(int end, String others) {
+        int i = end;
+        while (end - i < HEAD_BYTES && (isWord(i - 1) || isIn(i - 1, others))) {
+            i--;
+        }
+        return i;
     }
 
     /// The end of the letters, digits and `others` from `from` on.
@@ -132,25 +245,43 @@ public final class Text {
     }
 
     /// Whether the original has the character as `%XX`.
-    boolean isOfUrl(int i) {
-        return width(i) == 3 && at(i) >= ' ';
+    boolean isUrlEscape(int i) {
+        return width(i) == URL_ESCAPE_BYTES && at(i) >= ' ';
     }
 
     /// Marks a value; a later mark wins.
     ///
-    /// @param kind 0 to 126; -1 removes the marks
     /// @return `to`
-    int mark(int from, int to, int kind) {
+    int mark(int from, int to, Sensitive kind) {
+        mark(from, to, kind.ordinal());
+        return to;
+    }
+
+    /// @param kind 0 to 126
+    void mark(int from, int to, int kind) {
         if (from < to) {
             marks = hasMarks() ? marks : new byte[length];
             Arrays.fill(marks, from, to, (byte) (kind + 1));
             marks[from] |= (byte) FIRST;
         }
-        return to;
+    }
+
+    /// Removes marks from a text that has some.
+    void unmark(int from, int to) {
+        Arrays.fill(marks, from, to, (byte) 0);
     }
 
     boolean hasMarks() {
         return marks.length > 0;
+    }
+
+    /// The next marked position of a text with marks, or its end.
+    public int nextMark(int from) {
+        int i = from;
+        while (i < marks.length && marks[i] == 0) {
+            i++;
+        }
+        return i;
     }
 
     /// The kind of the value at a position of a text with marks; -1 if there is none.
@@ -163,68 +294,13 @@ public final class Text {
         return i < length && marks[i] == kind(i - 1) + 1;
     }
 
-    /// A copy without escapes and marks.
-    Text unescaped() {
-        int[] places = new int[length + 1];
-        Text plain = new Text(new byte[length], 0, 0, places);
-        for (int i = 0; i < length;) {
-            int first = plain.length;
-            places[first] = i;
-            int behind = at(i) == '\\' || at(i) == '%' ? unescape(i, plain) : plain.put(at(i), i + 1);
-            for (int more = first + 1; more < plain.length; more++) {
-                places[more] = i;
-            }
-            i = plain.bytes[first] == COLOUR ? behindColour(behind) : behind;
-        }
-        places[plain.length] = length;
-        return plain;
+    /// Notes that [NestedValues] has marked up to a position, as this hint asks.
+    void searchedUntil(KeyHint hint, int end) {
+        searchedUntil = searchedUntil.length > 0 ? searchedUntil : new int[KeyHint.values().length];
+        searchedUntil[hint.ordinal()] = end;
     }
 
-    /// Appends the character that begins at `from` to `plain`, and returns its end.
-    private int unescape(int from, Text plain) {
-        if (at(from) == '%') {
-            int escaped = hex(from + 1, 2);
-            // URLs do not escape letters and digits, so `LIKE '%4111…'` has no escape.
-            boolean isEscape = escaped >= 0x80 || (escaped > 0 && !Character.isLetterOrDigit(escaped));
-            return isEscape ? plain.put(escaped, from + 3) : plain.put('%', from + 1);
-        }
-        int letter = behind(from, "\\");
-        int count = letter - from;
-        // Each level of nesting doubles the backslashes. Those that the escape does not need stand for themselves.
-        int own = isIn(letter, "\"/'") ? Integer.lowestOneBit(~count) - 1 : Integer.lowestOneBit(count);
-        int point = at(letter) == 'u' ? hex(letter + 1, 4) : at(letter) == 'x' ? hex(letter + 1, 2) : -1;
-        int known = "\"/'nrtbf".indexOf(at(letter));
-        if (known < 0 && point < 0) {
-            return plain.put('\\', letter);
-        } else if (own < count) {
-            return plain.put('\\', letter - own);
-        } else if (known >= 0) {
-            return plain.put("\"/'\n\r\t\b\f".charAt(known), letter + 1);
-        } else if (at(letter) == 'x') {
-            return plain.put(point, letter + 3);
-        }
-        for (byte each : Character.toString(point).getBytes(StandardCharsets.UTF_8)) {
-            plain.put(each, 0);
-        }
-        return letter + 5;
-    }
-
-    private int put(int character, int result) {
-        bytes[length++] = (byte) character;
-        return result;
-    }
-
-    private int behindColour(int from) {
-        int end = at(from) == '[' ? behind(from + 1, "0123456789;") : from;
-        return end > from && at(end) == 'm' ? end + 1 : from;
-    }
-
-    /// Negative if the text has no such digits.
-    private int hex(int from, int digits) {
-        int value = 0;
-        for (int i = from; i < from + digits; i++) {
-            value = value << 4 | Character.digit(at(i), 16);
-        }
-        return value;
+    boolean isSearched(KeyHint hint, int i) {
+        return searchedUntil.length > 0 && i < searchedUntil[hint.ordinal()];
     }
 }

@@ -27,7 +27,8 @@ public record UserPattern(Pattern pattern) {
 
     /// @throws IllegalArgumentException the message names the mistake
     public static UserPattern of(String written) {
-        if (IGNORES_CASE.matcher(written).find() && UNFOLDABLE.matcher(written).find()) {
+        boolean hangsCompiler = IGNORES_CASE.matcher(written).find() && UNFOLDABLE.matcher(written).find();
+        if (hangsCompiler) {
             throw new IllegalArgumentException("(?i) cannot be combined with ranges that end at U+1C80 or above");
         }
         try {
@@ -49,7 +50,8 @@ public record UserPattern(Pattern pattern) {
         double atoms = written.length();
         for (Matcher repetition = REPETITION.matcher(written); repetition.find();) {
             double count = Math.max(1, Double.parseDouble(repetition.group(2)));
-            groups *= repetition.group(1) == null ? 1 : count;
+            boolean repeatsGroup = repetition.group(1) != null;
+            groups *= repeatsGroup ? count : 1;
             atoms += count;
         }
         return groups * atoms;
@@ -61,11 +63,11 @@ public record UserPattern(Pattern pattern) {
     void mark(Text searched, Text marked, int kind) {
         Chars chars = new Chars(searched);
         Matcher matcher = pattern.matcher(chars);
-        boolean isSpent = false;
-        while (!isSpent && matcher.find()) {
-            isSpent = chars.reads > MAX_READS * (chars.length() + 16L);
+        boolean hasReadTooMuch = false;
+        while (!hasReadTooMuch && matcher.find()) {
+            hasReadTooMuch = chars.reads > MAX_READS * (chars.length() + 16L);
             int from = searched.origin(chars.position(matcher.start()));
-            int to = searched.origin(chars.position(isSpent ? chars.length() : matcher.end()));
+            int to = searched.origin(chars.position(hasReadTooMuch ? chars.length() : matcher.end()));
             if (from < to) {
                 marked.mark(marked.position(from), marked.position(to - 1) + 1, kind);
             }
@@ -75,7 +77,7 @@ public record UserPattern(Pattern pattern) {
     /// The characters of a text, which count how often they are read. Invalid UTF-8 is read as ISO-8859-1.
     private static final class Chars implements CharSequence {
         private final String string;
-        private final boolean isBytes;
+        private final boolean hasOnlySingleBytes;
         private long reads;
 
         /// The last argument and result of [#position].
@@ -87,16 +89,20 @@ public record UserPattern(Pattern pattern) {
             boolean isValid = decoded.indexOf('\uFFFD') < 0
                     || Arrays.equals(decoded.getBytes(UTF_8), text.copy(0, text.length()));
             string = isValid ? decoded : text.string(0, text.length());
-            isBytes = string.length() == text.length();
+            hasOnlySingleBytes = string.length() == text.length();
         }
 
         /// The position in the text of a character that is not before the last one asked for.
         int position(int wanted) {
             for (; index < wanted; index++) {
-                char c = string.charAt(index);
-                position += isBytes || c < 0x80 ? 1 : c < 0x800 || Character.isSurrogate(c) ? 2 : 3;
+                position += hasOnlySingleBytes ? 1 : utf8Bytes(string.charAt(index));
             }
             return position;
+        }
+
+        /// Each half of a surrogate pair counts for two of the pair's four bytes.
+        private static int utf8Bytes(char c) {
+            return c < 0x80 ? 1 : c < 0x800 || Character.isSurrogate(c) ? 2 : 3;
         }
 
         @Override

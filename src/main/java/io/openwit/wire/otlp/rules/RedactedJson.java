@@ -196,6 +196,9 @@ public final class RedactedJson {
         if (verdict.isSecret()) {
             return verdict;
         }
+        if (secrets.isRenamedToSecret(key)) {
+            return DROPPED;
+        }
         if (before != null && key.equals("value")) {
             return before.isSecret() ? DROPPED : before;
         }

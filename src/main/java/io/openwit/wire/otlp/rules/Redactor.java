@@ -98,6 +98,13 @@ public final class Redactor {
                 || finder.search(new Text(bytes, Slice.at(slice), Slice.length(slice)), hint, Set.of()) != null);
     }
 
+    /// Returns the replacement for the text of a number or of bytes; null unless the value's key makes it a secret.
+    public @Nullable Bytes ofScalar(byte[] bytes, long slice, KeyHint hint, int maxBytes) {
+        boolean isSecret =
+                finder != null && finder.isSecret(new Text(bytes, Slice.at(slice), Slice.length(slice)), hint);
+        return isSecret ? of(bytes, slice, hint, maxBytes) : null;
+    }
+
     /// Returns a text with its replacements; null if it has none.
     ///
     /// @param maxBytes a longer copy is incomplete, because the caller cuts it anyway
@@ -135,10 +142,10 @@ public final class Redactor {
     private void replace(Text text, int offset, EditedText edited) {
         JsonShape json = new JsonShape(text);
         int to;
-        for (int at = 0; at < text.length() && !edited.isFull(); at = to) {
+        for (int at = text.nextMark(0); at < text.length() && !edited.isFull(); at = text.nextMark(to)) {
             to = at + 1;
             int kind = text.kind(at);
-            if (kind < 0 || json.isSyntax(at)) {
+            if (json.isSyntax(at)) {
                 continue;
             }
             int from = at;

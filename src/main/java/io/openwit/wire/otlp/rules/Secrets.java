@@ -1,9 +1,9 @@
 package io.openwit.wire.otlp.rules;
 
 import io.openwit.wire.otlp.find.KeyHint;
+import io.openwit.wire.otlp.find.Sensitive;
 import io.openwit.wire.otlp.wire.JsonText;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +34,7 @@ public final class Secrets {
     private final boolean redacts;
     private final boolean searchesJson;
     private final boolean reachesIntoValues;
+    private final Set<String> renamedToSecrets;
     private final Map<String, Verdict> known = new HashMap<>();
 
     /// What happens to the value of a key.
@@ -47,6 +48,11 @@ public final class Secrets {
 
         public boolean isSecret() {
             return isDropped || isHashed;
+        }
+
+        /// This verdict with the stronger of two hints.
+        public Verdict or(KeyHint other) {
+            return hint.or(other) == hint ? this : new Verdict(isDropped, isHashed, paths, other);
         }
     }
 
@@ -81,6 +87,10 @@ public final class Secrets {
         redacts = normalisation.redaction().isOn();
         searchesJson = !isEmpty && (normalisation.nested() || rules.areForLines());
         reachesIntoValues = searchesJson || redacts;
+        boolean findsSecrets = normalisation.redaction().find().contains(Sensitive.SECRET);
+        renamedToSecrets = normalisation.rename().keySet().stream()
+                .filter(key -> findsSecrets && of(key).hint.namesSecret() && of(key).hint != KeyHint.of(key))
+                .collect(Collectors.toUnmodifiableSet());
     }
 
     /// Whether no value is dropped or hashed.
@@ -130,8 +140,18 @@ public final class Secrets {
             return verdict;
         }
         // Only attributes are excepted, each with all that is in it.
-        KeyHint hint = owner.hint == KeyHint.EXCEPTED || key.equals("value") ? owner.hint : KeyHint.of(key);
-        return new Verdict(verdict.isDropped, verdict.isHashed, verdict.paths, hint);
+        return new Verdict(verdict.isDropped, verdict.isHashed, verdict.paths, owner.hint.ofMember(key));
+    }
+
+    /// Whether `redact` looks for secrets, and only the new name of a key tells that it has one. The [Redactor] misses
+    /// such a key in a text.
+    boolean isRenamedToSecret(String key) {
+        return renamedToSecrets.contains(key);
+    }
+
+    /// Whether [RedactedJson#ofRefused] has any key to look for.
+    public boolean searchesRejectedInput() {
+        return !isEmpty || !renamedToSecrets.isEmpty();
     }
 
     /// As [#ofMember], but the key itself counts whatever `nested` says.
@@ -175,7 +195,7 @@ public final class Secrets {
                 .distinct()
                 .toList();
         KeyHint hint = names.stream().anyMatch(excepted::match) ? KeyHint.EXCEPTED
-                : names.stream().map(KeyHint::of).max(Comparator.naturalOrder()).orElseThrow();
+                : names.stream().map(KeyHint::of).reduce(KeyHint.NONE, KeyHint::or);
         return new Verdict(
                 names.stream().anyMatch(dropped::match), names.stream().anyMatch(hashed::match), paths,
                 redacts ? hint : KeyHint.NONE);

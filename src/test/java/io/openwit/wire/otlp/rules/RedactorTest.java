@@ -166,7 +166,8 @@ class RedactorTest {
                         "[", "]", ":", ",", ".", "@", "%", "%22", "\n", "\033", "password=", "token", "://", "::",
                         "Basic ", "=",
                         "--", "<", ">", "4111111111111111", "-----BEGIN PRIVATE KEY", "-----END ", "eyJ", "DE89", "sk-",
-                        ";"))
+                        ";", "\"pwd\":", "'pwd',", "(", ")", "value:", "name=", "PASSWORD ", "IDENTIFIED BY ", "$$",
+                        "<pwd>", "/hooks/", "?sig=", "1-2-3-4", ".a.de"))
                 .limit(random.nextInt(12)).collect(Collectors.joining());
     }
 

@@ -1,0 +1,141 @@
+package io.openwit.wire.otlp.find;
+
+import static io.openwit.wire.otlp.find.Text.QUOTES;
+import static io.openwit.wire.otlp.find.Text.WHITE_SPACE;
+
+/// Recognises a secret's name that is itself a value: in a record such as `{"name":"DB_PASSWORD","value":"x"}`, or in a
+/// list such as `["x-api-key","x"]`. The public methods serve attributes, maps and arrays, and the others serve texts.
+public final class Pairs {
+    /// Endings of the keys that hold the name in a record.
+    private static final String[] NAME_KEYS =
+            {"name", "key", "header", "field", "param", "parameter", "property", "variable", "path"};
+
+    /// What a name has besides letters and digits.
+    static final String IN_NAME = "_-.";
+
+    /// Most bytes between the name and the value's key in a text.
+    private static final int MAX_DISTANCE = 256;
+
+    private static final String GAP = QUOTES + WHITE_SPACE;
+
+    private Pairs() {}
+
+    public static boolean isNameKey(Text key) {
+        return isNameKey(key, key.length());
+    }
+
+    public static boolean isValueKey(Text key) {
+        return isValueKey(key, key.length());
+    }
+
+    /// The hint that the name in a record gives to the value.
+    public static KeyHint hintOfName(Text name) {
+        return name.startOfWord(name.length(), IN_NAME) == 0 ? hintOfSecret(name, name.length()) : KeyHint.NONE;
+    }
+
+    /// The hint that an element of a list gives to the next one.
+    ///
+    /// @param isPair whether the list has only these two elements
+    public static KeyHint hintOfElement(Text element, boolean isPair) {
+        int end = element.length();
+        boolean isName = hintOfSecret(element, end).namesSecret() && element.startOfWord(end, IN_NAME) == 0;
+        return isName ? hintOfElement(element, 0, end, isPair) : KeyHint.NONE;
+    }
+
+    /// A longer list may be one of field names, so only an option or a header counts in it.
+    static KeyHint hintOfElement(Text text, int from, int end, boolean isPair) {
+        KeyHint hint = hintOfSecret(text, end);
+        boolean isOption = text.at(from) == '-';
+        if (isPair || isOption) {
+            return hint;
+        }
+        boolean isHeader = text.string(from, end).contains("-") || text.endsWith(end, "authorization");
+        return !isHeader ? KeyHint.NONE : hint.namesPassword() ? KeyHint.TOKEN : hint;
+    }
+
+    static boolean isValueKey(Text text, int end) {
+        return text.endsWith(end, "value") || text.endsWith(end, "values");
+    }
+
+    /// The hint for the value of a record in a text. The name may come before or after the value.
+    ///
+    /// @param sign the `:` or `=` behind the value's key
+    static KeyHint hintOfRecord(Text text, int sign) {
+        KeyHint hint = hintOfPreviousString(text, sign);
+        boolean hasName = false;
+        int at = sign - 1;
+        for (; at >= 0 && sign - at < MAX_DISTANCE && !isEdgeOfRecord(text, at); at--) {
+            if (isSign(text, at)) {
+                int keyEnd = SecretNames.endOfName(text, at, GAP);
+                boolean isOfPreviousRecord = hasName && isValueKey(text, keyEnd);
+                if (isOfPreviousRecord) {
+                    break;
+                }
+                if (isNameKey(text, keyEnd)) {
+                    hasName = true;
+                    hint = hint.or(hintOfNameBehind(text, at));
+                }
+            }
+        }
+        boolean isInBrackets = text.isIn(at, "{<");
+        return isInBrackets && !hasName ? hint.or(hintOfLaterName(text, sign)) : hint;
+    }
+
+    /// In `"id":"DB_PASSWORD","value":`, the string directly before the key `"value"` is the name under any key.
+    private static KeyHint hintOfPreviousString(Text text, int sign) {
+        String key = "\"value\"";
+        return text.hasBefore(sign, key)
+                ? hintOfSecret(text, SecretNames.endOfName(text, sign - key.length(), GAP + ","))
+                : KeyHint.NONE;
+    }
+
+    private static KeyHint hintOfLaterName(Text text, int sign) {
+        int limit = Math.min(text.length(), sign + MAX_DISTANCE);
+        KeyHint hint = KeyHint.NONE;
+        for (int at = sign + 1; at < limit && !isEdgeOfRecord(text, at); at++) {
+            if (text.isIn(at, QUOTES)) {
+                at = SecretValues.closingQuote(text, at, limit);
+            } else if (isSign(text, at) && isNameKey(text, SecretNames.endOfName(text, at, GAP))) {
+                hint = hint.or(hintOfNameBehind(text, at));
+            }
+        }
+        return hint;
+    }
+
+    /// Recognises braces, the brackets of a tag, and the dash of an item in YAML.
+    private static boolean isEdgeOfRecord(Text text, int i) {
+        return switch (text.at(i)) {
+            case '{', '}' -> true;
+            case '<' -> text.isLetter(i + 1);
+            case '>' -> text.isIn(i - 1, QUOTES + "/");
+            case '-' -> text.isBlankOrControl(i - 1) && text.at(i + 1) == ' ';
+            default -> false;
+        };
+    }
+
+    private static boolean isSign(Text text, int i) {
+        return text.at(i) == ':' || text.at(i) == '=';
+    }
+
+    private static boolean isNameKey(Text text, int end) {
+        for (String key : NAME_KEYS) {
+            if (text.endsWith(end, key)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static KeyHint hintOfNameBehind(Text text, int sign) {
+        int from = text.behind(sign + 1, GAP + ">");
+        int end = text.behindWord(from, IN_NAME);
+        boolean isPartOfString = text.isIn(from - 1, QUOTES) && !text.isIn(end, QUOTES);
+        return isPartOfString ? KeyHint.NONE : hintOfSecret(text, end);
+    }
+
+    /// A pair passes on no other hint than that of a secret.
+    private static KeyHint hintOfSecret(Text text, int nameEnd) {
+        KeyHint hint = SecretNames.hint(text, nameEnd);
+        return hint.namesSecret() ? hint : KeyHint.NONE;
+    }
+}
