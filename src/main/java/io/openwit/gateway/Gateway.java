@@ -286,7 +286,7 @@ public final class Gateway implements AutoCloseable {
         CompletableFuture<Outcome> answer = isRecord
                 ? pending.outcome()
                 : pending.outcome().thenCompose(outcome -> failed.answer(request, content, again, outcome));
-        return new PendingAnswer(answer, identity);
+        return new PendingAnswer(answer, pending);
     }
 
     /// Removes the secrets from the value of a refused Kafka record. They are the same for all tenants and signals.

@@ -1,18 +1,19 @@
 package io.openwit.gateway;
 
 import io.openwit.base.model.Outcome;
+import io.openwit.wire.otlp.answer.FirstRejections;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// The answer to a request, which a door receives later. Thread-safe.
 public final class PendingAnswer {
     private final CompletableFuture<Outcome> outcome;
-    private final @Nullable RequestIdentity identity;
+    private final @Nullable PendingRequest request;
 
-    /// @param identity null if no row was taken, so that a retry is not a duplicate
-    PendingAnswer(CompletableFuture<Outcome> outcome, @Nullable RequestIdentity identity) {
+    /// @param request null if no row was taken, so that a retry is not a duplicate
+    PendingAnswer(CompletableFuture<Outcome> outcome, @Nullable PendingRequest request) {
         this.outcome = outcome;
-        this.identity = identity;
+        this.request = request;
     }
 
     /// Completes when each row of the request is durable or has failed. The completing thread delivers batches, so
@@ -21,12 +22,17 @@ public final class PendingAnswer {
         return outcome;
     }
 
+    /// Known when the [#outcome] is, and only for a request that is [ExportRequest#apart].
+    public FirstRejections firstRejections() {
+        return request == null ? FirstRejections.NONE : request.firstRejections();
+    }
+
     /// Says that the client will not receive the answer, because its connection broke or its deadline passed. If the
     /// rows have times, the gateway treats the next request with the same content as a retry. May be called at any time
     /// and more than once.
     public void undelivered() {
-        if (identity != null) {
-            identity.answerLost();
+        if (request != null) {
+            request.identity().answerLost();
         }
     }
 }

@@ -5,6 +5,7 @@ import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
+import io.openwit.wire.otlp.answer.FirstRejections;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -35,6 +36,8 @@ final class PendingRequest {
     /// Set by the worker before it reports the outcome of reading.
     private Consumer<Outcome> beforeAnswer = _ -> {};
 
+    private volatile FirstRejections firstRejections = FirstRejections.NONE;
+
     /// @param keepsBody whether the bytes of the body are needed until the request is answered
     /// @param onDecoded told the number of rows when the request has been decoded
     PendingRequest(ExportRequest request, RequestIdentity identity, boolean keepsBody, LongConsumer onDecoded) {
@@ -64,6 +67,14 @@ final class PendingRequest {
     /// Sets what is told the outcome of the whole request, before the door is.
     void beforeAnswer(Consumer<Outcome> listener) {
         beforeAnswer = listener;
+    }
+
+    void firstRejections(FirstRejections first) {
+        firstRejections = first;
+    }
+
+    FirstRejections firstRejections() {
+        return firstRejections;
     }
 
     /// Counts one more batch with rows of this request.

@@ -233,6 +233,9 @@ final class Worker implements Stepper {
                 ? TextStart.content(bytes, 0, length)
                 : Content.REQUEST;
         ExportRequest request = content == Content.REQUEST ? sent : sent.in(Encoding.NDJSON);
+        if (request.apart() && (request.encoding() == Encoding.NDJSON || request.encoding() == Encoding.PROTOBUF)) {
+            result.locateRejections();
+        }
         RequestTimes.Precision times;
         try {
             refuseBinary(request.encoding(), bytes, length);
@@ -282,6 +285,7 @@ final class Worker implements Stepper {
             reader.trim();
         }
         reading.finish(times);
+        reading.pending().firstRejections(result.firstRejections());
         countRejected(reading.pending());
         countMended(request);
         return new Accepted(0, 0, result.rejected(), result.notice(request.encoding().isText()));

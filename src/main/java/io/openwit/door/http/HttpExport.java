@@ -189,7 +189,8 @@ final class HttpExport {
         return !request.apart() ? answer : answer.with(Map.of(
                 "X-OpenWit-Rows-Accepted", Long.toString(accepted.rows()),
                 "X-OpenWit-Rows-Duplicate", Long.toString(accepted.duplicates()),
-                "X-OpenWit-Rows-Rejected", Long.toString(accepted.rejected())));
+                "X-OpenWit-Rows-Rejected", Long.toString(accepted.rejected())))
+                .with(pending == null ? Map.of() : pending.firstRejections().toHeaders());
     }
 
     /// Any thread may call this. Netty wakes a sleeping loop once, however many steps come.

@@ -15,7 +15,9 @@ final class OtlpDialect extends Dialect {
                     + " does. With `Idempotency-Key`, a request with the same key and content is stored once."
                     + " `X-OpenWit-Dry-Run: true` stores nothing, and answers with what would be stored."
                     + " `X-OpenWit-Count-Rows: true` adds the headers `X-OpenWit-Rows-Accepted`, `-Duplicate` and"
-                    + " `-Rejected` to the answer.";
+                    + " `-Rejected` to the answer. For protobuf and log lines in JSON, `-Rejected-At` then lists up to"
+                    + " ten rejected rows as `BYTE=REASON`, and `-Corrected` says what the other rows have lost; both"
+                    + " texts are URL-encoded.";
 
     private static final String ANSWERS =
             "200 when the rows are in the WAL; `partial_success` tells of rejected or truncated rows. 400 for a"
