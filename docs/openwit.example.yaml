@@ -103,6 +103,9 @@ ingestion:
     request_timeout_ms: 30000
     # MiB of the largest body, both as it arrives and after decompression; a larger one gets 413
     max_payload_size_mb: 64
+    # milliseconds for which a throttled request of remote write, Loki push or bulk waits before it gets 503; keep it
+    # below the timeout of your shippers
+    throttle_wait_ms: 4000
     cors:
       # origins of the web pages that may send telemetry from browsers, such as [https://shop.example]; "*" matches any
       # text, and alone allows all origins
@@ -273,10 +276,17 @@ outputs: []
 #   # required; names the output in metrics, alarms and commands, and its position in the WAL is kept under this name
 #   name: ""
 #   otlp:
-#     # the backend, such as https://otlp.example; over HTTP, /v1/logs, /v1/traces or /v1/metrics is added to its path;
-#     # for gRPC also HOST:PORT, grpc://HOST:PORT or grpc+tls://HOST:PORT; USER:PASSWORD@ before the host is sent as
-#     # basic authentication; credentials and a query are never shown
+#     # the backend, such as https://otlp.example; over HTTP, the signal's entry of otlp.paths is added to its path; for
+#     # gRPC also HOST:PORT, grpc://HOST:PORT or grpc+tls://HOST:PORT; USER:PASSWORD@ before the host is sent as basic
+#     # authentication; credentials and a query are never shown
 #     endpoint: ""
+#     paths:
+#       # over HTTP, what is added to otlp.endpoint for logs; by default /v1/logs
+#       logs: ""
+#       # over HTTP, what is added to otlp.endpoint for traces; by default /v1/traces
+#       traces: ""
+#       # over HTTP, what is added to otlp.endpoint for metrics; by default /v1/metrics
+#       metrics: ""
 #     # OTLP over HTTP or over gRPC; by default http, or grpc if the endpoint begins with grpc:// or grpc+tls://
 #     protocol: ""
 #     # how requests are compressed
@@ -338,12 +348,13 @@ outputs: []
 #     # service.name has the empty name
 #     services: ""
 #     # leaves out a row if any of its own attributes has one of these values, such as {url.path: [/healthz],
-#     # http.response.status_code: [200]}; keys and values are those after normalisation; the whole value must be equal,
-#     # and * is no wildcard; 200 matches the number and the text
+#     # http.response.status_code: [200]}; the attributes of its resource and scope do not count; keys and values are
+#     # those after normalisation; the whole value must be equal, and * is no wildcard; 200 matches the number and the
+#     # text
 #     exclude: {}
-#     # share of the traces whose spans and log records are sent, chosen by the last 7 bytes of the trace id as in
-#     # OpenTelemetry's consistent probability sampling; metrics and log records without a trace id are all sent; the
-#     # tracestate is neither read nor changed, so a backend cannot scale its counts by it
+#     # share of the traces whose spans and log records are sent, whatever their severity or status, chosen by the last
+#     # 7 bytes of the trace id as in OpenTelemetry's consistent probability sampling; metrics and log records without a
+#     # trace id are all sent; the tracestate is neither read nor changed, so a backend cannot scale its counts by it
 #     sample: 1.0
 #   # backpressure: the WAL keeps what the output has not sent, and requests are throttled when it is full; gap: the
 #   # output skips batches and records which
