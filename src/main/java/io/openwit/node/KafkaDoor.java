@@ -1,6 +1,7 @@
 package io.openwit.node;
 
 import io.openwit.base.deadletter.InputLetters;
+import io.openwit.base.disk.FileDisk;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Loops;
 import io.openwit.base.process.Wiring;
@@ -10,6 +11,7 @@ import io.openwit.door.kafka.KafkaFailure;
 import io.openwit.door.kafka.KafkaSettings;
 import io.openwit.door.kafka.KafkaSource;
 import io.openwit.door.kafka.KafkaStatus;
+import io.openwit.door.kafka.KnownTopics;
 import io.openwit.door.kafka.TopicRule;
 import io.openwit.gateway.Gateway;
 import java.time.Duration;
@@ -83,6 +85,7 @@ public final class KafkaDoor {
                     client,
                     gateway,
                     letters,
+                    new KnownTopics(new FileDisk(), wiring.directory().path()),
                     wiring.clocks(),
                     wiring.telemetry(),
                     wiring.virtualThreads());

@@ -6,10 +6,12 @@ import static org.awaitility.Awaitility.await;
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.logs.v1.LogRecord;
+import io.openwit.base.postgres.SharedPostgres;
 import io.openwit.door.kafka.KafkaBroker;
 import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag(Effort.WIDE)
 class KafkaTest {
     private static final List<String> CLIENTS = List.of("librdkafka", "java");
+    private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final String TOPIC = "otlp_logs_acme";
     private static final int PARTITIONS = 3;
     private static final int RECORDS = 600;
@@ -78,6 +81,147 @@ class KafkaTest {
                 assertLoadArrives(directory, broker, Sql.of(node));
             }
         }
+    }
+
+    @Test
+    void aTopicThatIsRecreatedWhileTheNodeIsDownRaisesAnAlarm(@TempDir Path directory) throws Exception {
+        try (KafkaBroker broker = KafkaBroker.shared()) {
+            broker.create(TOPIC, 1);
+            broker.send(TOPIC, 0, List.of(withoutExactTimes(0)));
+            Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+            settings.putAll(kafka(broker, 0));
+            try (NodeInJvm _ = NodeInJvm.start(directory, "standalone", settings)) {
+                await().atMost(LIMIT).until(() -> hasCommittedTopicId(broker));
+            }
+            broker.send(TOPIC, 0, List.of(withoutExactTimes(ROWS)));
+            broker.admin().deleteTopics(List.of(TOPIC)).all().get();
+            await().atMost(LIMIT).until(() -> !broker.admin().listTopics().names().get().contains(TOPIC));
+            broker.create(TOPIC, 1);
+            broker.send(TOPIC, 0, List.of(withoutExactTimes(2 * ROWS)));
+            settings.putAll(kafka(broker, 1));
+
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
+                await().atMost(LIMIT).untilAsserted(() -> assertThat(node.admin("/health/ready"))
+                        .contains("kafka-records-lost", "topic " + TOPIC + " was deleted and created again"));
+                assertStoredOnce(Sql.of(node), 2, "of both topics");
+            }
+        }
+    }
+
+    private boolean hasCommittedTopicId(KafkaBroker broker) throws Exception {
+        return broker.admin().listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get().values().stream()
+                .anyMatch(offset -> offset.offset() == 1 && !offset.metadata().isEmpty());
+    }
+
+    /// Two gateways of a cluster share the partitions. One is killed for good before it has committed anything, so the
+    /// other reads its records again.
+    @Test
+    void twoGatewaysOfAClusterStoreEachRecordOnceThroughAKill(@TempDir Path directory) throws Exception {
+        try (KafkaBroker broker = KafkaBroker.shared();
+                NodeInJvm storage = NodeInJvm.start(directory, "storage", member(directory, "s1"));
+                NodeInJvm n1 = NodeInJvm.start(directory, "ingest", withWal(directory, "n1", storage));
+                NodeInJvm n2 = NodeInJvm.start(directory, "ingest", withWal(directory, "n2", storage))) {
+            broker.create(TOPIC, PARTITIONS);
+            List<Map<String, String>> readers = List.of(member(directory, "g1"), member(directory, "g2"));
+            readers.forEach(settings -> settings.put("networking.gossip.seeds", storage.door("gossip")));
+            makeReaders(readers, broker);
+            try (NodeProcess victim = NodeProcess.start(directory, "gateway", readers.get(0));
+                    NodeInJvm other = NodeInJvm.start(directory, "gateway", readers.get(1))) {
+                int sent = readAndKill(broker, victim, other);
+
+                awaitCommitted(broker, sent);
+                assertThat(other.metric("openwit_kafka_records_total")).isEqualTo(sent);
+                n1.awaitDone("handoff", LIMIT);
+                n2.awaitDone("handoff", LIMIT);
+                assertStoredOnce(Sql.of(storage), sent, "after the kill of a gateway");
+            }
+        }
+    }
+
+    /// Only the victim's WAL knows some of the records, so the victim has to be back before the group moves them.
+    @Test
+    void twoStandaloneMembersStoreEachRecordOnceIfTheKilledOneIsBackInTime(@TempDir Path directory) throws Exception {
+        List<String> token = Ended.openwit(directory, "token", "create", "--tenant", "nodes").out().lines().toList();
+        Path tokenFile = Files.writeString(directory.resolve("node.token"), token.get(0));
+        Path tokensFile = Files.writeString(directory.resolve("nodes.yaml"), "tokens:\n" + token.get(1) + "\n");
+        try (KafkaBroker broker = KafkaBroker.shared();
+                NodeInJvm storage = NodeInJvm.start(directory, "storage", member(directory, "s1"))) {
+            broker.create(TOPIC, PARTITIONS);
+            List<Map<String, String>> readers =
+                    List.of(withWal(directory, "n1", storage), withWal(directory, "n2", storage));
+            makeReaders(readers, broker);
+            for (Map<String, String> settings : readers) {
+                settings.put("gateway.token_file", tokenFile.toString());
+                settings.put("ingest_node.tokens_file", tokensFile.toString());
+                settings.put("ingestion.kafka.properties.session.timeout.ms", "120000");
+                settings.put("ingestion.kafka.properties.group.instance.id", settings.get("node.id"));
+            }
+            try (NodeProcess victim = NodeProcess.start(directory, "standalone", readers.get(0));
+                    NodeInJvm other = NodeInJvm.start(directory, "standalone", readers.get(1))) {
+                int sent = readAndKill(broker, victim, other);
+                double ofOther = other.metric("openwit_kafka_records_total");
+
+                try (NodeInJvm back = victim.startAgainInJvm()) {
+                    await().atMost(LIMIT).until(() -> back.metric("openwit_kafka_records_total") + ofOther == sent);
+                    back.awaitDone("handoff", LIMIT);
+                    other.awaitDone("handoff", LIMIT);
+                    assertStoredOnce(Sql.of(storage), sent, "after the restart of a standalone member");
+                }
+            }
+        }
+    }
+
+    /// Lets two nodes read with different clients. The first commits nothing while it runs.
+    private void makeReaders(List<Map<String, String>> nodes, KafkaBroker broker) {
+        nodes.get(0).putAll(kafka(broker, 1));
+        nodes.get(0).put("ingestion.kafka.properties.auto.commit.interval.ms", "3600000");
+        nodes.get(1).putAll(kafka(broker, 2));
+    }
+
+    /// Kills the victim when both nodes have taken their share of the records.
+    ///
+    /// @return number of records
+    private static int readAndKill(KafkaBroker broker, NodeProcess victim, NodeInJvm other) throws Exception {
+        for (RunningNode node : List.of(victim, other)) {
+            await().atMost(LIMIT).until(
+                    () -> node.metric("openwit_routed_nodes") == 2 && node.metric("openwit_kafka_partitions") > 0);
+        }
+        int sent;
+        try (KafkaProducer<byte[], byte[]> producer = broker.producer("none")) {
+            sent = sendFromManyServices(producer);
+        }
+        await().atMost(LIMIT).until(
+                () -> victim.metric("openwit_kafka_records_total") + other.metric("openwit_kafka_records_total")
+                        == sent);
+        victim.kill();
+        return sent;
+    }
+
+    /// The cluster divides rows among its members by their resource, so each record has its own.
+    private static int sendFromManyServices(KafkaProducer<byte[], byte[]> producer) throws IOException {
+        int records = 10 * PARTITIONS;
+        for (int i = 0; i < records; i++) {
+            var request = ExportLogsServiceRequest.parseFrom(withoutExactTimes(i * ROWS)).toBuilder();
+            request.getResourceLogsBuilder(0).getResourceBuilder().addAttributesBuilder().setKey("service.name")
+                    .getValueBuilder().setStringValue("service" + i);
+            producer.send(new ProducerRecord<>(TOPIC, i % PARTITIONS, null, request.build().toByteArray()));
+        }
+        producer.flush();
+        return records;
+    }
+
+    private static Map<String, String> withWal(Path directory, String name, RunningNode storage) {
+        Map<String, String> settings = member(directory, name);
+        settings.put("networking.gossip.seeds", storage.door("gossip"));
+        settings.put("metastore.postgres.connection_string", SharedPostgres.databaseOf(directory));
+        settings.put("handoff.flight.endpoint", "grpc://" + storage.door("flight"));
+        return settings;
+    }
+
+    private static Map<String, String> member(Path directory, String name) {
+        Map<String, String> settings = Shape.withoutPostgres(directory.resolve(name), name);
+        settings.put("networking.gossip.listen_addr", "127.0.0.1:0");
+        return settings;
     }
 
     /// Waits for the moment at which a kill causes all records to be read again.

@@ -170,6 +170,12 @@ public enum Alarm {
             "A rejected Kafka record cannot be kept as a dead letter, so its partition waits.",
             "Run `./openwit deadletter redrive`, move the files elsewhere, or raise `deadletter.max_bytes`. See"
                     + " docs/dead-letters.md."),
+    KAFKA_PARTITION_STALLED("kafka-partition-stalled", CRITICAL,
+            "For a minute, a partition has neither advanced nor been known to be at its end. The alarm names the"
+                    + " partition and the cause.",
+            "Check that the partition has a leader, and that the node can reach the address which this broker"
+                    + " advertises. End a transaction that hangs. If no member has the partition, restart the nodes of"
+                    + " the group."),
     KAFKA_PARTITION_STOPPED("kafka-partition-stopped", CRITICAL,
             "A record cannot be read, and `on_error` of its topic is `stop`.",
             "Restart the node when the record can be read, or set `on_error` to `dead_letter` to skip it."),
@@ -182,15 +188,16 @@ public enum Alarm {
             "Repair the cause that the alarm names: no leader, no permission, or a batch that is damaged or cannot be"
                     + " decompressed."),
     KAFKA_RECORDS_LOST("kafka-records-lost", CRITICAL,
-            "Kafka has deleted or damaged records before this node read them. The alarm names their offsets, and is"
-                    + " active until the node restarts.",
+            "Kafka has deleted or damaged records before this node read them. The alarm names their offsets if they"
+                    + " are known, and is active until the node restarts.",
             "Have the producers send the records again. Raise the retention of the topic if"
                     + " `openwit_kafka_lag_records` was high."),
     KAFKA_TOPIC_MISSING("kafka-topic-missing", WARNING,
             "No topic matches one of the patterns, or the node may not see it. The other topics are read.",
             "Create the topic, grant access to it, or correct `ingestion.kafka.topics`."),
     KAFKA_UNREACHABLE("kafka-unreachable", CRITICAL,
-            "The brokers cannot be reached, reject the node, or have no topic that matches. The OTLP ports stay open.",
+            "The brokers cannot be reached, reject the node, or have no topic that matches, or the node has been"
+                    + " outside its group for a minute. The OTLP ports stay open.",
             "Repair the cause that the alarm names. If another node has the same `group.instance.id`, give each its"
                     + " own and restart this node."),
     LAKE_COMMIT_FAILED("lake-commit-failed", WARNING,

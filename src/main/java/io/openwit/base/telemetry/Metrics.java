@@ -530,7 +530,8 @@ public final class Metrics {
             "Kafka partitions that are assigned to this node");
     public final Gauge kafkaLag = gauge(
             "openwit_kafka_lag_records", "records",
-            "Records of a partition that are neither in the WAL nor in the dead letters yet",
+            "Records of a partition that are neither in the WAL nor in the dead letters yet; absent while the"
+                    + " partition's leader does not answer",
             TOPIC,
             new Label("partition", "its number"));
     public final Counter kafkaRecords = counter(

@@ -1,12 +1,14 @@
 package io.openwit.door.kafka;
 
 import static java.util.stream.Collectors.toMap;
+import static java.util.stream.Collectors.toSet;
 
 import io.openwit.base.model.FailureText;
 import io.openwit.door.kafka.KafkaClient.TopicId;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
@@ -15,11 +17,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.logging.Logger;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.clients.admin.DescribeConsumerGroupsOptions;
+import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.ListOffsetsResult;
+import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.IsolationLevel;
@@ -30,7 +37,8 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.jspecify.annotations.Nullable;
 
-/// Asks the brokers what a consumer cannot ask: the ids of topics, whether the node may see them, and high watermarks.
+/// Asks the brokers what a consumer cannot ask: the ids of topics, whether the node may see them, high watermarks, and
+/// the assignments of the group.
 ///
 /// It uses Apache's admin client, which connects with the first question. Not thread-safe.
 final class BrokerQueries implements AutoCloseable {
@@ -42,6 +50,9 @@ final class BrokerQueries implements AutoCloseable {
     /// Limits a lookup of offsets. It is short, because one deleted topic delays the answer for all partitions this
     /// long.
     private static final int OFFSETS_LIMIT_MILLIS = 3_000;
+
+    /// Limits each of the other requests of a survey.
+    private static final int SURVEY_LIMIT_MILLIS = 5_000;
 
     private static final Duration CLOSE_LIMIT = Duration.ofMillis(1);
 
@@ -93,15 +104,78 @@ final class BrokerQueries implements AutoCloseable {
     /// Asks for the high watermark of each partition. Does not wait.
     ///
     /// @return completes without the partitions whose leader gave no answer
-    CompletableFuture<Map<TopicPartition, Long>> highWatermarks(Collection<TopicPartition> partitions) {
+    CompletableFuture<Map<Partition, Long>> highWatermarks(Collection<Partition> partitions) {
         Admin admin = admin();
-        if (admin == null || partitions.isEmpty()) {
+        return admin == null ? CompletableFuture.completedFuture(Map.of()) : highWatermarks(admin, partitions);
+    }
+
+    private static CompletableFuture<Map<Partition, Long>> highWatermarks(
+            Admin admin, Collection<Partition> partitions) {
+        if (partitions.isEmpty()) {
             return CompletableFuture.completedFuture(Map.of());
         }
         ListOffsetsResult answer = admin.listOffsets(
-                partitions.stream().collect(toMap(each -> each, _ -> OffsetSpec.latest())),
+                partitions.stream().collect(toMap(JavaClient::theirs, _ -> OffsetSpec.latest())),
                 new ListOffsetsOptions(IsolationLevel.READ_UNCOMMITTED).timeoutMs(OFFSETS_LIMIT_MILLIS));
-        return gather(partitions, answer::partitionResult, (end, _) -> end.map(its -> its.offset()));
+        return gather(partitions, each -> answer.partitionResult(JavaClient.theirs(each)),
+                (end, _) -> end.map(its -> its.offset()));
+    }
+
+    /// Answers [KafkaClient#survey]. The later steps run on the admin client's thread.
+    CompletableFuture<Survey> survey(Pattern subscription, Set<Partition> own) {
+        Admin admin = admin();
+        if (admin == null) {
+            return CompletableFuture.completedFuture(Survey.NONE);
+        }
+        CompletableFuture<Predicate<Partition>> isUnassigned = unassigned(admin);
+        return admin.listTopics(new ListTopicsOptions().timeoutMs(SURVEY_LIMIT_MILLIS)).names()
+                .toCompletionStage().toCompletableFuture()
+                .thenCompose(names -> describe(admin, names.stream().filter(subscription.asMatchPredicate()).toList()))
+                .thenCompose(topics -> {
+                    Map<String, String> ids = new HashMap<>();
+                    topics.forEach((name, topic) -> ids.put(name, topic.topicId().toString()));
+                    Map<Partition, Optional<String>> leaders = leaders(topics.values());
+                    // A partition without a leader would delay the answers for the others.
+                    List<Partition> led =
+                            own.stream().filter(its -> leaders.getOrDefault(its, Optional.empty()).isPresent())
+                                    .toList();
+                    return highWatermarks(admin, led).thenCombine(isUnassigned, (ends, test) -> new Survey(
+                            ids, leaders, ends, leaders.keySet().stream().filter(test).collect(toSet())));
+                })
+                .exceptionally(_ -> Survey.NONE);
+    }
+
+    /// Completes with a test for partitions that no member of the group has. No partition passes if the group's
+    /// coordinator gives no answer.
+    private CompletableFuture<Predicate<Partition>> unassigned(Admin admin) {
+        String group = properties.getOrDefault("group.id", "");
+        return admin
+                .describeConsumerGroups(
+                        List.of(group), new DescribeConsumerGroupsOptions().timeoutMs(SURVEY_LIMIT_MILLIS))
+                .all().toCompletionStage().toCompletableFuture()
+                .<Predicate<Partition>>thenApply(groups -> {
+                    Set<TopicPartition> assigned = groups.values().stream()
+                            .flatMap(its -> its.members().stream())
+                            .flatMap(member -> member.assignment().topicPartitions().stream())
+                            .collect(toSet());
+                    return partition -> !assigned.contains(JavaClient.theirs(partition));
+                })
+                .exceptionally(_ -> _ -> false);
+    }
+
+    private static CompletableFuture<Map<String, TopicDescription>> describe(Admin admin, List<String> topics) {
+        DescribeTopicsOptions options = new DescribeTopicsOptions().timeoutMs(SURVEY_LIMIT_MILLIS);
+        return gather(topics, admin.describeTopics(topics, options).topicNameValues()::get, (topic, _) -> topic);
+    }
+
+    private static Map<Partition, Optional<String>> leaders(Collection<TopicDescription> topics) {
+        Map<Partition, Optional<String>> leaders = new HashMap<>();
+        topics.forEach(topic -> topic.partitions().forEach(partition -> leaders.put(
+                new Partition(topic.name(), partition.partition()),
+                Optional.ofNullable(partition.leader())
+                        .filter(leader -> !leader.isEmpty())
+                        .map(leader -> "broker " + leader.id() + " at " + leader.host() + ":" + leader.port()))));
+        return leaders;
     }
 
     private @Nullable Admin admin() {

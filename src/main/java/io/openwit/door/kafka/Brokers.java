@@ -28,6 +28,9 @@ final class Brokers {
     /// Time between two log lines about a problem that lasts.
     private static final long SAY_NANOS = 60_000_000_000L;
 
+    /// How long the node may be outside its group before that is a failure.
+    private static final long OUTSIDE_NANOS = 60_000_000_000L;
+
     /// Limits the log line of an alarm, which may name thousands of partitions.
     private static final int MAX_DETAIL = 1_000;
 
@@ -39,6 +42,9 @@ final class Brokers {
     private long nextSayNanos;
     private boolean heard;
 
+    /// When the node was last seen in its group, or began to join it.
+    private long memberNanos;
+
     /// Why nothing is read; null if Kafka can be read.
     private @Nullable String failure;
 
@@ -47,6 +53,7 @@ final class Brokers {
         this.topics = topics;
         this.telemetry = telemetry;
         nextSayNanos = clocks.monotonicNanos();
+        memberNanos = nextSayNanos;
         nextLookNanos = nextSayNanos + LOOK_NANOS / 2;
         nextAskNanos = nextLookNanos;
     }
@@ -63,8 +70,12 @@ final class Brokers {
 
     /// Checks from time to time why no record comes.
     ///
-    /// @throws KafkaFailure the brokers do not answer, or do not show this node any of its topics
+    /// @throws KafkaFailure the brokers do not answer, do not show this node any of its topics, or do not let it join
+    ///     its group
     void look(long now) throws KafkaFailure {
+        if (client.isMember()) {
+            memberNanos = now;
+        }
         if (now - nextLookNanos < 0) {
             return;
         }
@@ -74,6 +85,10 @@ final class Brokers {
             findMissing(client.topics(LOOK_LIMIT));
         }
         heard = false;
+        if (now - memberNanos >= OUTSIDE_NANOS) {
+            throw new KafkaFailure("this node has been outside its consumer group for a minute or longer: check that"
+                    + " the brokers have a quorum, and that the node can reach the group's coordinator");
+        }
         failure = null;
         telemetry.alarms().clear(Alarm.KAFKA_UNREACHABLE);
         if (now - nextSayNanos >= 0) {
@@ -85,7 +100,7 @@ final class Brokers {
     private void sayWhatIsNotRead() {
         Map<String, String> standing = telemetry.alarms().standing();
         for (Alarm alarm : List.of(Alarm.KAFKA_TOPIC_MISSING, Alarm.KAFKA_PARTITION_UNREADABLE,
-                Alarm.KAFKA_PARTITION_UNPLACED)) {
+                Alarm.KAFKA_PARTITION_UNPLACED, Alarm.KAFKA_PARTITION_STALLED)) {
             String detail = standing.get(alarm.label());
             if (detail != null) {
                 String shown = detail.substring(0, Math.min(MAX_DETAIL, detail.length()));

@@ -19,6 +19,7 @@ import java.util.OptionalLong;
 import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
@@ -52,18 +53,21 @@ final class JavaClient implements KafkaClient {
 
     private static final String NAME = "Apache's Java client " + version();
 
-    private final KafkaConsumer<ByteBuffer, ByteBuffer> consumer;
+    private final Properties properties = new Properties();
     private final Pattern topics;
     private final BrokerQueries queries;
+    private KafkaConsumer<ByteBuffer, ByteBuffer> consumer;
 
-    /// Whether the consumer reads up to the last stable offset only. It does not tell the high watermark then.
-    private final boolean readsCommitted;
+    /// The ids of the topics that [#consumer] may know. The admin client's thread adds them.
+    private final Map<String, String> topicIds = new ConcurrentHashMap<>();
 
-    /// The last answer to [#askForHighWatermarks]; empty unless [#readsCommitted].
-    private volatile Map<TopicPartition, Long> highWatermarks = Map.of();
+    /// Set by the admin client's thread when a topic has another id.
+    private volatile boolean hasRecreatedTopic;
 
-    /// Completes when [#highWatermarks] has the answer.
-    private CompletableFuture<Void> watermarksAsked = CompletableFuture.completedFuture(null);
+    /// Whether the next poll calls [#replaceConsumer].
+    private boolean isOutdated;
+
+    private boolean isMember;
 
     /// Receiver of the current or last poll. Rebalances and commits during [#close] are reported to it, too.
     private @Nullable Receiver receiver;
@@ -76,14 +80,19 @@ final class JavaClient implements KafkaClient {
     /// @throws KafkaFailure the properties are wrong
     JavaClient(Map<String, String> properties, String subscription, BrokerQueries queries) throws KafkaFailure {
         this.queries = queries;
-        readsCommitted = "read_committed".equals(properties.get(ConsumerConfig.ISOLATION_LEVEL_CONFIG));
         topics = Pattern.compile(subscription);
-        Properties all = new Properties();
-        all.putAll(properties);
-        all.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "false");
-        all.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none");
-        consumer = ask(() -> new KafkaConsumer<>(all, new ByteBufferDeserializer(), new ByteBufferDeserializer()));
-        consumer.subscribe(topics, new Rebalances());
+        this.properties.putAll(properties);
+        this.properties.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "false");
+        this.properties.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none");
+        consumer = open();
+    }
+
+    /// Opens a consumer, which joins the group with its first poll.
+    private KafkaConsumer<ByteBuffer, ByteBuffer> open() throws KafkaFailure {
+        KafkaConsumer<ByteBuffer, ByteBuffer> opened =
+                ask(() -> new KafkaConsumer<>(properties, new ByteBufferDeserializer(), new ByteBufferDeserializer()));
+        opened.subscribe(topics, new Rebalances());
+        return opened;
     }
 
     private static String version() {
@@ -117,11 +126,33 @@ final class JavaClient implements KafkaClient {
     }
 
     @Override
+    public CompletableFuture<Survey> survey(Set<Partition> own) {
+        // Acts one survey late, so that [RecreatedTopics] has committed the start of the new topic by then.
+        isOutdated = hasRecreatedTopic;
+        return queries.survey(topics, own).thenApply(survey -> {
+            survey.topicIds().forEach((topic, id) -> {
+                if (!id.equals(topicIds.computeIfAbsent(topic, _ -> id))) {
+                    hasRecreatedTopic = true;
+                }
+            });
+            return survey;
+        });
+    }
+
+    @Override
+    public boolean isMember() {
+        return isMember;
+    }
+
+    @Override
     public void poll(Duration limit, Receiver to) throws KafkaFailure {
         if (end != null) {
             throw end;
         }
         receiver = to;
+        if (isOutdated) {
+            replaceConsumer();
+        }
         try {
             ConsumerRecords<ByteBuffer, ByteBuffer> records = consumer.poll(limit);
             for (ConsumerRecord<ByteBuffer, ByteBuffer> record : records) {
@@ -164,6 +195,28 @@ final class JavaClient implements KafkaClient {
             } else {
                 to.unreadable(own(partition), words);
             }
+        }
+    }
+
+    /// Leaves the group and joins it with a new consumer, because a topic was recreated.
+    ///
+    /// A consumer keeps the leader epochs of the old topic's partitions, and resets only those that the new topic has
+    /// when it first sees it. It ignores partitions that are added later, because their epochs are lower. It then
+    /// neither reads them nor, as the group's leader, assigns them. Source: Kafka's `Metadata.updateLatestMetadata`.
+    private void replaceConsumer() throws KafkaFailure {
+        KafkaConsumer<ByteBuffer, ByteBuffer> next = open();
+        try {
+            // A member with a `group.instance.id` has to leave as well, or the group would keep its assignments.
+            consumer.close(CloseOptions.timeout(CLOSE_LIMIT)
+                    .withGroupMembershipOperation(CloseOptions.GroupMembershipOperation.LEAVE_GROUP));
+        } catch (KafkaException e) {
+            throw failure(e);
+        } finally {
+            consumer = next;
+            topicIds.clear();
+            hasRecreatedTopic = false;
+            isOutdated = false;
+            isMember = false;
         }
     }
 
@@ -231,6 +284,7 @@ final class JavaClient implements KafkaClient {
     private final class Rebalances implements ConsumerRebalanceListener {
         @Override
         public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+            isMember = true;
             consumer.pause(partitions);
             // A later call of resume sets the position. Without one the client would look for it in every poll, and
             // bring no records of other partitions.
@@ -248,6 +302,7 @@ final class JavaClient implements KafkaClient {
 
         @Override
         public void onPartitionsLost(Collection<TopicPartition> partitions) {
+            isMember = false;
             tell(partitions, true);
         }
 
@@ -328,12 +383,11 @@ final class JavaClient implements KafkaClient {
 
     @Override
     public Map<Partition, Long> highWatermarks(Collection<Partition> partitions) throws KafkaFailure {
-        Map<TopicPartition, Long> answers = queries.highWatermarks(theirs(partitions))
+        Map<Partition, Long> ends = queries.highWatermarks(partitions)
                 .completeOnTimeout(Map.of(), ANSWER_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .join();
-        Map<Partition, Long> ends = new HashMap<>();
-        for (Partition partition : partitions) {
-            ends.put(partition, value(answers, theirs(partition)));
+        if (ends.size() < partitions.size()) {
+            throw new KafkaFailure("the brokers do not give the high watermarks of " + partitions);
         }
         return ends;
     }
@@ -349,22 +403,9 @@ final class JavaClient implements KafkaClient {
         TopicPartition its = theirs(partition);
         try {
             OptionalLong lag = consumer.currentLag(its);
-            if (lag.isEmpty()) {
-                return lag;
-            }
-            askForHighWatermarks();
-            long readable = consumer.position(its, Duration.ZERO) + lag.getAsLong();
-            return OptionalLong.of(Math.max(readable, highWatermarks.getOrDefault(its, 0L)));
+            return lag.isEmpty() ? lag : OptionalLong.of(consumer.position(its, Duration.ZERO) + lag.getAsLong());
         } catch (KafkaException e) {
             return OptionalLong.empty(); // the client has not heard from a new leader yet
-        }
-    }
-
-    /// Asks for the high watermarks of all assigned partitions, unless an answer is outstanding. Does not wait.
-    private void askForHighWatermarks() {
-        if (readsCommitted && watermarksAsked.isDone()) {
-            watermarksAsked =
-                    queries.highWatermarks(consumer.assignment()).thenAccept(answers -> highWatermarks = answers);
         }
     }
 
@@ -394,7 +435,7 @@ final class JavaClient implements KafkaClient {
         return partitions.stream().map(JavaClient::theirs).collect(Collectors.toSet());
     }
 
-    private static TopicPartition theirs(Partition partition) {
+    static TopicPartition theirs(Partition partition) {
         return new TopicPartition(partition.topic(), partition.number());
     }
 

@@ -27,6 +27,15 @@ public interface KafkaClient extends AutoCloseable {
     /// Asks which of these topics the node has no permission to see, whether they exist or not. Does not wait.
     CompletableFuture<Set<String>> hidden(Set<String> topics);
 
+    /// Asks the brokers about all subscribed topics and about the group. Does not wait.
+    ///
+    /// @param own the partitions whose ends are wanted
+    /// @return never fails; completes with [Survey#NONE] if the brokers do not answer
+    CompletableFuture<Survey> survey(Set<Partition> own);
+
+    /// Whether the consumer has joined its group, with or without partitions, and has not lost its place since.
+    boolean isMember();
+
     /// Waits for records, for at most `limit`, and passes them to `to`. The caller polls again within
     /// `max.poll.interval.ms`, also while every partition is paused, or the group takes the partitions away.
     ///
@@ -69,7 +78,8 @@ public interface KafkaClient extends AutoCloseable {
     /// as a client may report a trouble only once.
     boolean readsAgain(Partition partition);
 
-    /// The partition's high watermark, as the client heard it last. Does not wait.
+    /// The partition's end as the last fetch gave it, however long ago. Does not wait. With `read_committed`, Apache's
+    /// client gives the last stable offset instead of the high watermark.
     ///
     /// @return empty while the client has heard nothing of the partition
     OptionalLong end(Partition partition);

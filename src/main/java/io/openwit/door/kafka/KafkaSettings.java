@@ -26,7 +26,7 @@ public final class KafkaSettings {
     public static final ConfigKey<List<Map<String, String>>> KAFKA_TOPICS = SECTION.key(
             "ingestion.kafka.topics", TABLE, List.of(),
             "topics to read: {pattern, format, signal, tenant, from_header, on_error}; format is otlp_proto,"
-                    + " otlp_json or ndjson; on_error is dead_letter or stop");
+                    + " otlp_json, ndjson or text; on_error is dead_letter or stop");
     public static final ConfigKey<KafkaClients> KAFKA_CLIENT = SECTION.key(
             "ingestion.kafka.client", choice(KafkaClients.class), KafkaClients.AUTO,
             "librdkafka, java, or auto: librdkafka if its library is installed, otherwise java");

@@ -82,6 +82,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private final RecordsUnderWay underWay;
     private final Commits commits;
     private final RecreatedTopics recreatedTopics;
+    private final PartitionWatch watch;
 
     /// The internal error that was logged last. All records of a batch have the same one.
     private @Nullable Throwable loggedMistake;
@@ -101,6 +102,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             KafkaClient client,
             Gateway gateway,
             InputLetters letters,
+            KnownTopics knownTopics,
             Clocks clocks,
             Telemetry telemetry,
             Executor virtualThreads) {
@@ -117,7 +119,8 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         underWay = new RecordsUnderWay(gateway, keys.get(GatewaySettings.BUFFER_BYTES) / BUFFER_SHARE);
         commits = new Commits(client, KafkaSettings.commitInterval(keys), clocks, telemetry);
         nextStatusNanos = clocks.monotonicNanos();
-        recreatedTopics = new RecreatedTopics(client, partitions, placement, nextStatusNanos);
+        recreatedTopics = new RecreatedTopics(client, partitions, placement, knownTopics, lost, nextStatusNanos);
+        watch = new PartitionWatch(client, partitions, telemetry);
         status = new KafkaStatus(client.name(), null, List.of());
     }
 
@@ -140,7 +143,6 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             commits.look(now);
             if (commits.isDue(now)) {
                 commits.tell(partitions.all(), false);
-                partitions.showLag();
                 partitions.lookAtUnreadable();
             }
             recreatedTopics.look(now);
@@ -190,8 +192,9 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private void showStatus(long now) {
         if (now - nextStatusNanos >= 0) {
             nextStatusNanos = now + STATUS_NANOS;
+            watch.look(now);
             List<PartitionStatus> all = new ArrayList<>(placement.statuses());
-            all.addAll(partitions.statuses());
+            partitions.all().forEach(work -> all.add(work.status(watch.end(work.partition()))));
             String failure = brokers.failure() == null ? partitions.failure() : brokers.failure();
             status = new KafkaStatus(client.name(), failure, all);
         }
@@ -365,6 +368,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     public void assigned(Partition partition) {
         rebalanced = true;
         placement.add(partition);
+        watch.assigned(partition);
     }
 
     @Override
@@ -374,6 +378,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         refusedRecords.keepAll(LETTERS_LIMIT);
         gone.forEach(placement::remove);
         recreatedTopics.forget(gone);
+        watch.revoked(gone);
         List<PartitionWork> works = gone.stream().map(partitions::remove).filter(Objects::nonNull).toList();
         works.forEach(placement::left);
         LOG.log(Level.INFO, "partitions revoked: {0}", gone);
@@ -447,6 +452,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         } finally {
             // The partitions are removed first, so that [#revoked] does not commit them a second time.
             List.copyOf(partitions.all()).forEach(work -> partitions.remove(work.partition()));
+            watch.close();
             client.close();
         }
     }

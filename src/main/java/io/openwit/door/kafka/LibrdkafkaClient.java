@@ -59,6 +59,8 @@ final class LibrdkafkaClient implements KafkaClient {
     /// Whether a rebalance came since [#hearGroup] polled last.
     private boolean rebalanced;
 
+    private boolean isMember;
+
     /// Why the group refuses this member; empty if it does not. The library reports it only once.
     private String refusal = "";
 
@@ -150,6 +152,7 @@ final class LibrdkafkaClient implements KafkaClient {
             Receiver to = receiver;
             if (what == Librdkafka.ASSIGN_PARTITIONS) {
                 refusal = "";
+                isMember = true;
                 // Acknowledges the rebalance with an empty list. [#resume] takes each partition when its offset is
                 // known: some partitions that were taken at once and moved by a seek brought no records.
                 take(List.of(), Librdkafka.OFFSET_INVALID);
@@ -160,6 +163,7 @@ final class LibrdkafkaClient implements KafkaClient {
             }
             boolean lost =
                     what != Librdkafka.REVOKE_PARTITIONS || (int) library.assignmentLost.call(client) != 0;
+            isMember &= !lost;
             try {
                 if (to != null) {
                     to.revoked(theirs, lost);
@@ -413,6 +417,16 @@ final class LibrdkafkaClient implements KafkaClient {
     @Override
     public CompletableFuture<Set<String>> hidden(Set<String> asked) {
         return queries.hidden(asked);
+    }
+
+    @Override
+    public CompletableFuture<Survey> survey(Set<Partition> own) {
+        return queries.survey(topics, own);
+    }
+
+    @Override
+    public boolean isMember() {
+        return isMember;
     }
 
     @Override

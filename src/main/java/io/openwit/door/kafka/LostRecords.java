@@ -36,4 +36,12 @@ final class LostRecords {
         String detail = partition + ": offsets " + loss.first() + " to " + last + " are lost: " + why;
         telemetry.alarms().raise(Alarm.KAFKA_RECORDS_LOST, partition.toString(), detail);
     }
+
+    /// Reports that records of a topic may be lost whose offsets are not known. The metric cannot count them.
+    ///
+    /// @param event what has happened to the topic
+    void addUnknown(String topic, String event) {
+        String detail = "topic " + topic + " " + event + ": any records that the group had not read are lost";
+        telemetry.alarms().raise(Alarm.KAFKA_RECORDS_LOST, topic, detail);
+    }
 }

@@ -48,6 +48,9 @@ final class PartitionWork {
     /// The end of the partition, as last seen.
     private long end;
 
+    /// Whether a fetch has brought a record or the partition's end since [#takeFetched].
+    private boolean hasFetched;
+
     /// The progress that the group knows; null if it has to be committed.
     private @Nullable Progress committed;
 
@@ -105,9 +108,17 @@ final class PartitionWork {
     /// Notes that no record comes before `offset`. Records there that had to be read again are gone, because compaction
     /// has removed them.
     void reached(long offset) {
+        hasFetched = true;
         if (offset > position) {
             pass(offset);
         }
+    }
+
+    /// Whether a fetch has brought a record or the partition's end since the last call.
+    boolean takeFetched() {
+        boolean taken = hasFetched;
+        hasFetched = false;
+        return taken;
     }
 
     /// Continues at `to`, because no record before it can be read again.

@@ -5,8 +5,8 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -99,6 +99,13 @@ final class Partitions {
         }
     }
 
+    /// Makes the client drop what it has fetched of a partition and fetch it again, unless the partition is paused.
+    void fetchAgain(PartitionWork work) {
+        if (!work.paused()) {
+            goOn(work);
+        }
+    }
+
     private void goOn(PartitionWork work) {
         try {
             long from = work.toRead();
@@ -163,19 +170,11 @@ final class Partitions {
 
     // --- status
 
-    void showLag() {
-        for (PartitionWork work : works.values()) {
-            Partition partition = work.partition();
-            client.end(partition).ifPresent(end -> {
-                work.sawEnd(end);
-                telemetry.metrics().kafkaLag
-                        .labelValues(partition.topic(), Integer.toString(partition.number()))
-                        .set(Math.max(0, end - work.next()));
-            });
-        }
-    }
-
-    List<PartitionStatus> statuses() {
-        return works.values().stream().map(work -> work.status(client.end(work.partition()))).toList();
+    /// @param end empty if it is not known, which removes the lag
+    void showLag(PartitionWork work, OptionalLong end) {
+        String[] labels = {work.partition().topic(), Integer.toString(work.partition().number())};
+        end.ifPresentOrElse(
+                its -> telemetry.metrics().kafkaLag.labelValues(labels).set(Math.max(0, its - work.next())),
+                () -> telemetry.metrics().kafkaLag.remove(labels));
     }
 }

@@ -8,7 +8,9 @@ public enum PayloadFormat {
     OTLP_PROTO(Encoding.PROTOBUF),
     OTLP_JSON(Encoding.JSON),
     /// Only for logs.
-    NDJSON(Encoding.NDJSON);
+    NDJSON(Encoding.NDJSON),
+    /// Only for logs; each line is the body of a row.
+    TEXT(Encoding.TEXT);
 
     private final Encoding encoding;
 
@@ -18,6 +20,10 @@ public enum PayloadFormat {
 
     Encoding encoding() {
         return encoding;
+    }
+
+    boolean isLogLines() {
+        return this == NDJSON || this == TEXT;
     }
 
     /// The name in the configuration.

@@ -57,6 +57,10 @@ final class Placement {
     /// Partitions that were restarted since the last [#takeReadAnew], because they ended before the committed offset.
     private final Set<Partition> readAnew = new HashSet<>();
 
+    /// Partitions without a committed offset that began after their first record, because `auto_offset_reset` is
+    /// `latest`.
+    private final Set<Partition> skipped = new HashSet<>();
+
     /// Partitions whose last lookup failed.
     private final Map<Partition, Retry> retries = new HashMap<>();
 
@@ -95,6 +99,7 @@ final class Placement {
 
     /// Remembers what was not read of a partition that the node reads no more.
     void left(PartitionWork work) {
+        skipped.remove(work.partition());
         if (work.committed() != null) {
             work.unread().ifPresent(range -> unread.put(work.partition(), range));
         }
@@ -133,6 +138,10 @@ final class Placement {
         Set<Partition> taken = Set.copyOf(readAnew);
         readAnew.clear();
         return taken;
+    }
+
+    boolean hasSkipped(Partition partition) {
+        return skipped.contains(partition);
     }
 
     void remove(Partition partition) {
@@ -249,6 +258,9 @@ final class Placement {
         client.resume(partition, begin);
         if (hasShrunk && begin == range.first()) {
             readAnew.add(partition);
+        }
+        if (!isKnown && begin > range.first()) {
+            skipped.add(partition);
         }
         Range before = unread.remove(partition);
         // The brokers delete committed offsets together with their topic.

@@ -20,6 +20,8 @@ final class RecreatedTopics {
     private final KafkaClient client;
     private final Partitions partitions;
     private final Placement placement;
+    private final KnownTopics knownTopics;
+    private final LostRecords lost;
 
     /// The topic's id for each assigned partition, once the brokers have given it.
     private final Map<Partition, Known> ids = new HashMap<>();
@@ -49,10 +51,14 @@ final class RecreatedTopics {
     /// @param before its id before it was created again; a broker that lags behind may still give it
     private record Known(TopicId now, @Nullable TopicId before) {}
 
-    RecreatedTopics(KafkaClient client, Partitions partitions, Placement placement, long now) {
+    RecreatedTopics(
+            KafkaClient client, Partitions partitions, Placement placement, KnownTopics knownTopics, LostRecords lost,
+            long now) {
         this.client = client;
         this.partitions = partitions;
         this.placement = placement;
+        this.knownTopics = knownTopics;
+        this.lost = lost;
         nextNanos = now;
     }
 
@@ -68,8 +74,7 @@ final class RecreatedTopics {
     /// @throws KafkaFailure the new offset cannot be committed; it is committed when the partition is read again
     void look(long now) throws KafkaFailure {
         if (answer == null && now - nextNanos >= 0) {
-            nextNanos = now + LOOK_NANOS;
-            ask();
+            ask(now);
         } else if (answer != null && answer.isDone()) {
             Map<String, TopicId> theirs = answer.join();
             answer = null;
@@ -83,11 +88,12 @@ final class RecreatedTopics {
         return all;
     }
 
-    private void ask() {
+    private void ask(long now) {
         Set<String> topics = assigned().stream().map(Partition::topic).collect(Collectors.toSet());
         if (topics.isEmpty()) {
             return;
         }
+        nextNanos = now + LOOK_NANOS;
         readAnew.addAll(placement.takeReadAnew());
         readAnewBefore = Set.copyOf(readAnew);
         asked = new HashMap<>();
@@ -97,6 +103,7 @@ final class RecreatedTopics {
 
     private void hear(Map<String, TopicId> theirs) throws KafkaFailure {
         readAnew.addAll(placement.takeReadAnew());
+        compareWithLastRun(theirs);
         Map<Partition, Progress> restarted = new HashMap<>();
         for (Partition partition : assigned()) {
             TopicId id = theirs.get(partition.topic());
@@ -116,9 +123,7 @@ final class RecreatedTopics {
                 boolean isElsewhere = !id.cluster().equals(its.now.cluster());
                 its = new Known(id, its.now);
                 if (!readAnew.remove(partition) && !isElsewhere) {
-                    client.pause(partition);
-                    partitions.remove(partition);
-                    placement.restart(partition, known.get(partition));
+                    restart(partition, known.get(partition));
                     restarted.put(partition, new Progress(0, "").in(id));
                 }
             }
@@ -133,6 +138,28 @@ final class RecreatedTopics {
             // offset.
             client.commit(restarted, false);
         }
+    }
+
+    /// Reports the topics that were recreated while the node was down, unless the group has committed the new id. In
+    /// that case another member has seen the change.
+    private void compareWithLastRun(Map<String, TopicId> theirs) {
+        partitions.all().stream().collect(Collectors.groupingBy(work -> work.partition().topic()))
+                .forEach((topic, works) -> {
+                    TopicId id = theirs.get(topic);
+                    if (id != null && knownTopics.update(topic, id)
+                            && works.stream().noneMatch(work -> id.equals(work.topic()))) {
+                        lost.addUnknown(topic, "was deleted and created again while this node did not read it");
+                        works.stream().map(PartitionWork::partition).filter(placement::hasSkipped)
+                                .forEach(partition -> restart(partition, null));
+                    }
+                });
+        knownTopics.save();
+    }
+
+    private void restart(Partition partition, @Nullable Range unread) {
+        client.pause(partition);
+        partitions.remove(partition);
+        placement.restart(partition, unread);
     }
 
     /// The id that was known until now. For a partition that was just assigned, it is the id that the previous member

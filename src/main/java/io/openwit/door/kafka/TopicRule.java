@@ -51,10 +51,10 @@ public final class TopicRule {
             @Nullable TenantId tenant,
             boolean fromHeader,
             boolean stopsOnError) {
-        if (format == PayloadFormat.NDJSON && (signal != null && signal != Signal.LOGS || pattern.contains(SIGNAL))) {
-            throw new IllegalArgumentException("pattern \"" + pattern + "\": ndjson is for logs only");
+        if (format.isLogLines() && (signal != null && signal != Signal.LOGS || pattern.contains(SIGNAL))) {
+            throw new IllegalArgumentException("pattern \"" + pattern + "\": " + format.label() + " is for logs only");
         }
-        if (format != PayloadFormat.NDJSON && signal == null && !fromHeader && !pattern.contains(SIGNAL)) {
+        if (!format.isLogLines() && signal == null && !fromHeader && !pattern.contains(SIGNAL)) {
             throw new IllegalArgumentException("pattern \"" + pattern + "\" names no signal: add {signal} to it, or set"
                     + " signal to logs, traces or metrics, or set from_header to true");
         }
@@ -65,7 +65,7 @@ public final class TopicRule {
         }
         this.pattern = pattern;
         this.format = format;
-        this.signal = format == PayloadFormat.NDJSON ? Signal.LOGS : signal;
+        this.signal = format.isLogLines() ? Signal.LOGS : signal;
         this.tenant = tenant;
         this.fromHeader = fromHeader;
         this.stopsOnError = stopsOnError;
@@ -88,6 +88,10 @@ public final class TopicRule {
 
     public boolean matches(String topic) {
         return regex.matcher(topic).matches();
+    }
+
+    public boolean isText() {
+        return format == PayloadFormat.TEXT;
     }
 
     boolean stopsOnError() {
@@ -139,7 +143,7 @@ public final class TopicRule {
                 body,
                 null,
                 place,
-                format == PayloadFormat.NDJSON ? Math.max(timeMillis, 0) : 0,
+                format.isLogLines() ? Math.max(timeMillis, 0) : 0,
                 apart,
                 KafkaSource.SOURCE);
     }

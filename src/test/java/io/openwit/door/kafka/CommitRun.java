@@ -75,6 +75,7 @@ public final class CommitRun extends PlayedClient {
                     run,
                     door.gateway,
                     new InputLetters(new FileDisk(), directory, Kind.RECORDS, 1 << 20, door.telemetry),
+                    new KnownTopics(new FileDisk(), directory),
                     door.clocks,
                     door.telemetry,
                     door.virtualThreads));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.github.luben.zstd.Zstd;
 import com.google.common.util.concurrent.Uninterruptibles;
@@ -31,7 +32,9 @@ import io.openwit.faults.Needs;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.guards.Effort;
 import io.openwit.wire.columnar.OpenedRows;
+import io.openwit.wire.otlp.find.Sensitive;
 import io.openwit.wire.otlp.rules.Normalisation;
+import io.openwit.wire.otlp.rules.Redaction;
 import io.openwit.wire.otlp.rules.RowRules;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -50,12 +53,16 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.RecordsToDelete;
@@ -298,7 +305,7 @@ abstract class KafkaSourceTest {
 
     private List<TopicRule> rules() {
         String name =
-                format == PayloadFormat.NDJSON ? topic : "otlp_{signal}_" + topic.substring("otlp_logs_".length());
+                format.isLogLines() ? topic : "otlp_{signal}_" + topic.substring("otlp_logs_".length());
         List<TopicRule> rules =
                 new ArrayList<>(List.of(new TopicRule(name, format, null, null, fromHeader, stopsOnError)));
         if (alsoWanted != null) {
@@ -330,6 +337,7 @@ abstract class KafkaSourceTest {
                 kafka,
                 door.gateway,
                 letters,
+                new KnownTopics(new FileDisk(), directory),
                 time,
                 door.telemetry,
                 door.virtualThreads));
@@ -602,6 +610,58 @@ abstract class KafkaSourceTest {
 
         await().atMost(LIMIT).until(() -> committed(0) == 1);
         assertThat(door.rows()).isEqualTo(2);
+    }
+
+    @Test
+    void linesOfTextAreRowsWithTheTimeOfTheirRecordAndWithoutSecrets() throws Exception {
+        format = PayloadFormat.TEXT;
+        Redaction all = Redaction.of(Set.of(Sensitive.values()));
+        door.rules = new RowRules(Optional.empty(), false, Normalisation.NONE.with(Optional.empty(), all));
+        long millis = DoorFixture.TIME / 1_000_000 - Duration.ofHours(5).toMillis();
+        broker.create(topic, 1);
+        try (KafkaProducer<byte[], byte[]> producer = broker.producer("none")) {
+            for (String value : List.of("started\r\n\nlogin password=leak", " \n", "\1\2\3\4".repeat(50))) {
+                producer.send(new ProducerRecord<>(topic, 0, millis, null, value.getBytes(UTF_8)));
+            }
+        }
+        elsewhere = 1; // the blank record
+        run();
+
+        await().atMost(LIMIT).until(() -> committed(0) == 3);
+        assertThat(OpenedRows.of(Signal.LOGS, door.batches.getFirst().rows()))
+                .allSatisfy(row -> assertThat(row).containsEntry("time", millis * 1_000_000))
+                .extracting(row -> String.valueOf(row.get("body")))
+                .satisfiesExactly(
+                        body -> assertThat(body).isEqualTo("started"),
+                        body -> assertThat(body).startsWith("login password=").doesNotContain("leak"));
+        assertThat(letters()).extracting(letter -> letter.record().first()).containsExactly(2L);
+    }
+
+    @Test
+    void aRecordWithoutALineOfJsonIsUndecodable() throws Exception {
+        format = PayloadFormat.NDJSON;
+        broker.create(topic, 1);
+        broker.send(topic, 0, List.of("plain\ntext".getBytes(UTF_8), "plain\n{\"msg\":\"m\"}".getBytes(UTF_8)));
+        run();
+
+        await().atMost(LIMIT).until(() -> committed(0) == 2);
+        assertThat(door.telemetry.metrics().kafkaRecords.labelValues(topic, "accepted").get()).isEqualTo(1);
+        assertThat(letters()).singleElement().satisfies(letter -> {
+            assertThat(letter.reason()).contains("line 1 is not a JSON object", "format: text");
+            assertThat(letter.payload().value()).asString(UTF_8).isEqualTo("plain\ntext");
+        });
+    }
+
+    @Test
+    void aRecordWithoutALineOfJsonStopsItsPartitionWhereThatIsWanted() throws Exception {
+        format = PayloadFormat.NDJSON;
+        stopsOnError = true;
+        broker.create(topic, 1);
+        broker.send(topic, 0, List.of("plain text".getBytes(UTF_8)));
+        run();
+
+        await().atMost(LIMIT).until(() -> door.telemetry.alarms().standing().containsKey("kafka-partition-stopped"));
+        assertThat(committed(0)).isLessThanOrEqualTo(0);
     }
 
     @Test
@@ -953,6 +1013,34 @@ abstract class KafkaSourceTest {
         await().atMost(LIMIT).until(() -> door.parts() == 4 + 20 && committed(0) == 20);
     }
 
+    /// A restart raises the leader epochs, and the partitions of the new topic begin with lower ones.
+    @Test
+    @Tag(Effort.NIGHTLY)
+    @ResourceLock(BROKER)
+    void aRecreatedTopicThatGrowsToItsOldSizeIsReadInAllItsPartitions() throws Exception {
+        List<byte[]> one = List.of(DoorFixture.request(Signal.LOGS, 1));
+        broker.create(topic, 6);
+        run();
+        await().atMost(LIMIT).until(() -> committed(5) == 0 && !told().metadata().isEmpty());
+        broker.kill();
+        broker.restart();
+        broker.send(topic, 5, one);
+        await().atMost(LIMIT).ignoreExceptions().until(() -> committed(5) == 1);
+        broker.admin().deleteTopics(List.of(topic)).all().get();
+        elsewhere = 1;
+        await().atMost(LIMIT).until(() -> !broker.admin().listTopics().names().get().contains(topic));
+        broker.create(topic, 1);
+        broker.send(topic, 0, one);
+        await().atMost(LIMIT).until(() -> committed(0) == 1);
+
+        broker.admin().createPartitions(Map.of(topic, NewPartitions.increaseTo(6))).all().get();
+        for (int partition = 1; partition < 6; partition++) {
+            broker.send(topic, partition, List.of(DoorFixture.request(Signal.LOGS, 2)));
+        }
+
+        await().atMost(LIMIT).untilAsserted(() -> assertThat(door.parts()).isEqualTo(1 + 6));
+    }
+
     /// The group's committed offset and metadata of the first partition.
     private OffsetAndMetadata told() throws ExecutionException, InterruptedException {
         return broker.admin()
@@ -1097,6 +1185,58 @@ abstract class KafkaSourceTest {
         }
 
         assertTimeoutPreemptively(LIMIT, second::close);
+    }
+
+    /// librdkafka has ways to log in that Apache's client lacks, which makes the surveys.
+    @Test
+    void withoutSurveysAnIdlePartitionIsStillKnownToBeRead() throws Exception {
+        assumeTrue(client == KafkaClients.LIBRDKAFKA, "Apache's client logs in as its admin client does");
+        broker.create(topic, 1);
+        broker.send(topic, 0, List.of(DoorFixture.request(Signal.LOGS, 1)));
+        Semaphore ends = new Semaphore(0);
+        around = inner -> new TroubledClient(inner) {
+            @Override
+            public CompletableFuture<Survey> survey(Set<Partition> own) {
+                return CompletableFuture.completedFuture(Survey.NONE);
+            }
+
+            @Override
+            void reachedEnd() {
+                ends.release();
+            }
+        };
+        time.stop();
+        KafkaSource source = run().source;
+
+        for (int round = 0; round < 5; round++) {
+            assertThat(ends.tryAcquire(LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+            letPass(source, Duration.ofSeconds(1));
+            letPass(source, Duration.ofSeconds(20));
+        }
+        assertThat(door.telemetry.alarms().standing()).isEmpty();
+        assertThat(source.status().partitions().getFirst().end()).hasValue(1);
+        assertThat(door.rows()).isEqualTo(1);
+    }
+
+    @Test
+    @Tag(EACH_CLIENT)
+    void aSurveyHasLeadersEndsAndThePartitionsOfNoMember() throws Exception {
+        Partition first = new Partition(topic, 0);
+        broker.create(topic, 2);
+        broker.send(topic, 0, List.of(DoorFixture.request(Signal.LOGS, 1)));
+        Running member = run();
+        await().atMost(LIMIT).until(() -> committed(0) == 1);
+        try (var queries = new BrokerQueries(Map.of("bootstrap.servers", broker.address(), "group.id", "g-" + topic))) {
+            Supplier<Survey> survey = () -> queries.survey(Pattern.compile(topic), Set.of(first)).join();
+
+            await().atMost(LIMIT).untilAsserted(() -> assertThat(survey.get()).satisfies(
+                    its -> assertThat(its.ends()).isEqualTo(Map.of(first, 1L)),
+                    its -> assertThat(its.leaders().values())
+                            .containsOnly(Optional.of("broker 1 at " + broker.address())),
+                    its -> assertThat(its.unassigned()).isEmpty()));
+            member.stop();
+            await().atMost(LIMIT).until(() -> survey.get().unassigned().equals(Set.of(first, new Partition(topic, 1))));
+        }
     }
 
     /// Advances the clock, and returns when the source has done everything that is due.

@@ -24,6 +24,9 @@ class PlayedClient implements KafkaClient {
     /// The ids of topics by name.
     final Map<String, TopicId> ids = new HashMap<>();
 
+    Survey survey = Survey.NONE;
+    boolean isMember = true;
+
     /// Maximum length of a commit's metadata; a longer text is refused.
     int maxChars = Integer.MAX_VALUE;
 
@@ -45,6 +48,16 @@ class PlayedClient implements KafkaClient {
     @Override
     public CompletableFuture<Set<String>> hidden(Set<String> topics) {
         return CompletableFuture.completedFuture(Set.of());
+    }
+
+    @Override
+    public CompletableFuture<Survey> survey(Set<Partition> own) {
+        return CompletableFuture.completedFuture(survey);
+    }
+
+    @Override
+    public boolean isMember() {
+        return isMember;
     }
 
     @Override

@@ -53,7 +53,8 @@ public final class PlayedTopic extends PlayedClient {
         Settings keys = KafkaKeys.of(true, DoorFixture.MAX_REQUEST_BYTES, Duration.ofMillis(1));
         List<TopicRule> rules = List.of(new TopicRule("otlp_{signal}_{tenant}", format, null, null, false, false));
         try (KafkaSource source = new KafkaSource(
-                keys, rules, topic, door.gateway, letters, door.clocks, door.telemetry, door.virtualThreads)) {
+                keys, rules, topic, door.gateway, letters, new KnownTopics(new FileDisk(), directory), door.clocks,
+                door.telemetry, door.virtualThreads)) {
             long began = System.nanoTime();
             while (!topic.committed) {
                 source.step();

@@ -2,14 +2,20 @@ package io.openwit.door.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.base.disk.FileDisk;
 import io.openwit.door.DoorFixture;
 import io.openwit.door.kafka.KafkaClient.Range;
 import io.openwit.door.kafka.KafkaClient.TopicId;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class RecreatedTopicsTest {
     private static final Partition PARTITION = new Partition("otlp_logs", 0);
@@ -18,8 +24,18 @@ class RecreatedTopicsTest {
     private final PlayedClient client = new PlayedClient();
     private final Partitions partitions = new Partitions(client, door.clocks, door.telemetry);
     private Placement placement = placement(false);
-    private RecreatedTopics topics = new RecreatedTopics(client, partitions, placement, 0);
+    private RecreatedTopics topics;
     private long now;
+
+    @TempDir
+    private Path directory;
+
+    /// Starts as a node does, with the ids that its data directory has.
+    @BeforeEach
+    void start() {
+        KnownTopics known = new KnownTopics(new FileDisk(), directory);
+        topics = new RecreatedTopics(client, partitions, placement, known, new LostRecords(door.telemetry), 0);
+    }
 
     @AfterEach
     void close() {
@@ -117,7 +133,7 @@ class RecreatedTopicsTest {
     @Test
     void aRecreationDetectedByTheEndOffsetDoesNotRewindTwice() throws Exception {
         placement = placement(true);
-        topics = new RecreatedTopics(client, partitions, placement, 0);
+        start();
         begin();
         say("one");
         client.range = new Range(0, 50);
@@ -131,7 +147,7 @@ class RecreatedTopicsTest {
     @Test
     void aRecreationDetectedDuringAMetadataLookupDoesNotRewindTwice() throws Exception {
         placement = placement(true);
-        topics = new RecreatedTopics(client, partitions, placement, 0);
+        start();
         begin();
         say("one");
         for (String id : List.of("one", "other")) { // The first broker has outdated metadata.
@@ -184,5 +200,61 @@ class RecreatedTopicsTest {
         say("other");
 
         assertThat(toRead()).isEqualTo(100);
+    }
+
+    /// Reads the topic `one`, and restarts the node. The brokers then have this commit; null for none.
+    private void restartWith(@Nullable Progress committed) throws KafkaFailure {
+        begin();
+        place();
+        say("one");
+        partitions.remove(PARTITION);
+        client.committed.compute(PARTITION, (_, _) -> committed);
+        placement = placement(false);
+        start();
+        placement.add(PARTITION);
+        place();
+    }
+
+    @Test
+    void aTopicThatIsRecreatedWhileTheNodeIsDownIsReportedOnceAndReadFromItsBeginning() throws Exception {
+        restartWith(null);
+        assertThat(toRead()).as("auto_offset_reset is latest").isEqualTo(200);
+        say("other");
+
+        assertThat(toRead()).isEqualTo(10);
+        assertThat(door.telemetry.alarms().standing().get("kafka-records-lost"))
+                .startsWith("topic otlp_logs was deleted and created again");
+        assertThat(new KnownTopics(new FileDisk(), directory).update("otlp_logs", new TopicId("cluster", "other")))
+                .isFalse();
+    }
+
+    @Test
+    void aRecreationThatAnotherMemberHasSeenRaisesNoAlarm() throws Exception {
+        restartWith(new Progress(50, "").in(new TopicId("cluster", "other")));
+        say("other");
+
+        assertThat(toRead()).isEqualTo(50);
+        assertThat(door.telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
+    void expiredOffsetsOrAnotherClusterAreNoRecreation() throws Exception {
+        restartWith(null);
+        say("one");
+        restartWith(null);
+        say("mirror", "copy");
+
+        assertThat(toRead()).isEqualTo(200);
+        assertThat(door.telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
+    void aDamagedFileOfIdsIsWrittenAnew() throws Exception {
+        Files.writeString(directory.resolve("kafka-topics"), "damaged");
+        start();
+        restartWith(null);
+        say("other");
+
+        assertThat(door.telemetry.alarms().standing()).containsOnlyKeys("kafka-records-lost");
     }
 }

@@ -40,8 +40,21 @@ class TroubledClient implements KafkaClient {
     }
 
     @Override
+    public CompletableFuture<Survey> survey(Set<Partition> own) {
+        return inner.survey(own);
+    }
+
+    @Override
+    public boolean isMember() {
+        return inner.isMember();
+    }
+
+    @Override
     public void poll(Duration limit, Receiver to) throws KafkaFailure {
         inner.poll(limit, proxy(Receiver.class, to, (method, arguments) -> {
+            if (method.equals("reached")) {
+                reachedEnd();
+            }
             if (method.equals("record") && arguments[0] instanceof KafkaRecord record) {
                 arguments[0] = proxy(KafkaRecord.class, record, (asked, _) -> {
                     if (asked.equals("value")) {
@@ -54,6 +67,9 @@ class TroubledClient implements KafkaClient {
 
     /// Called before the source reads a record's value; can throw to simulate a bug.
     void reading(KafkaRecord record) {}
+
+    /// Called before the source learns that a partition has no further record.
+    void reachedEnd() {}
 
     private static <T> T proxy(Class<T> type, T real, BiConsumer<String, Object[]> before) {
         return type
