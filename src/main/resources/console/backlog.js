@@ -127,6 +127,12 @@ function ruler({node, wal, followers, as_of: asOf}) {
 }
 
 function partitions({state, group, failure: why, partitions: all}) {
+  const partitionState = ({paused_why: paused, end}) => {
+    if (paused) {
+      return [badge('paused', 'warn'), h('small', paused)];
+    }
+    return Number.isFinite(end) ? badge('reading', 'ok') : badge('end unknown', 'warn');
+  };
   return panel(
     [`Kafka, group ${group}`, badge(state, {reading: 'ok', failing: 'bad'}[state])],
     why && h('p.note.bad', why),
@@ -134,10 +140,7 @@ function partitions({state, group, failure: why, partitions: all}) {
       table(
         [
           ['Topic', each => each.topic],
-          [
-            'State',
-            each => (each.paused_why ? [badge('paused', 'warn'), h('small', each.paused_why)] : badge('reading', 'ok')),
-          ],
+          ['State', partitionState],
           ['Partition', each => each.partition, 'number'],
           ['Committed', each => format.count(each.committed), 'number'],
           ['Lag', each => format.count(each.lag), 'number'],

@@ -33,9 +33,10 @@ final class TopCommand extends AdminCommand {
 
     @Override
     int run(AdminClient admin) throws CommandException, InterruptedException {
+        boolean isPrintedOnce = once || !StandardStream.OUTPUT.isTerminal() || "dumb".equals(System.getenv("TERM"));
         // A wrong address or token ends the command here, before it takes over the terminal.
-        List<String> first = TopScreen.read(admin);
-        if (once || !StandardStream.OUTPUT.isTerminal() || "dumb".equals(System.getenv("TERM"))) {
+        List<String> first = TopScreen.read(admin, isPrintedOnce);
+        if (isPrintedOnce) {
             first.forEach(out()::println);
             out().flush();
             return ExitCode.DONE;
@@ -62,7 +63,7 @@ final class TopCommand extends AdminCommand {
             write(frame(lines));
             Thread.sleep(REFRESH);
             try {
-                lines = TopScreen.read(admin);
+                lines = TopScreen.read(admin, false);
             } catch (CommandException e) {
                 lines = TopScreen.ofFailure(String.valueOf(e.getMessage()));
             }

@@ -104,6 +104,9 @@ class ConsoleTest {
                 browser.sees(".card.bad", "Delivery");
                 browser.sees(".verdict.bad", "storage");
                 browser.sees(".alarm", "down for repair");
+                String twoLines = "(text => (text.textContent = 'a\\nb', text.innerText))"
+                        + "(document.querySelector('.alarm summary > span:last-child'))";
+                assertThat(browser.run("evaluate", twoLines).asText()).isEqualTo("a\nb");
                 browser.saveScreenshot("outage");
                 browser.clicks(".card.bad");
                 assertThat(browser.sees("tr", "failing")).contains("Delivery");

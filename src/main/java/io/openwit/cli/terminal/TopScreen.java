@@ -27,12 +27,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Lays out the answers of `/api/flow` and `/api/tenants` as lines of at most [#WIDTH] columns. Every text of the node
-/// passes [TerminalText].
+/// passes [TerminalText]. Output that is printed once has all alarms, and each of their lines is whole and unbroken.
 public final class TopScreen {
     static final int WIDTH = 80;
 
     private static final int MAX_ALARMS = 3;
     private static final int MAX_ALARM_LINES = 8;
+
+    /// Each line of an alarm's text may take this many lines of the screen, however many the alarm has.
+    private static final int MIN_DETAIL_LINES = 2;
+
     private static final int MAX_TENANTS = 5;
     private static final int NAME_WIDTH = 18;
 
@@ -57,19 +61,26 @@ public final class TopScreen {
 
     /// Asks the node.
     ///
+    /// @param isPrintedOnce false if the lines have to fit a screen that is refreshed in place
     /// @throws CommandException the node cannot be reached, or refuses
-    public static List<String> read(AdminClient admin) throws CommandException, InterruptedException {
+    public static List<String> read(AdminClient admin, boolean isPrintedOnce)
+            throws CommandException, InterruptedException {
         FlowView flow = admin.get("/api/flow", FlowView.class);
         if (flow.verdict() == null) {
             throw CommandException.failed(admin.url() + " is not the admin address of a node");
         }
-        return of(flow, flow.balance() == null ? List.of() : admin.get("/api/tenants", Tenants.class).tenants());
+        List<Sent> tenants = flow.balance() == null ? List.of() : admin.get("/api/tenants", Tenants.class).tenants();
+        return of(flow, tenants, isPrintedOnce);
     }
 
-    static List<String> of(FlowView flow, List<Sent> tenants) {
+    static List<String> of(FlowView flow, List<Sent> tenants, boolean isPrintedOnce) {
         TopScreen screen = new TopScreen(flow.verdict().stage());
         screen.head(flow);
-        screen.alarms(flow.alarms());
+        if (isPrintedOnce) {
+            flow.alarms().forEach(screen::wholeAlarm);
+        } else {
+            screen.alarms(flow.alarms());
+        }
         screen.balance(flow.balance(), flow.rates());
         screen.stages(flow);
         screen.tenants(tenants);
@@ -93,9 +104,32 @@ public final class TopScreen {
         wrap("[" + safe(flow.verdict().level()) + "] ", flow.verdict().sentence(), Integer.MAX_VALUE);
     }
 
+    private void wholeAlarm(FlowView.Standing alarm) {
+        List<String> details = details(alarm);
+        for (int i = 0; i < details.size(); i++) {
+            lines.add(label(i) + safe(details.get(i)));
+        }
+        wrap("  fix: ", alarm.remedy(), Integer.MAX_VALUE);
+    }
+
+    private static List<String> details(FlowView.Standing alarm) {
+        return List.of((alarm.name() + ": " + alarm.detail()).split("\n"));
+    }
+
+    private static String label(int detail) {
+        return detail == 0 ? "alarm: " : "  and: ";
+    }
+
     private void alarms(List<FlowView.Standing> alarms) {
         for (FlowView.Standing alarm : alarms.subList(0, Math.min(alarms.size(), MAX_ALARMS))) {
-            wrap("alarm: ", alarm.name() + ": " + alarm.detail(), MAX_ALARM_LINES);
+            List<String> details = details(alarm);
+            int shown = Math.min(details.size(), MAX_ALARM_LINES);
+            for (int i = 0; i < shown; i++) {
+                wrap(label(i), details.get(i), Math.max(MIN_DETAIL_LINES, MAX_ALARM_LINES / shown));
+            }
+            if (details.size() > shown) {
+                add(label(shown) + (details.size() - shown) + " more lines, which top --once prints");
+            }
             wrap("  fix: ", alarm.remedy(), MAX_ALARM_LINES);
         }
         if (alarms.size() > MAX_ALARMS) {
@@ -123,7 +157,7 @@ public final class TopScreen {
         lines.add("");
         add(STAGE.formatted("", "stage", "rows/s", "busy", "blocked", ""));
         for (FlowView.DoorStage door : flow.doors()) {
-            stage("source " + door.name(), null, door.rowsPerSecond(), bytes(door.bytesPerSecond()) + "/s");
+            stage("source " + door.name(), null, door.rowsPerSecond(), bytes(door.bytesPerSecond()) + "/s" + lag(door));
         }
         if (flow.gateway() instanceof FlowView.GatewayStage gateway) {
             stage("gateway", gateway.load(), flow.rates() == null ? 0 : flow.rates().received(),
@@ -145,6 +179,13 @@ public final class TopScreen {
     private void stage(String name, @Nullable Load load, double rate, String detail) {
         add(STAGE.formatted(name.equals(culprit) ? ">" : "", cut(safe(name), NAME_WIDTH), about(rate),
                 load == null ? "" : percent(load.busy()), load == null ? "" : percent(load.blocked()), detail));
+    }
+
+    private static String lag(FlowView.DoorStage door) {
+        if (door.lagRecords() instanceof Double records) {
+            return ", lag " + about(records, "record");
+        }
+        return door.name().equals("kafka") ? ", lag unknown" : "";
     }
 
     private static String backlog(FlowView.FollowerStage follower) {

@@ -22,9 +22,50 @@ class TopScreenTest {
                     "verdict", Map.of("level", "bad", "sentence", "An alarm is active."),
                     "alarms", List.of(Map.of("name", "name", "detail", "detail", "remedy", alarm.remedy()))));
 
-            assertThat(String.join("\n", TopScreen.of(flow, List.of())))
+            assertThat(String.join("\n", TopScreen.of(flow, List.of(), false)))
                     .containsIgnoringWhitespaces("alarm: name: detail fix: " + alarm.remedy());
         }
+    }
+
+    @Test
+    void eachLineOfAnAlarmIsShownAndIsWholeInAPipe() {
+        List<String> outputs = Stream.of("a", "b", "c").map(name -> "output " + name + " word".repeat(200)).toList();
+        Map<String, String> alarm =
+                Map.of("name", "output-failing", "detail", String.join("\n", outputs) + "\u001b", "remedy", "Wait.");
+        FlowView flow = flowWith("alarms", Collections.nCopies(5, alarm));
+
+        assertThat(TopScreen.of(flow, List.of(), true))
+                .containsSequence(
+                        "alarm: output-failing: " + outputs.get(0),
+                        "  and: " + outputs.get(1),
+                        "  and: " + outputs.get(2) + "\\u001b",
+                        "  fix: Wait.")
+                .filteredOn(line -> line.startsWith("alarm: ")).hasSize(5);
+        assertThat(TopScreen.of(flow, List.of(), false))
+                .allMatch(line -> line.length() <= TopScreen.WIDTH)
+                .anyMatch(line -> line.startsWith("  and: output b"))
+                .anyMatch(line -> line.startsWith("  and: output c"));
+    }
+
+    @Test
+    void kafkaShowsItsLagOrThatItIsUnknown() {
+        FlowView flow = flowWith("doors", List.of(
+                Map.of("name", "kafka", "lag_records", 201), Map.of("name", "kafka"), Map.of("name", "http")));
+
+        assertThat(TopScreen.of(flow, List.of(), true)).filteredOn(line -> line.contains("source "))
+                .satisfiesExactly(
+                        line -> assertThat(line).contains("lag ").endsWith("201 records"),
+                        line -> assertThat(line).endsWith("lag unknown"),
+                        line -> assertThat(line).endsWith("/s"));
+    }
+
+    private static FlowView flowWith(String member, Object value) {
+        return PageJson.as(FlowView.class, Map.of(
+                "time", "2026-12-27T05:45:00Z",
+                "started", "2026-12-27T05:40:00Z",
+                "verdict", Map.of("level", "bad", "sentence", "An alarm is active."),
+                "gateway", Map.of(),
+                member, value));
     }
 
     @Test
@@ -45,7 +86,8 @@ class TopScreenTest {
                         "wal", huge,
                         "followers", many,
                         "alarms", many)),
-                PageJson.as(TenantsPage.Tenants.class, Map.of("tenants", many)).tenants());
+                PageJson.as(TenantsPage.Tenants.class, Map.of("tenants", many)).tenants(),
+                false);
 
         assertThat(Stream.concat(lines.stream(), TopScreen.ofFailure(hostile).stream())).allSatisfy(line -> {
             assertThat(line.chars()).noneMatch(Character::isISOControl);

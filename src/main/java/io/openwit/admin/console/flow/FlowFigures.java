@@ -60,7 +60,8 @@ public record FlowFigures(
             Map<String, Double> refusals,
             Map<String, TenantFlow> tenants) {}
 
-    record DoorFlow(double rowsPerSecond, double bytesPerSecond) {}
+    /// @param lagRecords of all Kafka partitions of this node; empty for other doors, and unless the lag of each is known
+    record DoorFlow(double rowsPerSecond, double bytesPerSecond, OptionalDouble lagRecords) {}
 
     /// @param rejectedRows since the start, by reason
     /// @param refusedRequests since the start, by reason

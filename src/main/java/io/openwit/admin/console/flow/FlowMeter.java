@@ -9,6 +9,7 @@ import io.openwit.admin.console.flow.FlowFigures.StorageFlow;
 import io.openwit.admin.console.flow.FlowFigures.TenantFlow;
 import io.openwit.admin.console.flow.FlowFigures.WalFlow;
 import io.openwit.base.model.MemberState;
+import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.Balance;
 import io.openwit.base.telemetry.Metrics;
@@ -16,6 +17,7 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.FollowerPart;
 import io.openwit.wal.Wal;
 import io.prometheus.metrics.core.metrics.Gauge;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -79,10 +81,9 @@ final class FlowMeter {
     private GatewayFlow gateway(CounterWindow window) {
         CounterReading last = window.last();
         Map<String, DoorFlow> doors = new HashMap<>();
-        for (String source : last.names(metrics.bytesReceived)) {
-            doors.put(source, new DoorFlow(
-                    window.rate(metrics.rowsReceived, source), window.rate(metrics.bytesReceived, source)));
-        }
+        last.names(metrics.bytesReceived)
+                .forEach(source -> doors.put(source, door(source, window, OptionalDouble.empty())));
+        kafkaLag().ifPresent(lag -> doors.put("kafka", door("kafka", window, OptionalDouble.of(lag))));
         Map<String, Double> refusals = new TreeMap<>();
         last.names(metrics.requestsRefused)
                 .forEach(reason -> refusals.put(reason, window.rate(metrics.requestsRefused, reason)));
@@ -99,6 +100,19 @@ final class FlowMeter {
                 doors,
                 refusals,
                 tenants);
+    }
+
+    private DoorFlow door(String source, CounterWindow window, OptionalDouble lagRecords) {
+        return new DoorFlow(
+                window.rate(metrics.rowsReceived, source), window.rate(metrics.bytesReceived, source), lagRecords);
+    }
+
+    /// Empty if the lag of a partition is not known, because the sum of the others would hide it.
+    private OptionalDouble kafkaLag() {
+        List<GaugeDataPointSnapshot> lags = metrics.kafkaLag.collect().getDataPoints();
+        boolean isWhole = lags.size() == gauge(metrics.kafkaPartitions)
+                && !alarms.standing().containsKey(Alarm.KAFKA_PARTITION_UNPLACED.label());
+        return lags.stream().filter(_ -> isWhole).mapToDouble(GaugeDataPointSnapshot::getValue).reduce(Double::sum);
     }
 
     private TenantFlow tenant(String name, CounterWindow window) {

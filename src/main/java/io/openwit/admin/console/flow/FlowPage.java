@@ -113,8 +113,9 @@ public record FlowPage(FlowWatch watch, Config config, Instant started, boolean 
         addresses.values().removeIf(Objects::isNull);
         List<FlowView.DoorStage> doors = new ArrayList<>();
         addresses.forEach((name, address) -> {
-            DoorFlow door = gateway.doors().getOrDefault(name, new DoorFlow(0, 0));
-            doors.add(new FlowView.DoorStage(name, address, door.rowsPerSecond(), door.bytesPerSecond()));
+            DoorFlow door = gateway.doors().getOrDefault(name, new DoorFlow(0, 0, OptionalDouble.empty()));
+            doors.add(new FlowView.DoorStage(
+                    name, address, door.rowsPerSecond(), door.bytesPerSecond(), known(door.lagRecords())));
         });
         return doors;
     }
@@ -140,7 +141,7 @@ public record FlowPage(FlowWatch watch, Config config, Instant started, boolean 
         return load.equals(Load.UNKNOWN) ? null : load;
     }
 
-    private static @Nullable Double known(OptionalDouble seconds) {
-        return seconds.isPresent() ? seconds.getAsDouble() : null;
+    private static @Nullable Double known(OptionalDouble figure) {
+        return figure.isPresent() ? figure.getAsDouble() : null;
     }
 }

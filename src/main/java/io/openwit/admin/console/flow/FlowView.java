@@ -19,7 +19,8 @@ public record FlowView(
 
     public record Judgement(String level, String sentence, @Nullable String stage) {}
 
-    public record DoorStage(String name, String address, double rowsPerSecond, double bytesPerSecond) {}
+    public record DoorStage(String name, String address, double rowsPerSecond, double bytesPerSecond,
+            @Nullable Double lagRecords) {}
 
     public record GatewayStage(@Nullable Load load, double memoryShare) {}
 
