@@ -25,16 +25,17 @@ groups:
           (
             # begin critical: generated from Alarm.java
             openwit_alarm{alarm=~"gateway-of-another-release|handoff-cannot-read|http-connections-full"}
-            or openwit_alarm{alarm=~"kafka-dead-letters-full|kafka-partition-stopped|kafka-partition-unreadable"}
-            or openwit_alarm{alarm=~"kafka-records-lost|kafka-unreachable|lake-file-damaged"}
-            or openwit_alarm{alarm=~"lake-set-back|no-free-ingest-node|node-replaced"}
-            or openwit_alarm{alarm=~"output-rows-lost|postgres-refuses-node|stale-sender"}
-            or openwit_alarm{alarm=~"storage-batch-damaged|storage-batch-quarantined|storage-disk-failed"}
-            or openwit_alarm{alarm=~"storage-landing-damaged|storage-parquet-damaged|storage-rows-lost"}
-            or openwit_alarm{alarm=~"storage-set-back|wal-copy-damaged|wal-copy-failing"}
-            or openwit_alarm{alarm=~"wal-copy-recovery-failing|wal-copy-shared|wal-damaged"}
-            or openwit_alarm{alarm=~"wal-end-missing|wal-full|wal-keeper-failing"}
-            or openwit_alarm{alarm=~"wal-poisoned|wal-rows-lost|wal-segment-missing"}
+            or openwit_alarm{alarm=~"kafka-dead-letters-full|kafka-partition-stalled|kafka-partition-stopped"}
+            or openwit_alarm{alarm=~"kafka-partition-unreadable|kafka-records-lost|kafka-unreachable"}
+            or openwit_alarm{alarm=~"lake-file-damaged|lake-set-back|no-free-ingest-node"}
+            or openwit_alarm{alarm=~"node-replaced|output-rows-lost|postgres-refuses-node"}
+            or openwit_alarm{alarm=~"stale-sender|storage-batch-damaged|storage-batch-quarantined"}
+            or openwit_alarm{alarm=~"storage-disk-failed|storage-landing-damaged|storage-parquet-damaged"}
+            or openwit_alarm{alarm=~"storage-rows-lost|storage-set-back|wal-copy-damaged"}
+            or openwit_alarm{alarm=~"wal-copy-failing|wal-copy-recovery-failing|wal-copy-shared"}
+            or openwit_alarm{alarm=~"wal-damaged|wal-end-missing|wal-full"}
+            or openwit_alarm{alarm=~"wal-keeper-failing|wal-poisoned|wal-rows-lost"}
+            or openwit_alarm{alarm=~"wal-segment-missing"}
             # end
           ) == 1
         for: 2m
@@ -94,6 +95,18 @@ groups:
         annotations:
           summary: "{{ $labels.follower }} of {{ $labels.instance }} is {{ $value | humanizeDuration }} behind"
           runbook_url: https://docs.openwit.example/monitoring.md#openwitbacklogold
+
+      - alert: OpenWitKafkaLagGrowing
+        # The sum over all nodes does not change when a partition moves.
+        expr: |
+          sum by (job, topic) (openwit_kafka_lag_records)
+            > sum by (job, topic) (openwit_kafka_lag_records offset 5m)
+        for: 15m
+        keep_firing_for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The lag of topic {{ $labels.topic }} keeps growing, and is {{ $value | humanize }} records"
+          runbook_url: https://docs.openwit.example/monitoring.md#openwitkafkalaggrowing
 
       - alert: OpenWitRowsRejected
         expr: |

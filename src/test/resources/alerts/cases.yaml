@@ -43,6 +43,10 @@ tests:
         values: 0x30 0+5x10 50x400
       - series: 'openwit_disk_free_bytes{job="openwit", instance="n1"}'
         values: 100e9-1e9x5 95e9-1e6x420
+      - series: 'openwit_kafka_lag_records{job="openwit", instance="n1", topic="burst", partition="0"}'
+        values: 0x30 1000+1000x7 8000-100x80 0x300
+      - series: 'openwit_kafka_lag_records{job="openwit", instance="n1", topic="steady", partition="0"}'
+        values: 50000x420
       - series: 'up{job="other", instance="db"}'
         values: 0x420
       - series: 'process_start_time_seconds{job="other", instance="db"}'
@@ -193,6 +197,25 @@ tests:
             exp_annotations:
               summary: acme keeps reaching its quota connections
               runbook_url: https://docs.openwit.example/monitoring.md#openwittenantatquota
+
+  - name: the lag of a topic grows, also while its partition moves to another node
+    interval: 1m
+    input_series:
+      - series: 'openwit_kafka_lag_records{job="openwit", instance="n1", topic="logs", partition="0"}'
+        values: 0x10 10+10x7 stale
+      - series: 'openwit_kafka_lag_records{job="openwit", instance="n2", topic="logs", partition="0"}'
+        values: _x19 90+10x20
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: OpenWitKafkaLagGrowing
+        exp_alerts: []
+      - eval_time: 26m
+        alertname: OpenWitKafkaLagGrowing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: openwit, topic: logs}
+            exp_annotations:
+              summary: The lag of topic logs keeps growing, and is 160 records
+              runbook_url: https://docs.openwit.example/monitoring.md#openwitkafkalaggrowing
 
   - name: a volume fills within a day
     interval: 1m

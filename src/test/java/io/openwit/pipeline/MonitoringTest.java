@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.openwit.door.kafka.KafkaBroker;
 import io.openwit.faults.Command;
 import io.openwit.faults.Needs;
 import io.openwit.guards.Effort;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -59,7 +61,8 @@ class MonitoringTest {
     void eachQueryOfTheDashboardAndEachSelectorOfTheRulesFindsData(@TempDir Path directory) throws Exception {
         Needs.tool("prometheus", "prometheus");
         Path config = Files.writeString(directory.resolve("openwit.yaml"), "node.id: n1\n");
-        try (NodeInJvm node = NodeInJvm.startWithFile(directory, config, Shape.common(directory.resolve("data"), "n1"));
+        try (KafkaBroker broker = KafkaBroker.shared();
+                NodeInJvm node = NodeInJvm.startWithFile(directory, config, readingFrom(broker, directory));
                 PrometheusProcess prometheus = new PrometheusProcess(directory, node, RULES)) {
             Files.writeString(config, "a mistake, which raises an alarm");
             Set<String> withoutData = queries();
@@ -76,6 +79,15 @@ class MonitoringTest {
                 assertThat(withoutData).isEmpty();
             });
         }
+    }
+
+    private static Map<String, String> readingFrom(KafkaBroker broker, Path directory) throws Exception {
+        broker.create("otlp_logs", 1);
+        Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+        broker.asSource("monitoring", "otlp_{signal}").stream()
+                .map(setting -> setting.split("=", 2))
+                .forEach(setting -> settings.put(setting[0], setting[1]));
+        return settings;
     }
 
     /// Sends rows that are accepted and rejected, a request that is refused, and a query.
