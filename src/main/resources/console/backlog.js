@@ -2,7 +2,7 @@
 
 import * as api from './api.js';
 import {Chart, colorAt} from './chart.js';
-import {BEHIND_SECONDS, followerTitle} from './diagram.js';
+import {BEHIND_SECONDS, boundOf, followerTitle} from './diagram.js';
 import {h, patch, show} from './dom.js';
 import * as format from './format.js';
 import {badge, bar, empty, failure, heading, meter, panel, table} from './parts.js';
@@ -117,7 +117,7 @@ function ruler({node, wal, followers, as_of: asOf}) {
         ['WAL reader', each => [followerTitle(each), each.target && h('small', each.target)]],
         ['State', outlook],
         [h('span.ends', h('span', 'oldest row'), h('span', 'newest')), progress, 'ruler'],
-        ['Rows', each => format.count(each.lag_rows), 'number'],
+        ['Rows', each => boundOf(each) + format.count(each.lag_rows), 'number'],
         ['Bytes', each => format.bytes(each.lag_bytes), 'number'],
         ['Oldest', each => format.duration(each.age_seconds), 'number'],
       ],

@@ -14,6 +14,9 @@ export const BEHIND_SECONDS = 2;
 export const followerTitle = ({name}) =>
   FOLLOWERS[name] ?? name.replace(/^output:/, 'Output ').replace(/^handoff\./, 'Delivery to ');
 
+// An output's backlog also counts the rows that it does not select, or has sent already.
+export const boundOf = ({name, lag_rows: rows}) => (name.startsWith('output:') && rows ? '≤' : '');
+
 export class Diagram {
   #curves = svg('svg.curves', {'aria-hidden': 'true'});
   #cards = h('.stages');
@@ -83,7 +86,7 @@ function followerStage(follower) {
     isFailing: follower.failing,
     detail:
       follower.failing || follower.age_seconds >= BEHIND_SECONDS
-        ? `${format.short(follower.lag_rows)} waiting for ${format.duration(follower.age_seconds)}`
+        ? `${boundOf(follower)}${format.short(follower.lag_rows)} waiting for ${format.duration(follower.age_seconds)}`
         : 'up to date',
   };
 }

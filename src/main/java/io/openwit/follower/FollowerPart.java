@@ -21,6 +21,9 @@ public record FollowerPart(
     /// The kind that sends to storage.
     public static final String HANDOFF = "handoff";
 
+    /// The kind that sends to an output. Its backlog also counts the rows that it does not select, or has sent already.
+    public static final String OUTPUT = "output";
+
     public boolean isToStorage() {
         return kind.equals(HANDOFF);
     }

@@ -17,12 +17,18 @@ public enum Encoding {
     ARROW,
     /// Plain text; each line is the body of a log record. For logs only.
     TEXT,
+    /// The same from a dead letter, as in [#PROTOBUF_REDACTED].
+    TEXT_REDACTED,
 
     /// Another protocol, which [ExportRequest#transcoder] converts.
     FOREIGN;
 
     boolean isLines() {
-        return this == NDJSON || this == NDJSON_REDACTED || this == TEXT;
+        return this == NDJSON || this == NDJSON_REDACTED || isPlainText();
+    }
+
+    boolean isPlainText() {
+        return this == TEXT || this == TEXT_REDACTED;
     }
 
     boolean isText() {
@@ -30,7 +36,7 @@ public enum Encoding {
     }
 
     public boolean isRedacted() {
-        return this == PROTOBUF_REDACTED || this == NDJSON_REDACTED;
+        return this == PROTOBUF_REDACTED || this == NDJSON_REDACTED || this == TEXT_REDACTED;
     }
 
     public boolean isProtobuf() {

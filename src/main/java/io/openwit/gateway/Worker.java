@@ -250,6 +250,7 @@ final class Worker implements Stepper {
             arrowMemory.release();
             reading.length(length);
             times = reader.read(request.signal(), bytes, length, reading);
+            refuseRecordWithoutLines(request);
             String notUnderstood = times == RequestTimes.Precision.NONE ? notUnderstood(request, bytes, length) : "";
             if (!notUnderstood.isEmpty()) {
                 reading.abandon();
@@ -299,7 +300,7 @@ final class Worker implements Stepper {
         if (cause.isEmpty() && encoding.isText()) {
             int start = TextStart.open(body, 0, length);
             // The parser of JSON finds other faults itself.
-            if (encoding == Encoding.TEXT || !TextStart.beginsJson(body, start, length)) {
+            if (encoding.isPlainText() || !TextStart.beginsJson(body, start, length)) {
                 cause = BinaryData.findNoise(body, start, length, true);
             }
         }
@@ -316,6 +317,14 @@ final class Worker implements Stepper {
         reader.prepare(applied, shared.schemas().counters(tenant, request.signal()));
         rejectedRows.rules(applied, request.encoding().isRedacted());
         return applied;
+    }
+
+    /// Refuses a Kafka record of which no line can be read, so that `on_error` of its topic decides.
+    private void refuseRecordWithoutLines(ExportRequest request) throws MalformedRequestException {
+        long lines = result.rejected(RejectReason.LINE_INVALID);
+        if (request.record() != null && lines > 0 && lines == result.rows() + result.rejected()) {
+            throw new MalformedRequestException(result.firstReason() + "; a topic of plain text needs format: text");
+        }
     }
 
     /// Explains a request that has no row with a time, if nothing of it was understood.
@@ -405,7 +414,7 @@ final class Worker implements Stepper {
             case ARROW ->
                 ArrowTranscoder.toProtobuf(
                         request.signal(), request.caller().tenant(), bytes, length, transcoded, arrowMemory);
-            case TEXT -> lines.plainToProtobuf(bytes, 0, length, transcoded);
+            case TEXT, TEXT_REDACTED -> lines.plainToProtobuf(bytes, 0, length, transcoded);
             case FOREIGN -> {
                 if (!(request.transcoder() instanceof Transcoder foreign)) {
                     throw new MalformedRequestException("the dead letter is not OTLP: post it to its protocol's path");

@@ -3,6 +3,7 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
 import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.follower.handoff.otlp.FakeBackend;
@@ -73,6 +74,31 @@ class OutputsOfANodeTest {
             assertThat(http.takenRows()).isEqualTo(17);
             assertThat(grpc.takenRows()).isEqualTo(7);
             assertThat(flight.received()).hasSize(1);
+        }
+    }
+
+    @Test
+    @Tag(Effort.WIDE)
+    void eachFailingOutputHasItsOwnLineOfTheAlarm() throws Exception {
+        try (FakeBackend backend = FakeBackend.of(Protocol.HTTP)) {
+            backend.answerWith(_ -> raw(503, "two\nlines"));
+            Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+            settings.put("handoff.enabled", "false");
+            settings.put("outputs", "[{name: a, otlp.endpoint: URL}, {name: b, otlp.endpoint: URL}]"
+                    .replace("URL", "\"" + backend.url() + "\""));
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
+                Otlp.post(node, "logs", Otlp.logs("shop", 0, 1));
+                await().atMost(LIMIT).until(() -> node.admin("/health/ready").split("HTTP 503").length == 3);
+
+                assertThat(new ObjectMapper().readTree(node.admin("/health/ready")).findValuesAsText("detail"))
+                        .filteredOn(detail -> detail.contains("HTTP 503"))
+                        .flatMap(detail -> detail.lines().toList())
+                        .satisfiesExactly(
+                                line -> assertThat(line).startsWith("output a ").contains("two lines"),
+                                line -> assertThat(line).startsWith("output b ").contains("two lines"));
+                assertThat(node.errors().lines().filter(line -> line.contains("alarm raised: output-failing")))
+                        .hasSize(2);
+            }
         }
     }
 

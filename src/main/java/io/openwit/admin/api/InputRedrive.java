@@ -18,6 +18,7 @@ import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.BodyRefusedException;
 import io.openwit.gateway.limits.RequestBody;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -88,9 +89,7 @@ final class InputRedrive {
         SourceRange record = letter.record();
         String encoding = letter.payload().encoding();
         if (record != null && (encoding == null || letter.rows() == 0)) {
-            TopicRule rule = topics.stream()
-                    .filter(each -> each.matches(record.topic()))
-                    .findFirst()
+            TopicRule rule = ruleOf(record)
                     .orElseThrow(() -> new IllegalArgumentException(
                             "no pattern in ingestion.kafka.topics matches " + record.topic()));
             List<KafkaRecord.Header> headers = letter.payload().headers().stream()
@@ -99,7 +98,7 @@ final class InputRedrive {
             TopicRule.Stream stream = rule.streamOf(record.topic(), headers);
             return body -> {
                 ExportRequest request = rule.request(stream, body, record, letter.recordMillis(), false);
-                return encoding == null ? request : request.in(encodingOf(encoding));
+                return encoding == null ? request : request.in(encodingOf(encoding, record));
             };
         }
         TenantId tenant = letter.tenant();
@@ -110,7 +109,7 @@ final class InputRedrive {
         return body -> new ExportRequest(
                 new Caller(tenant, letter.source(), Set.of(signal)),
                 signal,
-                encodingOf(encoding),
+                encodingOf(encoding, record),
                 body,
                 record == null ? LETTER + letter.at() + " " + id : null,
                 record,
@@ -119,8 +118,18 @@ final class InputRedrive {
                 letter.source());
     }
 
-    private static Encoding encodingOf(String label) {
-        return Stream.of(Encoding.values()).filter(each -> each.name().equalsIgnoreCase(label)).findFirst()
+    private Optional<TopicRule> ruleOf(SourceRange record) {
+        return topics.stream().filter(each -> each.matches(record.topic())).findFirst();
+    }
+
+    /// A letter keeps all lines under the label of JSON lines. They are plain text if their topic says so at present.
+    private Encoding encodingOf(String label, @Nullable SourceRange record) {
+        Encoding kept = Stream.of(Encoding.values()).filter(each -> each.name().equalsIgnoreCase(label)).findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("unknown encoding " + label));
+        boolean isLines = kept == Encoding.NDJSON || kept == Encoding.NDJSON_REDACTED;
+        if (isLines && record != null && ruleOf(record).filter(TopicRule::isText).isPresent()) {
+            return kept.isRedacted() ? Encoding.TEXT_REDACTED : Encoding.TEXT;
+        }
+        return kept;
     }
 }

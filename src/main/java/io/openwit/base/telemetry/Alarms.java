@@ -83,11 +83,11 @@ public final class Alarms {
         return detail.replaceAll(BY_TENANT + "[^)]*", "");
     }
 
-    /// The details of all current alarms by name. A detail that several subjects share appears once.
+    /// The details of all current alarms by name, one line for each subject. A shared detail appears once.
     public synchronized Map<String, String> standing() {
         Map<String, String> details = new TreeMap<>();
         standing.forEach(
-                (name, subjects) -> details.put(name, String.join("; and ", new LinkedHashSet<>(subjects.values()))));
+                (name, subjects) -> details.put(name, String.join("\n", new LinkedHashSet<>(subjects.values()))));
         return details;
     }
 }

@@ -16,6 +16,7 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.process.TerminalText;
 import io.openwit.base.telemetry.Balance;
 import io.openwit.cli.client.AdminClient;
+import io.openwit.follower.FollowerPart;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -192,8 +193,9 @@ public final class TopScreen {
         if (follower.ageSeconds() < FlowWatch.BEHIND_SECONDS) {
             return follower.failing() ? "failing" : "up to date";
         }
-        return (follower.failing() ? "failing: " : "behind: ") + about((double) follower.lagRows(), "row") + ", "
-                + duration(follower.ageSeconds());
+        String bound = FollowerPart.OUTPUT.equals(follower.kind()) ? "<=" : "";
+        return (follower.failing() ? "failing: " : "behind: ") + bound + about((double) follower.lagRows(), "row")
+                + ", " + duration(follower.ageSeconds());
     }
 
     private void tenants(List<Sent> tenants) {

@@ -228,7 +228,7 @@ public final class OutputFollowing extends HandoffFollowing {
 
     public static FollowerPart part(String name, String address, boolean holdsWal) {
         return new FollowerPart(
-                OutputDirectory.FOLLOWER_PREFIX + name, "output", "Output " + name, address, holdsWal,
+                OutputDirectory.FOLLOWER_PREFIX + name, FollowerPart.OUTPUT, "Output " + name, address, holdsWal,
                 List.of(Alarm.HANDOFF_CANNOT_READ, Alarm.OUTPUT_FAILING, Alarm.BATCH_REFUSED), name);
     }
 

@@ -13,9 +13,15 @@ import io.openwit.door.DoorFixture;
 import io.openwit.door.kafka.PayloadFormat;
 import io.openwit.door.kafka.TopicRule;
 import io.openwit.wire.columnar.OpenedRows;
+import io.openwit.wire.otlp.find.Sensitive;
+import io.openwit.wire.otlp.rules.Normalisation;
+import io.openwit.wire.otlp.rules.Redaction;
+import io.openwit.wire.otlp.rules.RowRules;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -26,8 +32,10 @@ class InputRedriveTest {
     private static final byte[] LINE = "{\"msg\":\"m\"}".getBytes(UTF_8);
 
     private final DoorFixture door = new DoorFixture();
-    private final InputRedrive redrive = new InputRedrive(
-            List.of(new TopicRule("lines", PayloadFormat.NDJSON, Signal.LOGS, new TenantId("acme"), false, false)));
+    private PayloadFormat format = PayloadFormat.NDJSON;
+
+    /// The rejected rows of the letter; 0 for a whole record.
+    private int rows;
 
     @AfterEach
     void close() {
@@ -61,6 +69,35 @@ class InputRedriveTest {
         assertThat(row(send(MILLIS, null, Zstd.compress(LINE)))).containsEntry("body", "m");
     }
 
+    /// The letters were kept while the topic's format was `ndjson`: whole records, and rejected lines.
+    @Test
+    void linesAreRedrivenAsTextWhenTheirTopicHasThatFormat() throws Exception {
+        format = PayloadFormat.TEXT;
+        byte[] text = "disk full".getBytes(UTF_8);
+
+        assertThat(row(send(MILLIS, null, text))).containsEntry("body", "disk full");
+        assertThat(row(send(MILLIS, "ndjson_redacted", text))).containsEntry("body", "disk full");
+        rows = 1;
+        assertThat(row(send(MILLIS, "ndjson", text)))
+                .containsEntry("body", "disk full").containsEntry("time", MILLIS * 1_000_000);
+    }
+
+    @Test
+    void aRedactedLetterOfTextGivesTheSameRowAsItsRecord() throws Exception {
+        format = PayloadFormat.TEXT;
+        Normalisation hashes = new Normalisation(List.of(), List.of("user"), Map.of(), Normalisation.KeyCase.KEEP);
+        door.rules = new RowRules(
+                Optional.empty(), false, hashes.with(Optional.empty(), Redaction.of(Set.of(Sensitive.values()))));
+        for (String line : List.of("login password=leak by leak@example.com", "{\"user\":\"leak\"}")) {
+            byte[] value = line.getBytes(UTF_8);
+            byte[] kept = door.gateway.redact(value).orElseThrow().value();
+
+            assertThat(kept).asString(UTF_8).doesNotContain("leak");
+            assertThat(row(send(MILLIS, "ndjson_redacted", kept)).get("body"))
+                    .isEqualTo(row(send(MILLIS, null, value)).get("body"));
+        }
+    }
+
     private Batch send(long recordMillis, @Nullable String encoding) {
         return send(recordMillis, encoding, LINE);
     }
@@ -69,9 +106,12 @@ class InputRedriveTest {
         var payload = new InputLetter.Payload(encoding, null, List.of(), value);
         SourceRange place = new SourceRange("lines", 0, 4, 4);
         door.batches.clear();
+        TenantId acme = new TenantId("acme");
+        InputRedrive redrive =
+                new InputRedrive(List.of(new TopicRule("lines", format, Signal.LOGS, acme, false, false)));
         redrive.through(door.gateway);
-        redrive.send("1", new InputLetter(Instant.EPOCH, "kafka", null, null, "", 0, place, recordMillis, payload))
-                .join();
+        redrive.send("1", new InputLetter(Instant.EPOCH, "kafka", rows > 0 ? acme : null,
+                rows > 0 ? Signal.LOGS : null, "", rows, place, recordMillis, payload)).join();
         return door.batches.getFirst();
     }
 

@@ -88,7 +88,7 @@ class MetricsTest {
     void anAlarmStandsAsLongAsItDoesForOneOfItsSubjects() throws IOException {
         telemetry.alarms().raise(Alarm.STORAGE_UNREACHABLE, "a", "a is away");
         telemetry.alarms().raise(Alarm.STORAGE_UNREACHABLE, "b", "b is away");
-        assertThat(telemetry.alarms().standing()).containsEntry("storage-unreachable", "a is away; and b is away");
+        assertThat(telemetry.alarms().standing()).containsEntry("storage-unreachable", "a is away\nb is away");
 
         telemetry.alarms().clear(Alarm.STORAGE_UNREACHABLE, "a");
         assertThat(telemetry.alarms().standing()).containsEntry("storage-unreachable", "b is away");

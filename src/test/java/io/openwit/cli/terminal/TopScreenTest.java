@@ -14,6 +14,21 @@ import org.junit.jupiter.api.Test;
 
 class TopScreenTest {
     @Test
+    void theBacklogOfAnOutputIsCalledAnUpperBound() {
+        FlowView flow = PageJson.as(FlowView.class, Map.of(
+                "time", "2026-12-27T05:45:00Z",
+                "started", "2026-12-27T05:40:00Z",
+                "verdict", Map.of("level", "bad", "sentence", "An output fails."),
+                "wal", Map.of("max_bytes", 1),
+                "followers", List.of(
+                        Map.of("name", "output:a", "kind", "output", "lag_rows", 30, "age_seconds", 9),
+                        Map.of("name", "archive", "kind", "archive", "lag_rows", 40, "age_seconds", 9))));
+
+        assertThat(String.join("\n", TopScreen.of(flow, List.of())))
+                .contains("behind: <=30 rows", "behind: 40 rows");
+    }
+
+    @Test
     void eachAlarmIsShownWithItsWholeRemedy() {
         for (Alarm alarm : Alarm.values()) {
             FlowView flow = PageJson.as(FlowView.class, Map.of(

@@ -129,7 +129,8 @@ final class Bottleneck {
 
     private static String backlog(FollowerFlow follower) {
         long rows = follower.lagRows();
-        return about((double) rows, "row") + (rows == 1 ? " waits" : " wait") + " in the WAL";
+        String bound = follower.part().kind().equals(FollowerPart.OUTPUT) ? "up to " : "";
+        return bound + about((double) rows, "row") + (rows == 1 ? " waits" : " wait") + " in the WAL";
     }
 
     /// The end of a sentence about a backlog; empty if there is no forecast.

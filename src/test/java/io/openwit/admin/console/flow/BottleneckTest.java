@@ -174,8 +174,8 @@ class BottleneckTest {
                 is(storageNode().alarm(Alarm.STORAGE_WRITE_FAILED),
                         "BAD storage: Storage cannot write, so it accepts no batches."),
                 is(node().fails(OUTPUT, Alarm.OUTPUT_FAILING).fullIn(30_000),
-                        "BAD output:loki: Output loki takes no rows, so 250,000 rows wait in the WAL, which will be"
-                                + " full in 8 h."),
+                        "BAD output:loki: Output loki takes no rows, so up to 250,000 rows wait in the WAL, which will"
+                                + " be full in 8 h."),
                 is(node().fails(METASTORE, Alarm.POSTGRES_UNREACHABLE),
                         "WARN metastore: Postgres is unreachable, so 250,000 rows wait in the WAL."),
                 is(node().lags(HANDOFF, CALM, 1, 0), keepsUp),
@@ -183,11 +183,11 @@ class BottleneckTest {
                         "WARN storage: Storage is 97 % busy, so 90,000 rows wait in the WAL, which will be full in 67"
                                 + " min."),
                 is(node().lags(OUTPUT, BLOCKED, 30, 1e6).fullIn(100).with(node -> node.parquet = BUSY),
-                        "BAD output:loki: Output loki answers slowly, so 90,000 rows wait in the WAL, which will be"
-                                + " full in 100 s."),
+                        "BAD output:loki: Output loki answers slowly, so up to 90,000 rows wait in the WAL, which will"
+                                + " be full in 100 s."),
                 is(node().lags(OUTPUT, BUSY, 30, -10 * 1024 * 1024),
-                        "WARN output:loki: The WAL reader `output:loki` is 97 % busy, so 90,000 rows wait in the WAL;"
-                                + " the backlog will be gone in 30 s."),
+                        "WARN output:loki: The WAL reader `output:loki` is 97 % busy, so up to 90,000 rows wait in the"
+                                + " WAL; the backlog will be gone in 30 s."),
                 is(node().lags(HANDOFF, BLOCKED, 30, 0).refused("acme", 500, 20).with(node -> node.writer = BLOCKED),
                         "BAD handoff: Storage answers slowly, so 90,000 rows wait in the WAL, and clients are"
                                 + " throttled."),
