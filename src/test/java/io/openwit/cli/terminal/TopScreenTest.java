@@ -24,7 +24,7 @@ class TopScreenTest {
                         Map.of("name", "output:a", "kind", "output", "lag_rows", 30, "age_seconds", 9),
                         Map.of("name", "archive", "kind", "archive", "lag_rows", 40, "age_seconds", 9))));
 
-        assertThat(String.join("\n", TopScreen.of(flow, List.of())))
+        assertThat(String.join("\n", TopScreen.of(flow, List.of(), false)))
                 .contains("behind: <=30 rows", "behind: 40 rows");
     }
 
