@@ -62,7 +62,7 @@ final class Worker implements Stepper {
 
     private static final Logger LOG = Logger.getLogger(Worker.class.getName());
 
-    /// A copy of rejected rows, or a long answer, takes at most this fraction of the buffer, so that it can get permits.
+    /// A copy of rejected rows, or a long answer, takes at most this fraction of the buffer, so that it gets permits.
     private static final int COPY_SHARE = 8;
 
     private final long bufferBytes;
@@ -258,6 +258,7 @@ final class Worker implements Stepper {
             }
             if (request.transcoder() instanceof Transcoder foreign) {
                 foreign.decoded(result);
+                times = foreign.isIdentifiedAsAWhole() ? RequestTimes.Precision.EXACT : times;
                 request.body().cover(Math.min(foreign.answerBytes(), bufferBytes / COPY_SHARE));
             }
             if (result.rejected() > 0) {

@@ -23,19 +23,22 @@ final class BulkDialect extends Dialect {
     /// An index, a type or an id. The names of Elasticsearch's own APIs begin with an underscore.
     private static final String NAME = "[^/_][^/]*";
 
+    /// What older clients put after a type. An id may begin with an underscore too.
+    private static final String API = "_(?:m?search|count|mapping|mget|update_by_query|delete_by_query)$";
+
     /// The group is the index. Older clients put a type after it.
     private static final Pattern BULK = Pattern.compile(ROOT + "(?:/([^/]+)(?:/[^/]+)?)?/_bulk");
 
     /// The groups are the index and the id. Older clients, and rsyslog, put a type in place of `_doc`.
     private static final Pattern DOCUMENT = Pattern.compile(
-            ROOT + "/(" + NAME + ")/(?:_doc|_create|" + NAME + "(?!/_))(?:/([^/]+))?");
+            ROOT + "/(" + NAME + ")/(?:_doc|_create|" + NAME + "(?!/_))(?:/(?!" + API + ")([^/]+))?");
 
     private static final Pattern INDEX = Pattern.compile(ROOT + "/(" + NAME + ")");
 
     /// Where shippers look for their templates, policies and aliases, or install them.
     private static final Pattern SET_UP =
             Pattern.compile(ROOT + "/(?:_(?:ilm|index_template|component_template|template"
-                    + "|data_stream|ingest|nodes|aliases)|" + NAME + "/_(?:mapping|settings|alias))(?:/.*)?");
+                    + "|data_stream|ingest|nodes|aliases)|[^/]+/_(?:mapping|settings|alias|refresh))(?:/.*)?");
 
     /// The header `X-Elastic-Client-Meta` of the bulk helper in the client for JavaScript.
     private static final Pattern JAVASCRIPT_HELPER = Pattern.compile(",js=.*,h=bp\\b");
@@ -114,9 +117,10 @@ final class BulkDialect extends Dialect {
             BulkTranscoder single = BulkTranscoder.ofDocument(part(DOCUMENT, path, "$1"), part(DOCUMENT, path, "$2"));
             return new Plan(Encoding.FOREIGN, single, declared, true, _ -> BulkAnswers.document(single));
         }
-        BulkTranscoder bulk = new BulkTranscoder(part(BULK, path, "$1"));
         // Fluent Bit sends stored documents again after `"errors":true`, and after an answer beyond 512,000 bytes.
         boolean isFluentBit = head.isFrom("Fluent-Bit") || head.isFrom("aws-fluent-bit-plugin");
+        // Its ids are hashes of the lines, and it never groups a retry differently.
+        BulkTranscoder bulk = new BulkTranscoder(part(BULK, path, "$1"), isFluentBit);
         // After a 503 this helper ends for good, and with it pino-elasticsearch. It does retry throttled items.
         boolean retriesOnlyItems = JAVASCRIPT_HELPER.matcher(head.headers().get("x-elastic-client-meta", "")).find();
         return new Plan(

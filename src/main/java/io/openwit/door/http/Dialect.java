@@ -30,7 +30,7 @@ public abstract class Dialect {
     /// @param transcoder null unless the encoding is [Encoding#FOREIGN]
     /// @param isText whether the charset of the content type applies
     /// @param answer runs on the event loop
-    /// @param throttled gives the answer to a request that has waited for room in vain, if it is not the usual one
+    /// @param throttled gives the answer to a request that is still throttled after its wait; empty for the usual one
     record Plan(
             Encoding encoding,
             @Nullable Transcoder transcoder,

@@ -61,7 +61,7 @@ record HttpAnswer(HttpResponseStatus status, String type, byte[] body, Map<Strin
     static final HttpAnswer ACCEPTED_JSON = ofJson("{}");
     static final HttpAnswer NO_CONTENT = ok("", new byte[0]).as(HttpResponseStatus.NO_CONTENT);
 
-    /// Not an answer: the exchange ends as if the connection had broken.
+    /// Makes the exchange end without an answer, as if the connection had broken.
     static final HttpAnswer HANG_UP = NO_CONTENT.as(new HttpResponseStatus(503, "Connection Closed"));
 
     /// The answer for an outcome of the gateway.

@@ -5,7 +5,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.logging.Logger;
 
-/// Logs the unknown paths to which clients send data, because some shippers drop that data without a word. Thread-safe.
+/// Logs the unknown paths to which clients send data, because some shippers drop that data silently. Thread-safe.
 final class UnknownPaths {
     /// Each path is logged once. Beyond this many paths, only the metric counts further requests.
     static final int MAX_LOGGED = 50;

@@ -129,6 +129,7 @@ class BulkDialectTest extends DialectFixture {
         assertAnswer(send("POST /es/logs/_doc", JSON, json("{'message':")), 400, "not a JSON object");
         assertThat(letterText()).contains("message");
         assertAnswer(send("POST /es/logs/_doc", JSON, json("{}\n{}")), 400, "not a JSON object");
+        assertAnswer(send("POST /es/logs/_doc/_search", JSON, json("{}")), 404, "_bulk");
         assertAnswer(send("POST /es/logs/_doc", JSON, json("")), 400, "no document");
         assertAnswer(send("POST /es/logs/_doc", JSON, json("{'time':'1999-01-01T00:00:00Z'}")), 400, "time");
         assertAnswer(send("POST /es/logs/_doc", JSON, json("{}"), "Authorization", "none"), 401, "");
@@ -176,6 +177,20 @@ class BulkDialectTest extends DialectFixture {
         bulk(request);
 
         assertThat(behind.parts() - before).isEqualTo(different);
+    }
+
+    /// Fluent Bit's id is a hash of the line, so equal lines of one second have one id.
+    @Test
+    void fluentBitsIdsIdentifyOnlyItsWholeRequest() throws Exception {
+        String line = "{'create':{'_id':'hash'}}\n{'log':'GET /'}\n";
+        int before = behind.parts();
+
+        for (int lines : new int[] {3, 2, 2}) {
+            send("POST /es/_bulk", TYPE, json(line.repeat(lines)), "User-Agent", "Fluent-Bit");
+            assertThat(behind.batches.getFirst().header().matchesAlone(0)).isFalse();
+        }
+
+        assertThat(behind.parts() - before).isEqualTo(2);
     }
 
     @Test

@@ -86,6 +86,7 @@ class DialectsTest extends DialectFixture {
         "PUT /es/_index_template/a, 200, acknowledged", "POST /es/logs/_search, 404, /es/_bulk",
         "PUT /es/logs, 200, shards_acknowledged", "PUT /es/%3Clogs-%7Bnow%2Fd%7D-000001%3E, 200, <logs-{now/d}-000001>",
         "PUT /es/logs/_mapping, 200, acknowledged", "POST /es/_aliases, 200, acknowledged", "HEAD /es/logs, 404, ''",
+        "POST /es/logs/_refresh, 200, acknowledged", "GET /es/_all/_refresh, 200, {}",
         "GET /es/_bulk, 405, POST", "POST /_bulk, 404, /es/_bulk"
     })
     void probesNeedNoToken(String line, int status, String words) throws Exception {

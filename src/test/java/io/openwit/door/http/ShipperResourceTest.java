@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.openwit.wire.otlp.rules.Normalisation;
 import io.openwit.wire.otlp.rules.Normalisation.KeyCase;
 import io.openwit.wire.otlp.rules.RowRules;
+import io.openwit.wire.otlp.rules.RowSchema;
+import io.openwit.wire.otlp.rules.RowSchema.Declared;
+import io.openwit.wire.otlp.rules.RowSchema.Type;
+import io.openwit.wire.otlp.rules.RowSchema.Unknown;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,6 +44,7 @@ class ShipperResourceTest extends DialectFixture {
         "Windows|'Computer':'db-1'|host.name=db-1",
         "a host with a name|'host':{'name':'db-1'},'fromhost':'relay'|host.name=db-1",
         "the host of a request|'host':'shop.example','request_method':'GET'|''",
+        "the host of a response|'host':'shop.example','status':200|''",
         "the host of a connection|'port':5432,'host':'db-1'|''",
         "an application's own words|'pod':'p','namespace':'n','node':'n','container':'c'|''",
         "an explicit resource|'resource':{'host.name':'a','service.name':'b'},'host':'c','app':'d'|"
@@ -102,6 +107,19 @@ class ShipperResourceTest extends DialectFixture {
 
         send("POST /loki/api/v1/push", JSON, json("{'streams':[{'stream':{'pod':'secret'},'values':[['0','a']]}]}"));
         assertThat(resource()).isEmpty();
+    }
+
+    @Test
+    void anAttributeThatTheSchemaDropsDoesNotReachTheResource() throws Exception {
+        RowSchema onlyHost =
+                new RowSchema(Map.of("fromhost", new Declared(Type.STRING, false, List.of())), Unknown.DROP);
+        behind.rules = new RowRules(Optional.of(onlyHost), false, Normalisation.NONE);
+        String line = "{'log':'a','fromhost':'db-1','program':'s','kubernetes':{'pod_name':'s'}}";
+
+        send("POST /v1/logs", JSON, json(line));
+        assertThat(resource()).isEqualTo("host.name=db-1");
+        send("POST /es/_bulk", JSON, json("{'index':{}}\n" + line));
+        assertThat(resource()).isEqualTo("host.name=db-1");
     }
 
     @ParameterizedTest

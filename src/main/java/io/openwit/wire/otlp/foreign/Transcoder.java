@@ -23,8 +23,13 @@ public interface Transcoder {
     /// @throws MalformedRequestException the protocol cannot report the result; no row is stored then
     default void decoded(ReadResult result) throws MalformedRequestException {}
 
-    /// Whether the client has given an id to the log record that ends at this position of `out`. An equal record is then
-    /// a retry, in whichever request it comes.
+    /// Whether an equal request is a retry, whatever its times are.
+    default boolean isIdentifiedAsAWhole() {
+        return false;
+    }
+
+    /// Whether the client has given an id to the log record that ends at this position of `out`. An equal record is
+    /// then a retry, in whichever request it comes.
     default boolean hasId(int rowEnd) {
         return false;
     }

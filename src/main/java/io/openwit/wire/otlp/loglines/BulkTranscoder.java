@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// Converts an Elasticsearch bulk request, or a single document, to OTLP. Notes for the answer what has become of each
 /// action.
 public final class BulkTranscoder implements Transcoder {
-    /// These two limit the answer, which has an item for each action.
+    /// The answer has an item for each action, so their number and the size of the answer are limited.
     public static final int MAX_ACTIONS = 1 << 18;
     static final int MAX_ANSWER_BYTES = 64 << 20;
 
@@ -26,6 +26,7 @@ public final class BulkTranscoder implements Transcoder {
 
     private final String index;
     private final @Nullable Action single;
+    private final boolean areIdsHashes;
 
     private final List<Action> actions = new ArrayList<>();
 
@@ -47,18 +48,20 @@ public final class BulkTranscoder implements Transcoder {
     }
 
     /// @param index for the actions that name none; may be empty
-    public BulkTranscoder(String index) {
-        this(index, null);
+    /// @param areIdsHashes whether the client may give one id to equal events
+    public BulkTranscoder(String index, boolean areIdsHashes) {
+        this(index, null, areIdsHashes);
     }
 
-    private BulkTranscoder(String index, @Nullable Action single) {
+    private BulkTranscoder(String index, @Nullable Action single, boolean areIdsHashes) {
+        this.areIdsHashes = areIdsHashes;
         this.index = index;
         this.single = single;
     }
 
     /// For a request whose body is one document.
     public static BulkTranscoder ofDocument(String index, String id) {
-        return new BulkTranscoder(index, new Action("index", index, id));
+        return new BulkTranscoder(index, new Action("index", index, id), false);
     }
 
     /// The names of the actions in a bulk request. It does not read the documents.
@@ -106,7 +109,12 @@ public final class BulkTranscoder implements Transcoder {
 
     @Override
     public boolean hasId(int rowEnd) {
-        return hasAnyId && !actions.get(actionOf(rowEnd)).id.isEmpty();
+        return hasAnyId && !areIdsHashes && !actions.get(actionOf(rowEnd)).id.isEmpty();
+    }
+
+    @Override
+    public boolean isIdentifiedAsAWhole() {
+        return areIdsHashes && actions.stream().noneMatch(action -> action.id.isEmpty());
     }
 
     /// The first action after which the OTLP request has this length.

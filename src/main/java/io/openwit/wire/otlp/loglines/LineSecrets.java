@@ -4,10 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.wire.otlp.loglines.LogNames.Field;
 import io.openwit.wire.otlp.rules.RowRules;
+import io.openwit.wire.otlp.rules.RowSchema.Unknown;
 import io.openwit.wire.otlp.rules.Secrets;
 import io.openwit.wire.otlp.rules.Secrets.Verdict;
 import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.JsonText;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Finds the members of a log line that must stay attributes. The operator's rules go by keys, and a value loses its
@@ -18,12 +20,17 @@ final class LineSecrets {
     private Secrets secrets = new Secrets(rules);
     private boolean isSuspended;
 
+    /// The attributes that a schema with `unknown: drop` keeps; null without such a schema.
+    private @Nullable Set<String> allowed;
+
     /// @param json the text with the line
     LineSecrets(JsonText json) {
         this.json = json;
     }
 
     void rules(RowRules next) {
+        allowed = next.schema().filter(schema -> schema.unknown() == Unknown.DROP)
+                .map(schema -> schema.attributes().keySet()).orElse(null);
         if (!next.normalisation().equals(rules.normalisation())) {
             rules = next;
             secrets = new Secrets(next);
@@ -44,6 +51,11 @@ final class LineSecrets {
         }
         String name = new String(key.array(), from, key.length() - from, UTF_8);
         return owner == null ? secrets.of(name) : secrets.ofMember(owner, name);
+    }
+
+    /// Whether the schema drops the attribute whose key `key` has from `from` to its end.
+    boolean isUndeclared(ByteSink key, int from) {
+        return allowed != null && !allowed.contains(new String(key.array(), from, key.length() - from, UTF_8));
     }
 
     /// Whether a field may take the value from `from` to `end`.

@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// Reads the JSON object of a log line as a log record and its resource. Reused; not thread-safe.
 ///
 /// Every member first becomes an attribute. If [LogNames] knows its name and its value fits, its field takes the value,
-/// and the attribute is left out. [LineOrigin] only copies its values. An object remains an attribute as a whole, even if
-/// a field has taken the value of one of its members. No field takes a value that the operator's rules drop or hash, so
-/// the rules find it as an attribute.
+/// and the attribute is left out. [LineOrigin] only copies its values. An object remains an attribute as a whole, even
+/// if a field has taken the value of one of its members. No field takes a value that the operator's rules drop or hash,
+/// so the rules find it as an attribute.
 final class LogLine {
     private final JsonText json;
     private final JsonValues values;
@@ -48,6 +48,9 @@ final class LogLine {
     private boolean isOfJournal;
     private boolean isOfConnection;
     private boolean movesHostName;
+
+    /// Whether the schema drops the current member. The resource must not get a copy of such a value.
+    private boolean isUndeclared;
 
     /// @param json the text to read; its owner opens and closes it
     /// @param maxBytes largest size of a record in protobuf
@@ -186,6 +189,7 @@ final class LogLine {
         LogKeys.Key known = keys.of("", attributes.array(), key, attributes.length() - key);
         String name = known.plain();
         Verdict verdict = secrets.of(null, attributes, key);
+        isUndeclared = secrets.isUndeclared(attributes, key);
         attributes.closeShort(key);
         json.expect(':');
         int first = json.next();
@@ -254,6 +258,7 @@ final class LogLine {
         fields.see(name);
         Name known = LogNames.find(name);
         if (known != null
+                && !(isUndeclared && known.field().isOrigin() && staysAttribute(known))
                 && secrets.mayTake(known.field(), verdict, at, json.position())
                 && fields.take(known, at, in, value)) {
             leftOut[known.field().ordinal()] = 0;

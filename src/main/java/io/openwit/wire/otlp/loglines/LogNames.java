@@ -66,7 +66,7 @@ final class LogNames {
 
     /// Members of lines about a request or a connection. In such a line, `host` is the other side.
     private static final Set<String> OF_CONNECTION =
-            Set.of("method", "requestmethod", "request", "uri", "requesturi", "remoteaddr", "remoteip", "port");
+            Set.of("method", "requestmethod", "request", "uri", "requesturi", "url", "status", "remoteaddr", "port");
 
     /// Names that are known only in the spelling of journald or Windows. In lower case they are rather the priority of
     /// a task, or the data of an application.
@@ -173,7 +173,8 @@ final class LogNames {
         enterGuarded(Field.HOST, "_hostname", "fromhost", "syslog.hostname", "computer"); // journald, rsyslog, Windows
         enterGuarded(Field.HOST, "host"); // Vector, Logstash, GELF, syslog-ng
         // After OpenTelemetry's name come those of Fluent Bit and Fluentd, of Filebeat, and of Vector.
-        enterGuarded(Field.NODE, "k8s.node.name", "kubernetes.host", "kubernetes.node.name", "kubernetes.pod_node_name");
+        enterGuarded(Field.NODE, "k8s.node.name", "kubernetes.host", "kubernetes.node.name");
+        enterGuarded(Field.NODE, "kubernetes.pod_node_name");
         enterGuarded(Field.NAMESPACE, "k8s.namespace.name", "kubernetes.namespace_name", "kubernetes.namespace");
         enterGuarded(Field.NAMESPACE, "kubernetes.pod_namespace");
         enterGuarded(Field.POD, "k8s.pod.name", "kubernetes.pod.name");

@@ -36,7 +36,7 @@ public final class ForeignTarget {
             case 1 -> new RemoteWriteTranscoder(true);
             case 2 -> new LokiTranscoder();
             case 3 -> LokiJsonTranscoder::toProtobuf;
-            default -> new BulkTranscoder("logs");
+            default -> new BulkTranscoder("logs", false);
         };
         Reading reading = transcoder instanceof RemoteWriteTranscoder ? METRICS : LOGS;
         reading.result.clear();

@@ -151,7 +151,12 @@ class RepliesTest {
         "{'message':'10 errors'}", "{'ingested':1,'failed':1}", "{'rejectedSpans':3}", "{'data':{'error':'x'}}",
         "{'code':200,'status':[{'successful':0,'failed':2}]}", "{'items':[{'create':{'status':429}}]}",
         "{'status':'AuthFailed'}", "{'result':'QuotaExceeded'}", "{'status':'NotFound'}", "{'title':'BadRequest'}",
-        "{'data':{'partialSuccess':{'rejectedSpans':3}}}",
+        "{'data':{'partialSuccess':{'rejectedSpans':3}}}", "{'status':'throttled','message':'try again later'}",
+        "{'status':'timeout'}", "{'status':'KO'}", "{'message':'No API key found in request'}",
+        "{'message':'Authentication required'}", "{'type':'error','description':'bad token'}",
+        "{'lastError':'disk full'}", "{'validationErrors':['x']}", "{'itemsReceived':5,'itemsAccepted':0}",
+        "{'Output':{'__type':'com.amazon.coral.service#UnknownOperationException'},'Version':'1.0'}",
+        "{'message':'no rows stored'}",
     })
     void anyOtherTextKeepsTheRowsAndIsQuoted(String text) {
         String body = text.replace('\'', '"');
