@@ -42,7 +42,7 @@ final class AccountNumbers {
         if (isDate || !isLongEnough || isTailOfNumber) {
             return NOT_FOUND;
         }
-        int firstGroup = text.behindDigits(from) - from;
+        int firstGroup = text.afterDigits(from) - from;
         for (int[] layout : LAYOUTS) {
             int end = layout[0] == firstGroup ? endOf(layout, text, from) : NOT_FOUND;
             if (end != NOT_FOUND && isCardNumber(text.string(from, end)) && !SecretNames.isTechnical(text, from)) {

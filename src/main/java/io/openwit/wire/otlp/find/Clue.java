@@ -34,8 +34,8 @@ enum Clue {
 
     URL(Sensitive.SECRET, ": / /", 2, UrlSecrets::password),
 
-    /// The end of a path's segment such as `services/`, `hooks/` or `key/`.
-    WEBHOOK(Sensitive.SECRET, "[ghilo/] [ceko] [ekorw] [ksy] /", 4, UrlSecrets::webhook),
+    /// The end of a path's segment such as `services/` or `hooks/`.
+    WEBHOOK(Sensitive.SECRET, "[ghilo] [ceo] [ekorw] [ks] /", 4, UrlSecrets::webhook),
 
     /// The end of a name, and the sign between it and its value, or the end of its tag in XML. A bot's
     /// token has such a colon too.
@@ -76,7 +76,7 @@ enum Clue {
 
     private final @Nullable Sensitive kind;
     private final String classes;
-    private final int bytesBehindAnchor;
+    private final int bytesAfterAnchor;
 
     @SuppressWarnings("ImmutableEnumChecker") // has no state
     private final Check check;
@@ -110,7 +110,7 @@ enum Clue {
         this.kind = kind;
         this.classes = classes;
         this.check = check;
-        bytesBehindAnchor = classes.split(" ", -1).length - 1 - anchor;
+        bytesAfterAnchor = classes.split(" ", -1).length - 1 - anchor;
     }
 
     /// The bit of the last place.
@@ -127,6 +127,6 @@ enum Clue {
     /// @param last the position of the clue's last byte
     /// @return where the search continues, or [#NOT_FOUND]
     int follow(Text text, int last) {
-        return check.mark(text, last - bytesBehindAnchor);
+        return check.mark(text, last - bytesAfterAnchor);
     }
 }

@@ -33,7 +33,7 @@ final class Escapes {
             for (int i = first; i < length; i++) {
                 origins[i] = at;
             }
-            at = copy[first] == Text.COLOUR ? behindColour(end) : end;
+            at = copy[first] == Text.COLOUR ? afterColour(end) : end;
         }
         origins[length] = text.length();
         return new Text(copy, 0, length, origins);
@@ -49,7 +49,7 @@ final class Escapes {
 
     /// As [#percent].
     private int backslashes(int from) {
-        int letter = text.behind(from, "\\");
+        int letter = text.after(from, "\\");
         int count = letter - from;
         // Each level of nesting doubles the backslashes, and adds one before a character that is escaped as itself.
         boolean isEscapedAsItself = text.isIn(letter, "\"/'");
@@ -79,8 +79,8 @@ final class Escapes {
     }
 
     /// Skips the `[1;32m` of a colour code.
-    private int behindColour(int from) {
-        int letter = text.at(from) == '[' ? text.behind(from + 1, "0123456789;") : from;
+    private int afterColour(int from) {
+        int letter = text.at(from) == '[' ? text.after(from + 1, "0123456789;") : from;
         boolean isColour = letter > from && text.at(letter) == 'm';
         return isColour ? letter + 1 : from;
     }

@@ -98,7 +98,7 @@ public final class Finder {
         char beforeHash = spared.isEmpty() ? '<' : '"';
         for (int at = text.next(0, '<', beforeHash); at < text.length(); at = text.next(at + 1, '<', beforeHash)) {
             if (text.at(at) == '"') {
-                int end = text.behindWord(at + 1, "");
+                int end = text.afterWord(at + 1, "");
                 if (spared.contains(text.string(at + 1, end))) {
                     text.unmark(at + 1, end);
                 }
@@ -110,9 +110,9 @@ public final class Finder {
 
     /// Returns `from` if no replacement begins there.
     private int endOfReplacement(Text text, int from) {
-        int nameEnd = text.behindWord(from + 1, "_-");
+        int nameEnd = text.afterWord(from + 1, "_-");
         int hashEnd = nameEnd + 1 + HASH_DIGITS;
-        boolean hasHash = text.at(nameEnd) == ':' && text.behind(nameEnd + 1, "0123456789abcdef") == hashEnd;
+        boolean hasHash = text.at(nameEnd) == ':' && text.after(nameEnd + 1, "0123456789abcdef") == hashEnd;
         int closing = hasHash ? hashEnd : nameEnd;
         boolean isReplacement = text.at(closing) == '>' && names.contains(text.string(from + 1, nameEnd));
         return isReplacement ? closing + 1 : from;

@@ -21,9 +21,9 @@ final class IpAddresses {
 
     private IpAddresses() {}
 
-    /// @param separator the dot or hyphen behind the first number
+    /// @param separator the dot or hyphen after the first number
     static int ipv4(Text text, int separator) {
-        boolean hasSecondSeparator = text.at(text.behindDigits(separator + 1)) == text.at(separator);
+        boolean hasSecondSeparator = text.at(text.afterDigits(separator + 1)) == text.at(separator);
         if (!hasSecondSeparator) {
             return NOT_FOUND;
         }
@@ -66,7 +66,7 @@ final class IpAddresses {
     }
 
     private static boolean hasLeadingZero(Text text, int from, int end) {
-        for (int octet = from; octet < end; octet = text.behindDigits(octet) + 1) {
+        for (int octet = from; octet < end; octet = text.afterDigits(octet) + 1) {
             if (text.at(octet) == '0' && text.isDigit(octet + 1)) {
                 return true;
             }

@@ -68,8 +68,8 @@ public final class JsonShape {
 
     /// Passes over the JSON that begins with a bracket, or else over what shows that there is none.
     private int brackets(int from, int outerWidth) {
-        int first = text.behind(from, OPENING + WHITE_SPACE);
-        int quote = text.at(from) == '{' ? first : text.behindWord(first, OPENING + CLOSING + ",.+-" + WHITE_SPACE);
+        int first = text.after(from, OPENING + WHITE_SPACE);
+        int quote = text.at(from) == '{' ? first : text.afterWord(first, OPENING + CLOSING + ",.+-" + WHITE_SPACE);
         boolean hasString = text.at(quote) == '"' && !endsString(quote, outerWidth);
         // Among other text, `[1]` is rather an index or a process id.
         boolean isArrayAlone = text.at(quote - 1) == ']' && text.isIn(from - 1, QUOTE_OR_OUTSIDE)
@@ -107,7 +107,7 @@ public final class JsonShape {
                 }
                 roles[at++] = SYNTAX;
             } else {
-                int end = text.behindWord(at, "+-.");
+                int end = text.afterWord(at, "+-.");
                 if (!isNumberOrLiteral(at, end)) {
                     break;
                 }
@@ -119,7 +119,7 @@ public final class JsonShape {
     }
 
     private boolean isNumberOrLiteral(int from, int end) {
-        boolean isComplete = text.isIn(text.behind(end, WHITE_SPACE), "," + CLOSING);
+        boolean isComplete = text.isIn(text.after(end, WHITE_SPACE), "," + CLOSING);
         return isComplete && BARE.matcher(text.string(from, end)).matches();
     }
 }

@@ -18,6 +18,9 @@ public enum KeyHint {
     /// The value is a part of a password's object, or its name is a plural. A count, such as a length, is no secret.
     PASSWORD_OR_COUNT,
 
+    /// The value follows a password's name in a list of two strings. The name of another field is no secret.
+    PASSWORD_OR_FIELD,
+
     /// Any value but a placeholder is a secret.
     PASSWORD,
 
@@ -26,7 +29,9 @@ public enum KeyHint {
 
     private static final Pattern PLACEHOLDER = Pattern.compile(
             "(?i)|null|nil|none|undefined|true|false|yes|no|\\*+|\\?|\\$\\d|\\[(?:redacted|filtered)]?");
-    private static final int MAX_COUNT_DIGITS = 3;
+    private static final Pattern COUNT = Pattern.compile("\\d{1,3}");
+    private static final Pattern FIELD = Pattern.compile(
+            "(?i)e?mail|user|login|phone|(?:user|first|last|full)?[-_]?(?:name|id)|(?:password_?)?confirm(?:ation)?");
 
     public static KeyHint of(String key) {
         Text name = Text.of(key);
@@ -40,12 +45,14 @@ public enum KeyHint {
 
     /// The hint for a member of an object that has this hint.
     public KeyHint ofMember(String key) {
-        return this == EXCEPTED || key.equals("value") ? this : ofAnyMember().or(of(key));
+        Text name = Text.of(key);
+        KeyHint inherited = SecretNames.isReference(name, name.length()) ? NONE : ofAnyMember();
+        return this == EXCEPTED || key.equals("value") ? this : inherited.or(SecretNames.hint(name, name.length()));
     }
 
     /// What all members of an object inherit from its hint.
     KeyHint ofAnyMember() {
-        return this == PASSWORD ? PASSWORD_OR_COUNT : namesSecret() ? this : NONE;
+        return namesPassword() ? PASSWORD_OR_COUNT : namesSecret() ? this : NONE;
     }
 
     public boolean namesSecret() {
@@ -53,7 +60,7 @@ public enum KeyHint {
     }
 
     public boolean namesPassword() {
-        return this == PASSWORD || this == PASSWORD_OR_COUNT;
+        return this == PASSWORD || this == PASSWORD_OR_COUNT || this == PASSWORD_OR_FIELD;
     }
 
     /// Whether a value with this hint is a secret. Only the value's head decides.
@@ -63,16 +70,9 @@ public enum KeyHint {
             case NONE, TECHNICAL, EXCEPTED -> false;
             case SIGNATURE -> SecretForms.looksGenerated(text, from, end);
             case TOKEN -> SecretForms.looksLikeToken(text, from, end);
-            case PASSWORD_OR_COUNT -> !isCount(text, from, end) && !isPlaceholder(text, from, end);
-            case PASSWORD -> !isPlaceholder(text, from, end);
+            case PASSWORD_OR_COUNT -> !COUNT.matcher(text.string(from, end)).matches() && PASSWORD.fits(text, from, to);
+            case PASSWORD_OR_FIELD -> !FIELD.matcher(text.string(from, end)).matches() && PASSWORD.fits(text, from, to);
+            case PASSWORD -> !PLACEHOLDER.matcher(text.string(from, end)).matches();
         };
-    }
-
-    private static boolean isCount(Text text, int from, int end) {
-        return end - from <= MAX_COUNT_DIGITS && text.behindDigits(from) == end;
-    }
-
-    private static boolean isPlaceholder(Text text, int from, int end) {
-        return PLACEHOLDER.matcher(text.string(from, end)).matches();
     }
 }

@@ -18,7 +18,7 @@ final class MailAddresses {
         while (isOfUser(text, from - 1)) {
             from--;
         }
-        from = text.behind(from, ".-");
+        from = text.after(from, ".-");
         int end = endOfDomain(text, atSign);
         boolean isAddress = from < atSign && end != NOT_FOUND && !isPackageVersion(text, atSign + 1);
         return isAddress ? text.mark(from, end, Sensitive.EMAIL) : NOT_FOUND;
@@ -54,7 +54,7 @@ final class MailAddresses {
 
     /// Recognises the `1.0.Final` of `app@1.0.Final`.
     private static boolean isPackageVersion(Text text, int from) {
-        int dot = text.behind(from, "v0123456789");
+        int dot = text.after(from, "v0123456789");
         return text.at(dot) == '.' && text.isDigit(dot + 1);
     }
 

@@ -13,14 +13,13 @@ final class NamedSecrets {
     /// The parameters that sign a URL, such as `sig` and `X-Amz-Signature`, have no shorter values.
     private static final Pattern SIGNATURE_IN_QUERY = Pattern.compile("[^\\s&\"']{6}");
 
-    /// Prose calls `--password` so.
+    /// Matches the noun in prose such as `the --password option`, which is not the option's value.
     private static final Pattern NOUN_FOR_OPTION = Pattern.compile(" (?:option|flag|argument)\\.?(?:[\\s\"]|$)");
 
     private NamedSecrets() {}
 
     static int afterSign(Text text, int sign) {
-        boolean endsTag = text.at(sign) == '>';
-        if (endsTag) {
+        if (text.at(sign) == '>') {
             return inXmlElement(text, sign);
         }
         int tokenEnd = text.isDigit(sign - 1) ? UrlSecrets.botToken(text, sign) : NOT_FOUND;
@@ -40,7 +39,7 @@ final class NamedSecrets {
             return NOT_FOUND;
         }
         boolean hasLongSign = text.has(sign, "=>") || text.has(sign, "== ");
-        int value = text.behind(hasLongSign ? sign + 2 : sign + 1, BLANKS);
+        int value = text.after(hasLongSign ? sign + 2 : sign + 1, BLANKS);
         boolean isFieldOfGoStruct = isValueOfRecord && text.at(sign) == ':' && value == sign + 1;
         return SecretValues.mark(text, sign, value, hint, hasQuotedName(text, sign) || isFieldOfGoStruct);
     }
@@ -60,7 +59,7 @@ final class NamedSecrets {
         }
         boolean isBeforeSentence = text.has(sign, ": ") && text.isLetter(sign + 2);
         if (isBeforeSentence && isPlural(text, nameEnd)) {
-            return KeyHint.NONE;
+            return KeyHint.SIGNATURE;
         }
         if (isBeforeSentence && hint == KeyHint.PASSWORD && (isPasswdFile(text, sign) || isNounSecret(text, sign))) {
             return KeyHint.TOKEN;
@@ -107,8 +106,8 @@ final class NamedSecrets {
 
     /// Recognises `password= user=ann`.
     private static boolean isEmptyBeforeNextPair(Text text, int sign) {
-        boolean hasBlankOnlyBehind = text.has(sign, "= ") && text.at(sign - 1) != ' ';
-        return hasBlankOnlyBehind && SecretValues.beginsAssignment(text, sign + 2);
+        boolean hasBlankOnlyAfter = text.has(sign, "= ") && text.at(sign - 1) != ' ';
+        return hasBlankOnlyAfter && SecretValues.beginsAssignment(text, sign + 2);
     }
 
     private static boolean hasQuotedName(Text text, int sign) {
@@ -117,13 +116,13 @@ final class NamedSecrets {
 
     /// Marks the value of `--password x`.
     ///
-    /// @param name the position behind the dashes
+    /// @param name the position after the dashes
     static int ofOption(Text text, int name) {
         boolean beginsArgument = text.isIn(name - "--".length() - 1, Text.OUTSIDE + " \"");
         if (!beginsArgument) {
             return NOT_FOUND;
         }
-        int blank = text.behindWord(name, "-");
+        int blank = text.afterWord(name, "-");
         KeyHint hint = SecretNames.hint(text, blank);
         boolean hasValue = text.at(blank) == ' ' && text.at(blank + 1) != '-' && !isPlural(text, blank);
         boolean isSecret = hasValue && hint.namesSecret() && !text.has(blank, NOUN_FOR_OPTION);
@@ -137,15 +136,15 @@ final class NamedSecrets {
             return NOT_FOUND;
         }
         int name = text.startOfWord(nameEnd, Pairs.IN_NAME);
-        int quote = SecretValues.behindPrefix(text, text.behind(comma + 1, WHITE_SPACE));
+        int quote = SecretValues.afterPrefix(text, text.after(comma + 1, WHITE_SPACE));
         boolean areBothStrings = text.at(name - 1) == text.at(nameEnd) && text.isIn(quote, QUOTES);
         if (!areBothStrings) {
             return NOT_FOUND;
         }
         int beforeName = SecretNames.endOfName(text, text.startOfWord(name - 1, ""), WHITE_SPACE) - 1;
-        int behindValue = text.behind(SecretValues.closingQuote(text, quote, text.length()) + 1, WHITE_SPACE);
-        boolean isNextKeyOfObject = text.isIn(behindValue, ":=");
-        boolean isPair = text.isIn(beforeName, "([") && text.isIn(behindValue, ")]");
+        int afterValue = text.after(SecretValues.closingQuote(text, quote, text.length()) + 1, WHITE_SPACE);
+        boolean isNextKeyOfObject = text.isIn(afterValue, ":=");
+        boolean isPair = text.isIn(beforeName, "([") && text.isIn(afterValue, ")]");
         KeyHint hint = isNextKeyOfObject ? KeyHint.NONE : Pairs.hintOfElement(text, name, nameEnd, isPair);
         return hint.namesSecret() ? SecretValues.markQuoted(text, quote, hint) : NOT_FOUND;
     }

@@ -29,6 +29,7 @@ final class NestedValues {
     private KeyHint hint;
     private int depth;
     private boolean followsSign;
+    private boolean followsReference;
     private boolean isCutOff;
 
     /// The width of the first double quote. A narrower one ends the string in which the object stands.
@@ -59,7 +60,7 @@ final class NestedValues {
     private int markFrom(int bracket) {
         int at = bracket;
         do {
-            int next = step(text.behind(at, BLANKS));
+            int next = step(text.after(at, BLANKS));
             if (next == FLAW) {
                 break;
             }
@@ -73,6 +74,7 @@ final class NestedValues {
         boolean mustBeValue = followsSign;
         followsSign = text.isIn(at, SIGNS);
         if (followsSign) {
+            followsReference = SecretNames.isReference(text, SecretNames.endOfName(text, at, QUOTES + BLANKS));
             return text.has(at, "=>") ? at + 2 : at + 1;
         }
         if (text.isIn(at, OPENING + CLOSING + ",")) {
@@ -80,11 +82,12 @@ final class NestedValues {
             hint = text.at(at) == '{' ? hint.ofAnyMember() : hint;
             return at + 1;
         }
-        int quote = SecretValues.behindPrefix(text, at);
-        return text.isIn(quote, QUOTES) ? string(quote) : word(at, mustBeValue);
+        int quote = SecretValues.afterPrefix(text, at);
+        KeyHint ofValue = mustBeValue && followsReference ? KeyHint.NONE : hint;
+        return text.isIn(quote, QUOTES) ? string(quote, ofValue) : word(at, mustBeValue, ofValue);
     }
 
-    private int string(int quote) {
+    private int string(int quote, KeyHint ofValue) {
         if (text.at(quote) == '"') {
             boolean endsOuterString = text.width(quote) < quoteWidth;
             if (endsOuterString) {
@@ -94,27 +97,27 @@ final class NestedValues {
         }
         int closing = SecretValues.closingQuote(text, quote, text.length());
         boolean isClosed = text.at(closing) == text.at(quote) && text.width(closing) == text.width(quote);
-        boolean isKey = isClosed && text.isIn(text.behind(closing + 1, BLANKS), SIGNS);
+        boolean isKey = isClosed && text.isIn(text.after(closing + 1, BLANKS), SIGNS);
         if (!isKey) {
-            SecretValues.markQuoted(text, quote, hint);
+            SecretValues.markQuoted(text, quote, ofValue);
         }
         isCutOff = !isClosed;
         return isClosed ? closing + 1 : closing;
     }
 
-    private int word(int from, boolean mustBeValue) {
+    private int word(int from, boolean mustBeValue, KeyHint ofValue) {
         String delimiters = mustBeValue ? OPENING + CLOSING + ",\"" : OPENING + CLOSING + "," + QUOTES + SIGNS;
         int end = from;
         while (!text.isBlankOrControl(end) && !text.isIn(end, delimiters)) {
             end++;
         }
-        int next = text.behind(end, BLANKS);
+        int next = text.after(end, BLANKS);
         boolean isKeyOrTypeName = text.isIn(end, OPENING) || (!mustBeValue && text.isIn(next, SIGNS));
         boolean isValue = mustBeValue || text.isIn(next, CLOSING + "," + Text.OUTSIDE);
         if (end == from || !(isKeyOrTypeName || isValue)) {
             return FLAW;
         }
-        if (!isKeyOrTypeName && hint.fits(text, from, end)) {
+        if (!isKeyOrTypeName && ofValue.fits(text, from, end)) {
             text.mark(from, end, Sensitive.SECRET);
         }
         return end;

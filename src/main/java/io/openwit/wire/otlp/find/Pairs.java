@@ -3,15 +3,17 @@ package io.openwit.wire.otlp.find;
 import static io.openwit.wire.otlp.find.Text.QUOTES;
 import static io.openwit.wire.otlp.find.Text.WHITE_SPACE;
 
+import java.util.List;
+
 /// Recognises a secret's name that is itself a value: in a record such as `{"name":"DB_PASSWORD","value":"x"}`, or in a
 /// list such as `["x-api-key","x"]`. The public methods serve attributes, maps and arrays, and the others serve texts.
 public final class Pairs {
     /// Endings of the keys that hold the name in a record.
-    private static final String[] NAME_KEYS =
-            {"name", "key", "header", "field", "param", "parameter", "property", "variable", "path"};
+    private static final List<String> NAME_KEYS =
+            List.of("name", "key", "header", "field", "param", "parameter", "property", "variable", "path");
 
     /// What a name has besides letters and digits.
-    static final String IN_NAME = "_-.";
+    static final String IN_NAME = "_-.[]";
 
     /// Most bytes between the name and the value's key in a text.
     private static final int MAX_DISTANCE = 256;
@@ -47,7 +49,7 @@ public final class Pairs {
         KeyHint hint = hintOfSecret(text, end);
         boolean isOption = text.at(from) == '-';
         if (isPair || isOption) {
-            return hint;
+            return hint == KeyHint.PASSWORD && !isOption ? KeyHint.PASSWORD_OR_FIELD : hint;
         }
         boolean isHeader = text.string(from, end).contains("-") || text.endsWith(end, "authorization");
         return !isHeader ? KeyHint.NONE : hint.namesPassword() ? KeyHint.TOKEN : hint;
@@ -59,13 +61,16 @@ public final class Pairs {
 
     /// The hint for the value of a record in a text. The name may come before or after the value.
     ///
-    /// @param sign the `:` or `=` behind the value's key
+    /// @param sign the `:` or `=` after the value's key
     static KeyHint hintOfRecord(Text text, int sign) {
         KeyHint hint = hintOfPreviousString(text, sign);
         boolean hasName = false;
         int at = sign - 1;
-        for (; at >= 0 && sign - at < MAX_DISTANCE && !isEdgeOfRecord(text, at); at--) {
-            if (isSign(text, at)) {
+        for (int depth = 0; at >= 0 && sign - at < MAX_DISTANCE && !isEdgeOfRecord(text, at); at--) {
+            depth -= nesting(text, at);
+            if (depth < 0) {
+                break;
+            } else if (depth == 0 && isSign(text, at)) {
                 int keyEnd = SecretNames.endOfName(text, at, GAP);
                 boolean isOfPreviousRecord = hasName && isValueKey(text, keyEnd);
                 if (isOfPreviousRecord) {
@@ -73,7 +78,7 @@ public final class Pairs {
                 }
                 if (isNameKey(text, keyEnd)) {
                     hasName = true;
-                    hint = hint.or(hintOfNameBehind(text, at));
+                    hint = hint.or(hintOfNameAfter(text, at));
                 }
             }
         }
@@ -92,20 +97,24 @@ public final class Pairs {
     private static KeyHint hintOfLaterName(Text text, int sign) {
         int limit = Math.min(text.length(), sign + MAX_DISTANCE);
         KeyHint hint = KeyHint.NONE;
-        for (int at = sign + 1; at < limit && !isEdgeOfRecord(text, at); at++) {
+        for (int at = sign + 1, depth = 0; at < limit && depth >= 0 && !isEdgeOfRecord(text, at); at++) {
+            depth += nesting(text, at);
             if (text.isIn(at, QUOTES)) {
                 at = SecretValues.closingQuote(text, at, limit);
-            } else if (isSign(text, at) && isNameKey(text, SecretNames.endOfName(text, at, GAP))) {
-                hint = hint.or(hintOfNameBehind(text, at));
+            } else if (depth == 0 && isSign(text, at) && isNameKey(text, SecretNames.endOfName(text, at, GAP))) {
+                hint = hint.or(hintOfNameAfter(text, at));
             }
         }
         return hint;
     }
 
-    /// Recognises braces, the brackets of a tag, and the dash of an item in YAML.
+    private static int nesting(Text text, int i) {
+        return text.at(i) == '{' ? 1 : text.at(i) == '}' ? -1 : 0;
+    }
+
+    /// Recognises the brackets of a tag, and the dash of an item in YAML.
     private static boolean isEdgeOfRecord(Text text, int i) {
         return switch (text.at(i)) {
-            case '{', '}' -> true;
             case '<' -> text.isLetter(i + 1);
             case '>' -> text.isIn(i - 1, QUOTES + "/");
             case '-' -> text.isBlankOrControl(i - 1) && text.at(i + 1) == ' ';
@@ -118,17 +127,12 @@ public final class Pairs {
     }
 
     private static boolean isNameKey(Text text, int end) {
-        for (String key : NAME_KEYS) {
-            if (text.endsWith(end, key)) {
-                return true;
-            }
-        }
-        return false;
+        return NAME_KEYS.stream().anyMatch(key -> text.endsWith(end, key));
     }
 
-    private static KeyHint hintOfNameBehind(Text text, int sign) {
-        int from = text.behind(sign + 1, GAP + ">");
-        int end = text.behindWord(from, IN_NAME);
+    private static KeyHint hintOfNameAfter(Text text, int sign) {
+        int from = text.after(sign + 1, GAP + ">");
+        int end = text.afterWord(from, IN_NAME);
         boolean isPartOfString = text.isIn(from - 1, QUOTES) && !text.isIn(end, QUOTES);
         return isPartOfString ? KeyHint.NONE : hintOfSecret(text, end);
     }

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import java.util.Base64;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 
 /// Marks the secrets that their form gives away. The methods that mark return as [Clue#follow] does.
 final class SecretForms {
@@ -34,19 +33,21 @@ final class SecretForms {
     private static final int MAX_JWT_PARTS = 5;
 
     private static final Pattern USER_AND_PASSWORD = Pattern.compile("[ -9;-~]*+:\\P{Cntrl}*+\n?");
+    private static final Pattern PRINTED_OBJECT = Pattern.compile("\\{|@(?:\\p{XDigit}+\\b|.*\\.)");
+    private static final Pattern PATH = Pattern.compile("[L/]?(?:[a-z]{2,}/){2}");
 
     private SecretForms() {}
 
     /// Marks the credentials of `Bearer x` and `Basic x`.
     static int afterScheme(Text text, int blank) {
-        int from = text.behind(blank + 1, " ");
+        int from = text.after(blank + 1, " ");
         boolean isSecret = text.endsWith(blank, "bearer")
                 ? looksLikeToken(text, from, endInHead(text, from, IN_BEARER_TOKEN))
                 : text.endsWith(blank, "basic") && isUserAndPassword(text.string(from, endInHead(text, from, "+/")));
         if (!isSecret) {
             return NOT_FOUND;
         }
-        int end = text.behindWord(from, IN_BEARER_TOKEN + "=");
+        int end = text.afterWord(from, IN_BEARER_TOKEN + "=");
         boolean endsSentence = text.at(end - 1) == '.';
         return text.mark(from, endsSentence ? end - 1 : end, Sensitive.SECRET);
     }
@@ -62,16 +63,16 @@ final class SecretForms {
         if (isInOtherBase64) {
             return NOT_FOUND;
         }
-        int headerEnd = text.behindWord(from, BASE64_URL);
+        int headerEnd = text.afterWord(from, BASE64_URL);
         if (headerEnd - from < MIN_JWT_HEADER_BYTES) {
             return NOT_FOUND;
         }
         int end = headerEnd;
         for (int part = 2; part <= MAX_JWT_PARTS; part++) {
-            int dot = text.behind(end, "=");
+            int dot = text.after(end, "=");
             boolean skipsEmptyPart = part == 2 && text.has(dot, "..");
             int start = skipsEmptyPart ? dot + 2 : dot + 1;
-            int partEnd = text.at(dot) == '.' ? text.behindWord(start, BASE64_URL) : start;
+            int partEnd = text.at(dot) == '.' ? text.afterWord(start, BASE64_URL) : start;
             end = partEnd > start ? partEnd : end;
         }
         return end > headerEnd ? text.mark(from, end, Sensitive.SECRET) : NOT_FOUND;
@@ -85,7 +86,7 @@ final class SecretForms {
         if (!text.has(from, PEM_BEGIN)) {
             return NOT_FOUND;
         }
-        int end = text.behindWord(begin, " ");
+        int end = text.afterWord(begin, " ");
         if (!text.string(begin, end).contains("PRIVATE KEY")) {
             return NOT_FOUND;
         }
@@ -93,7 +94,7 @@ final class SecretForms {
             end++;
         }
         if (text.has(end, PEM_END)) {
-            end = text.behind(text.behindWord(end + PEM_END.length(), " "), "-");
+            end = text.after(text.afterWord(end + PEM_END.length(), " "), "-");
         }
         return text.mark(from, end, Sensitive.SECRET);
     }
@@ -111,34 +112,30 @@ final class SecretForms {
         int first = text.at(from);
         for (String prefix : PREFIXES) {
             int key = from + prefix.length();
-            if (prefix.charAt(0) == first && text.has(from, prefix) && isKeyBehind(prefix, text, key)) {
+            if (prefix.charAt(0) == first && text.has(from, prefix) && isKeyAfter(prefix, text, key)) {
                 boolean hasDots = prefix.endsWith(".");
-                return text.mark(from, text.behindWord(key, hasDots ? BASE64_URL + "." : BASE64_URL), Sensitive.SECRET);
+                return text.mark(from, text.afterWord(key, hasDots ? BASE64_URL + "." : BASE64_URL), Sensitive.SECRET);
             }
         }
         return NOT_FOUND;
     }
 
-    private static boolean isKeyBehind(String prefix, Text text, int from) {
+    private static boolean isKeyAfter(String prefix, Text text, int from) {
         int end = endInHead(text, from, BASE64_URL);
         boolean isOfSlack = prefix.startsWith("xox");
         return end - from >= MIN_KEY_BYTES && (isOfSlack || !isWordsInOneCase(text, from, end));
     }
 
-    /// Tells a token from a word, and from an object that is printed as `Name@1f` or `Name{…}`.
+    /// Tells a token from a word, a mail address, and an object that is printed as `Name@1f` or `Name{…}`.
     static boolean looksLikeToken(Text text, int from, int end) {
         boolean isShortWord = end - from < MIN_KEY_BYTES && !text.hasDigit(from, end);
-        if (end - from < MIN_TOKEN_BYTES || isShortWord) {
-            return false;
-        }
-        boolean isPrintedObject = IntStream.range(from, end).anyMatch(i -> text.isIn(i, "@{"));
-        return !isPrintedObject;
+        return end - from >= MIN_TOKEN_BYTES && !isShortWord && !PRINTED_OBJECT.matcher(text.string(from, end)).find();
     }
 
-    /// Recognises a long value in hex or base64.
+    /// Recognises a long value in hex or base64, but not a path such as `java/lang/Base64`.
     static boolean looksGenerated(Text text, int from, int end) {
         boolean isEncoded = end - from >= MIN_KEY_BYTES && endInHead(text, from, IN_SIGNATURE) >= end;
-        return isEncoded && text.hasDigit(from, end) && !isWordsInOneCase(text, from, end);
+        return isEncoded && text.hasDigit(from, end) && !isWordsInOneCase(text, from, end) && !text.has(from, PATH);
     }
 
     /// Recognises names such as `npm_config_user_agent` and `ASIA_PACIFIC_SOUTH_EAST`.
@@ -156,7 +153,7 @@ final class SecretForms {
         return !hasLongWord && !(hasCapital && hasSmallLetter);
     }
 
-    /// As [Text#behindWord], but within the head.
+    /// As [Text#afterWord], but within the head.
     private static int endInHead(Text text, int from, String others) {
         int end = from;
         while (end - from < Text.HEAD_BYTES && (text.isWord(end) || text.isIn(end, others))) {

@@ -1,7 +1,7 @@
 package io.openwit.wire.otlp.find;
 
 import java.util.Arrays;
-import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Tells from the end of a name what its value is. Letter case does not matter, and neither do `_`, `-` and `.`.
@@ -12,7 +12,9 @@ final class SecretNames {
     private static final int MAX_SUFFIXES = 2;
 
     /// Last words of variables that describe a secret, such as `PASSWORD_FILE`.
-    private static final Set<String> DESCRIPTIONS = Set.of("ID", "NAME", "ARN", "REF", "FILE", "PATH", "DIR", "URL");
+    private static final Pattern DESCRIPTION = Pattern.compile("(?i)id|name|arn|ref|file|path|dir|ur[il]|type|policy"
+            + "|algo.*|enc(?:od|rypt).*|hash.+|method|regex|pattern|status|error|reset|ttl|age|date|time.*|expir.*"
+            + "|chang.*|updat.*|creat.*|modif.*");
 
     /// @param isSuffix whether the word before it decides
     private record Ending(String word, KeyHint hint, boolean isSuffix) {}
@@ -21,17 +23,17 @@ final class SecretNames {
     private static final Ending[][] ENDINGS = new Ending[1 << 10][0];
 
     static {
-        // These only end like the words below.
+        // Harmless names whose ending would otherwise match, as `conversion` matches `version`.
         endings(KeyHint.NONE, "conversion firsttoken pertoken peroutputtoken");
 
         endings(KeyHint.TECHNICAL, "version spanid traceid");
         endings(KeyHint.PASSWORD,
                 "password passwd pwd passphrase secret apikey accesskey secretkey privatekey accountkey");
         endings(KeyHint.PASSWORD_OR_COUNT, "passwords apikeys");
-        endings(KeyHint.TOKEN, "token authorization pass passcode secrets signingkey encryptionkey masterkey");
-        endings(KeyHint.SIGNATURE, "signature sig hmac tokens");
+        endings(KeyHint.TOKEN, "token authorization pass passcode secrets signingkey encryptionkey masterkey appkey");
+        endings(KeyHint.SIGNATURE, "signature sig hmac tokens credentials");
         suffixes("old new current previous confirm confirmation repeat again primary secondary backup");
-        suffixes("value base hash hex raw plain plaintext string");
+        suffixes("value base hash hex raw plain plaintext text string");
         suffixes("prod production live staging dev test");
     }
 
@@ -73,7 +75,8 @@ final class SecretNames {
 
     /// The hint of the name that ends at `end`. A secret's name may have a number and suffixes, as `password2`,
     /// `SECRET_KEY_BASE` and `password[old]` do.
-    static KeyHint hint(Text text, int end) {
+    static KeyHint hint(Text text, int nameEnd) {
+        int end = text.at(nameEnd - 1) == ']' ? nameEnd - 1 : nameEnd;
         int wordEnd = withoutNumber(text, end);
         Ending ending = endingAt(text, wordEnd);
         for (int suffixes = 0; ending != null && ending.isSuffix && suffixes < MAX_SUFFIXES; suffixes++) {
@@ -81,10 +84,7 @@ final class SecretNames {
             ending = endingAt(text, wordEnd);
         }
         boolean isPlain = wordEnd == end;
-        if (ending != null && (isPlain || ending.hint.namesSecret())) {
-            return ending.hint;
-        }
-        return isVariableOfSecret(text, end) ? KeyHint.SIGNATURE : KeyHint.NONE;
+        return ending != null && (isPlain || ending.hint.namesSecret()) ? ending.hint : hintOfVariable(text, end);
     }
 
     private static @Nullable Ending endingAt(Text text, int end) {
@@ -110,14 +110,20 @@ final class SecretNames {
         return text.joinsWords(end - 1) || text.at(end - 1) == '[' ? end - 1 : end;
     }
 
-    /// Recognises an environment variable with any one word behind a secret's name, such as `API_KEY_BILLING`.
-    private static boolean isVariableOfSecret(Text text, int end) {
-        int lastWord = end;
-        while (text.isCapital(lastWord - 1)) {
-            lastWord--;
+    /// The hint of a variable with any one word after a secret's name, such as `API_KEY_EU` or `db_password_eu`.
+    private static KeyHint hintOfVariable(Text text, int end) {
+        int lastWord = text.startOfWord(end, "");
+        Ending before = lastWord < end && text.at(lastWord - 1) == '_' ? endingAt(text, lastWord - 1) : null;
+        if (before == null || !before.hint.namesSecret() || DESCRIPTION.matcher(text.string(lastWord, end)).matches()) {
+            return KeyHint.NONE;
         }
-        boolean followsUnderscore = lastWord < end && text.at(lastWord - 1) == '_';
-        Ending before = followsUnderscore ? endingAt(text, lastWord - 1) : null;
-        return before != null && before.hint.namesSecret() && !DESCRIPTIONS.contains(text.string(lastWord, end));
+        boolean isPassword = before.hint == KeyHint.PASSWORD && before.word.startsWith("pass");
+        return isPassword ? KeyHint.TOKEN : text.isCapital(lastWord) ? KeyHint.SIGNATURE : KeyHint.NONE;
+    }
+
+    /// Whether a key in a secret's object only says which secret is meant, as in `secret: {secretName: tls}`.
+    static boolean isReference(Text text, int end) {
+        boolean isName = text.endsWith(end, "name") && text.startOfWord(end, "_-") == end - "name".length();
+        return isName || text.endsWith(end, "secretname") || text.endsWith(end, "namespace");
     }
 }

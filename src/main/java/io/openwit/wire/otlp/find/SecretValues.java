@@ -5,7 +5,7 @@ import static io.openwit.wire.otlp.find.Text.QUOTES;
 
 import java.util.regex.Pattern;
 
-/// Finds the end of the value behind a secret's name, and marks the value if it fits the name's hint. The methods that
+/// Finds the end of the value after a secret's name, and marks the value if it fits the name's hint. The methods that
 /// mark return as [Clue#follow] does.
 final class SecretValues {
     /// The letter before a string in Python or SQL, as in `b'x'` and `N'x'`.
@@ -41,7 +41,7 @@ final class SecretValues {
         if (NestedValues.beginAt(text, value) && (NestedValues.mark(text, value, hint) || isMember)) {
             return NOT_FOUND; // the keys and the unmarked values may have other clues
         }
-        int quote = behindPrefix(text, text.behind(value, WRAPPER));
+        int quote = afterPrefix(text, text.after(value, WRAPPER));
         if (text.isIn(quote, QUOTES)) {
             // In `"enter a password:",` the quote ends the string that has the name.
             boolean isClosingQuote = !isMember && (endsJsonString(text, quote) || text.at(quote + 1) == ' ');
@@ -60,7 +60,7 @@ final class SecretValues {
         if (text.has(start, SecretForms.PEM_BEGIN)) {
             return NOT_FOUND; // a private key has blanks and lines, and a clue of its own
         }
-        int from = text.behind(start, AUTH_SCHEME);
+        int from = text.after(start, AUTH_SCHEME);
         boolean hasScheme = from > start;
         int endOfHead = end.find(from, Math.min(text.length(), start + Text.HEAD_BYTES));
         boolean isSecret = (hasScheme ? KeyHint.PASSWORD : hint).fits(text, from, endOfHead);
@@ -68,7 +68,7 @@ final class SecretValues {
     }
 
     /// The position of the quote if a string with a prefix begins at `from`; otherwise `from`.
-    static int behindPrefix(Text text, int from) {
+    static int afterPrefix(Text text, int from) {
         boolean hasPrefix = text.isIn(from, PREFIXES) && text.isIn(from + 1, QUOTES) && !endsJsonString(text, from + 1);
         return hasPrefix ? from + 1 : from;
     }
@@ -113,9 +113,9 @@ final class SecretValues {
 
     /// Recognises `name=`, `user[name]=`, and the `;User Id=` of a connection string.
     static boolean beginsAssignment(Text text, int from) {
-        int firstWordEnd = text.behindWord(from, Pairs.IN_NAME + "[]");
+        int firstWordEnd = text.afterWord(from, Pairs.IN_NAME);
         boolean mayHaveTwoWords = text.at(from - 1) == ';' && text.isCapital(from) && text.at(firstWordEnd) == ' ';
-        int nameEnd = mayHaveTwoWords ? text.behindWord(firstWordEnd + 1, "") : firstWordEnd;
+        int nameEnd = mayHaveTwoWords ? text.afterWord(firstWordEnd + 1, "") : firstWordEnd;
         return firstWordEnd > from && text.at(nameEnd) == '=';
     }
 }

@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 
 /// Marks the passwords that SQL writes without a sign: `PASSWORD 'x'` and `IDENTIFIED BY 'x'`.
 ///
-/// Prose has these words too, so a keyword counts only in capitals, or behind the beginning of a statement.
+/// Prose has these words too, so a keyword counts only in capitals, or after the beginning of a statement.
 final class SqlSecrets {
     /// Most bytes from the beginning of a statement to its keyword.
     private static final int MAX_DISTANCE = 200;
@@ -41,12 +41,16 @@ final class SqlSecrets {
             Pattern.compile("(?i)(?!random\\b)\\w[\\w$#]*+(?=\\s*(?:[;\"'\\n]|$)"
                     + "|\\s+(?:replace|default|temporary|quota|profile|password|account|container|using)\\b)");
 
+    /// Matches the word before the keyword in an error message such as `INVALID PASSWORD 'admin'`.
+    private static final Pattern COMPLAINT =
+            Pattern.compile("(?i)(?:invalid|incorrect|wrong|bad|missing|expired|unknown|unexpected) ");
+
     private SqlSecrets() {}
 
     /// Returns as [Clue#follow] does.
     static int afterKeyword(Text text, int keywordEnd) {
         if (text.endsWith(keywordEnd, "identified")) {
-            int value = text.behind(keywordEnd, METHOD);
+            int value = text.after(keywordEnd, METHOD);
             return value > keywordEnd && isInStatement(text, keywordEnd) ? newAndOldPassword(text, value) : NOT_FOUND;
         }
         KeyHint hint = SecretNames.hint(text, keywordEnd);
@@ -54,14 +58,14 @@ final class SqlSecrets {
             return NOT_FOUND;
         }
         boolean isSetPassword = text.endsWith(keywordEnd - " password".length(), "set");
-        int value = text.behind(isSetPassword ? text.behind(keywordEnd, FOR_USER) : keywordEnd, WHITE_SPACE + "(");
+        int value = text.after(isSetPassword ? text.after(keywordEnd, FOR_USER) : keywordEnd, WHITE_SPACE + "(");
         boolean isSecret = beginsString(text, value) && isInStatement(text, keywordEnd);
         return isSecret ? markString(text, value, hint) : NOT_FOUND;
     }
 
     private static boolean isInStatement(Text text, int keywordEnd) {
-        boolean isInCapitals = text.isCapital(keywordEnd - 1);
-        if (isInCapitals) {
+        int previousWord = text.startOfWord(text.startOfWord(keywordEnd, "_") - 1, "");
+        if (text.isCapital(keywordEnd - 1) && !text.has(Math.max(0, previousWord), COMPLAINT)) {
             return true;
         }
         int from = Math.max(0, keywordEnd - MAX_DISTANCE);
@@ -77,7 +81,7 @@ final class SqlSecrets {
 
     private static int newAndOldPassword(Text text, int value) {
         int end = password(text, value);
-        int old = end == NOT_FOUND ? end : text.behind(end, REPLACE);
+        int old = end == NOT_FOUND ? end : text.after(end, REPLACE);
         return old > end ? Math.max(end, password(text, old)) : end;
     }
 
@@ -85,21 +89,21 @@ final class SqlSecrets {
         if (beginsString(text, value)) {
             return markString(text, value, KeyHint.PASSWORD);
         }
-        int end = text.behind(value, UNQUOTED_PASSWORD);
+        int end = text.after(value, UNQUOTED_PASSWORD);
         return end > value ? text.mark(value, end, Sensitive.SECRET) : NOT_FOUND;
     }
 
     private static boolean beginsString(Text text, int value) {
-        int quote = SecretValues.behindPrefix(text, value);
+        int quote = SecretValues.afterPrefix(text, value);
         boolean isQuoted = text.isIn(quote, QUOTES) && !SecretValues.endsJsonString(text, quote);
         return isQuoted || (text.at(value) == '$' && text.has(value, DOLLAR_QUOTE));
     }
 
     private static int markString(Text text, int value, KeyHint hint) {
         if (text.at(value) != '$') {
-            return SecretValues.markQuoted(text, SecretValues.behindPrefix(text, value), hint);
+            return SecretValues.markQuoted(text, SecretValues.afterPrefix(text, value), hint);
         }
-        int from = text.behind(value, DOLLAR_QUOTE);
+        int from = text.after(value, DOLLAR_QUOTE);
         String quote = text.string(value, from);
         int end = from;
         while (end < text.length() && text.at(end) != '\n' && !text.has(end, quote)) {

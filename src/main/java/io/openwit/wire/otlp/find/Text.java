@@ -82,13 +82,13 @@ public final class Text {
     }
 
     /// The end of a pattern's match in the [#head] at `from`; `from` if the pattern does not match there.
-    int behind(int from, Pattern pattern) {
+    int after(int from, Pattern pattern) {
         Matcher matcher = pattern.matcher(head(from));
         return matcher.lookingAt() ? from + matcher.end() : from;
     }
 
     boolean has(int from, Pattern pattern) {
-        return behind(from, pattern) > from;
+        return after(from, pattern) > from;
     }
 
     public byte[] copy(int from, int to) {
@@ -159,7 +159,7 @@ public final class Text {
         return HexFormat.isHexDigit(at(i));
     }
 
-    /// True outside the text too.
+    /// Whether a position has a blank or a control character, or is outside the text.
     boolean isBlankOrControl(int i) {
         return at(i) <= ' ';
     }
@@ -195,7 +195,7 @@ public final class Text {
         return i;
     }
 
-    int behindDigits(int from) {
+    int afterDigits(int from) {
         int i = from;
         while (isDigit(i)) {
             i++;
@@ -213,7 +213,7 @@ public final class Text {
     }
 
     /// The end of the letters, digits and `others` from `from` on.
-    int behindWord(int from, String others) {
+    int afterWord(int from, String others) {
         int i = from;
         while (isWord(i) || isIn(i, others)) {
             i++;
@@ -221,7 +221,7 @@ public final class Text {
         return i;
     }
 
-    int behind(int from, String set) {
+    int after(int from, String set) {
         int i = from;
         while (isIn(i, set)) {
             i++;

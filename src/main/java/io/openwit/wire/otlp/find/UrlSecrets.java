@@ -29,15 +29,11 @@ final class UrlSecrets {
         // Zapier
         new Webhook("/hooks/", "catch/\\d+/\\w"),
         // Mattermost and Rocket.Chat: a generated id, unlike the name of a hook in git
-        new Webhook("/hooks/", "[a-zA-Z\\d]{24}"),
-        // Feishu
-        new Webhook("/bot/v2/hook/", "\\w"),
-        // IFTTT
-        new Webhook("/with/key/", "\\w")};
+        new Webhook("/hooks/", "[a-zA-Z\\d]{24}")};
 
     private static final int MIN_BOT_ID_DIGITS = 5;
 
-    /// What follows the id of a Telegram bot: in a URL behind `/bot`, and anywhere else.
+    /// What follows the id of a Telegram bot: in a URL after `/bot`, and anywhere else.
     private static final Pattern TOKEN_IN_URL = Pattern.compile(":[-\\w]{6}");
     private static final Pattern TOKEN_ALONE = Pattern.compile(":A[A-Z][-\\w]{31,34}(?![-\\w])");
 
@@ -46,16 +42,16 @@ final class UrlSecrets {
     /// Marks the password of `scheme://user:password@host`. It may have unescaped delimiters, unless it begins like a
     /// port.
     ///
-    /// @param slash the second one behind the scheme
+    /// @param slash the position of the second slash of `://`
     static int password(Text text, int slash) {
         int user = slash + 1;
         boolean isWholeUrlEscaped = text.isUrlEscape(slash);
         int colon = 0;
         int atSign = 0;
-        int behindPort = 0;
+        int afterPort = 0;
         for (int i = user; i < text.length() && !text.has(i, "://"); i++) {
             boolean mayBeInPassword = colon > 0 && atSign < colon;
-            boolean followsPort = i == behindPort && i > colon + 1 && text.at(i) != '#';
+            boolean followsPort = i == afterPort && i > colon + 1 && text.at(i) != '#';
             boolean endsHost = (!mayBeInPassword || followsPort) && text.isIn(i, "/?#,;");
             boolean endsUrl = text.isBlankOrControl(i) || text.at(i) == '"';
             if ((endsHost || endsUrl) && (isWholeUrlEscaped || !text.isUrlEscape(i))) {
@@ -63,7 +59,7 @@ final class UrlSecrets {
             }
             if (colon == 0 && text.at(i) == ':') {
                 colon = i;
-                behindPort = text.behindDigits(i + 1);
+                afterPort = text.afterDigits(i + 1);
             }
             atSign = text.at(i) == '@' ? i : atSign;
         }
@@ -72,7 +68,7 @@ final class UrlSecrets {
         if (!hasPassword || beginsWithIpv6) {
             return NOT_FOUND;
         }
-        // The search continues behind the password, and would miss a mail address before it.
+        // The search continues after the password, and would miss a mail address before it.
         boolean userMayBeMailAddress = text.string(user, colon).contains("@");
         return text.mark(userMayBeMailAddress ? user : colon + 1, atSign, Sensitive.SECRET) + 1;
     }
@@ -81,13 +77,13 @@ final class UrlSecrets {
         int segment = slash + 1;
         for (Webhook webhook : WEBHOOKS) {
             if (text.hasBefore(segment, webhook.before) && text.has(segment, webhook.beginning)) {
-                return text.mark(segment, text.behindWord(segment, "-_/"), Sensitive.SECRET);
+                return text.mark(segment, text.afterWord(segment, "-_/"), Sensitive.SECRET);
             }
         }
         return NOT_FOUND;
     }
 
-    /// Marks the token of a Telegram bot, which has a colon behind the bot's id.
+    /// Marks the token of a Telegram bot, which has a colon after the bot's id.
     static int botToken(Text text, int colon) {
         int id = text.startOfDigits(colon);
         boolean isLongEnough = colon - id >= MIN_BOT_ID_DIGITS;
@@ -97,6 +93,6 @@ final class UrlSecrets {
         boolean isToken = text.hasBefore(id, "/bot")
                 ? text.has(colon, TOKEN_IN_URL)
                 : text.has(colon, ":A") && text.has(colon, TOKEN_ALONE);
-        return isToken ? text.mark(id, text.behindWord(colon + 1, "-_"), Sensitive.SECRET) : NOT_FOUND;
+        return isToken ? text.mark(id, text.afterWord(colon + 1, "-_"), Sensitive.SECRET) : NOT_FOUND;
     }
 }

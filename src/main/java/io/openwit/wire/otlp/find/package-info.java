@@ -17,7 +17,7 @@
 /// A [UserPattern] marks its matches too. [JsonShape] tells which bytes must stay for JSON to remain valid.
 ///
 /// The time is linear because a finder reads a bounded number of bytes before it rejects a candidate, and the search
-/// continues behind a value that it accepts.
+/// continues after a value that it accepts.
 @NullMarked
 package io.openwit.wire.otlp.find;
 

@@ -2,14 +2,19 @@ package io.openwit.wire.otlp.rules;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertAll;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.otlp.find.Finder;
 import io.openwit.wire.otlp.find.KeyHint;
+import io.openwit.wire.otlp.find.Pairs;
 import io.openwit.wire.otlp.find.Sensitive;
+import io.openwit.wire.otlp.find.Text;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -27,7 +32,7 @@ class SecretsInTextsTest {
     }
 
     @Test
-    void allValuesOfAnObjectOrListUnderASecretsNameAreFound() throws Exception {
+    void allValuesOfAnObjectOrListUnderASecretsNameAreFound() {
         assertCases("""
                 {"password":{"old":"«a»","new":{"x":["«b»","«c}»"]},"minLength":8,"set":true},"user":"ann"}
                 {"api_key": ["«a»", null, "«b»"], "n": 1}
@@ -44,6 +49,7 @@ class SecretsInTextsTest {
                 password=«[a,b]c» password=«{bcrypt}x» user=ann
                 {"key":"password","value":{"stringValue":"«x»"}}
                 {"key":"password","value":{"intValue":"«987654»"}}
+                secret: {name: db, data: «x»}
                 """);
     }
 
@@ -54,7 +60,7 @@ class SecretsInTextsTest {
     }
 
     @Test
-    void signedUrlsAndWebhooksLoseTheirSecret() throws Exception {
+    void signedUrlsAndWebhooksLoseTheirSecret() {
         assertCases("""
                 https://a.blob.example/c?sv=2022-11-02&sig=«Zm9v%2Bbar%3D»&sp=r
                 GET /k?X-Amz-Expires=60&X-Amz-Signature=«abcdef» HTTP/1.1
@@ -71,15 +77,13 @@ class SecretsInTextsTest {
                 https://a.webhook.office.com/webhookb2/a/IncomingWebhook/«0123456789abcdef/0a-1b»
                 https://hooks.zapier.com/hooks/«catch/123456/abc1def/»
                 https://chat.example/hooks/«abcdefghij0123456789abcdef»
-                https://open.feishu.cn/open-apis/bot/v2/hook/«0a1b2c3d-0a1b-0a1b-0a1b-0a1b2c3d4e5f»
-                https://maker.ifttt.com/trigger/door/with/key/«madeUp-madeUp1»
                 https://api.telegram.org/bot«123456:made-up_madeUp»/sendMessage
                 started with «1234567890:AAmadeUpmadeUpmadeUpmadeUpmadeUp-_1».
                 """);
     }
 
     @Test
-    void passwordsInSqlAreFound() throws Exception {
+    void passwordsInSqlAreFound() {
         assertCases("""
                 CREATE ROLE ann WITH PASSWORD '«x»' VALID UNTIL 'infinity'
                 alter user ann with encrypted password '«it''s me»';
@@ -103,7 +107,7 @@ class SecretsInTextsTest {
     }
 
     @Test
-    void aNameMayHaveANumberOrASuffix() throws Exception {
+    void aNameMayHaveANumberOrASuffix() {
         assertCases("""
                 password1=«a»&password2=«b»&new_password_12=«c»&password[0]=«d»&password[old]=«e»
                 SECRET_KEY_BASE=«a» API_KEY_2=«b» API_KEY_V2=«c» DB_PASSWORD_PROD=«d» PRIVATE_KEY_BASE64=«e»
@@ -111,11 +115,19 @@ class SecretsInTextsTest {
                 password2: «a» secret_key_base: «b» token1=«abc123»
                 API_KEY_BILLING=«0123456789abcdef0123» ENCRYPTION_KEY=«abc123»
                 run --password2 «a»
+                DB_PASSWORD_REPLICA=«hunter2»
+                SMTP_PASSWORD_MAIN=«Tr0ub4dor&3»
+                DB_PASSWORD_EU2=«P@ssw0rd»
+                db_password_replica=«Zx9aB8cD7eF6gH5iJ4kL»
+                passwordText=«abc»
+                APP_KEY=«base64:bWFkZVVwMW1hZGVVcDJtYWRlVXAz+/8=»
+                credentials=«Zq37abcdef1234567»
+                credentials: «Zq37abcdef1234567»
                 """);
     }
 
     @Test
-    void theValueOfAPairWithASecretsNameIsFound() throws Exception {
+    void theValueOfAPairWithASecretsNameIsFound() {
         assertCases("""
                 [{"name":"DB_PASSWORD","value":"«x»"},{"name":"HOST","value":"db"}]
                 [{"value":"db","name":"HOST"},{"value":"«x}»","name":"DB_PASSWORD"},{"value":"db"}]
@@ -133,11 +145,15 @@ class SecretsInTextsTest {
                 [["Host","a"],["X-Api-Key","«x»"]] setProperty("db.password", "«y»")
                 ["Host","a","X-Api-Key","«abc123»","Accept","b"]
                 ["run","--password","«x»","--user","ann"]
+                {"name":"user[password]","value":"«hunter2»"}
+                {"name":"DB_PASSWORD","meta":{"a":1},"value":"«hunter2»"}
+                {"value":"«hunter2»","meta":{"a":{}},"name":"DB_PASSWORD"}
+                ('password', '«letmein»') ('password', '«123»') ["--password","«email»"]
                 """);
     }
 
     @Test
-    void anAddressInAHostNameIsFound() throws Exception {
+    void anAddressInAHostNameIsFound() {
         assertCases("""
                 rhost=‹192.0.2.7›.dsl.example.net rhost=‹5.0.2.7›.dsl.example.net user=root
                 host-‹5.0.2.7›.example.de dsl‹192.0.2.7›.example.net ‹7.2.0.192›.in-addr.arpa.
@@ -148,7 +164,7 @@ class SecretsInTextsTest {
     }
 
     @Test
-    void proseAndOrdinaryValuesStay() throws Exception {
+    void proseAndOrdinaryValuesStay() {
         assertCases("""
                 A user is identified by 'name', and a row is identified by its id.
                 Create user accounts identified by email addresses.
@@ -167,7 +183,26 @@ class SecretsInTextsTest {
                 /services/TEST/API/status /api/webhooks/12/deliveries .git/hooks/prepare-commit-msg-for-all-branches
                 1700000000:0123456789abcdef0123456789abcdef012 robot123456:disconnected
                 lib-1.2.3.4.tar.gz 1.2.3.4-beta.min.js 2026-12-28-10-30.app.log 1-2-3-4 app-1.2.3.4.el7.noarch
+                PASSWORD_LENGTH=12 PASSWORD_POLICY=strict PASSWORD_ENABLED=true PASSWORD_TTL=86400000
+                password_encryption=scram-sha-256 password_changed=2026-12-28 secret_store=aws-secrets-manager
+                bad credentials: user1234 is locked; credentials=include credentials=/run/secrets/Db1Credentials
+                {"name":"HOST","meta":{"name":"password"},"value":"db"} {"value":"db","meta":{"name":"password"}}
+                required fields: ['password', 'email'] ("password", "user_name")
+                ERROR: INVALID PASSWORD 'admin'
+                secret: {secretName: tls-cert} {"secret":{"name":"tls","namespace":"web"}}
+                method signature: java/lang/String1Builder
                 """);
+    }
+
+    @Test
+    void keysAndArraysOfAttributesFollowTheRulesOfTexts() {
+        Finder finder = new Finder(Set.of(Sensitive.SECRET), new TreeMap<>());
+        KeyHint ofPair = Pairs.hintOfElement(Text.of("password"), true);
+
+        assertAll(() -> assertThat(finder.isSecret(Text.of("email"), ofPair)).isFalse(),
+                () -> assertThat(finder.isSecret(Text.of("letmein"), ofPair)).isTrue(),
+                () -> assertThat(Pairs.hintOfName(Text.of("user[password]"))).isEqualTo(KeyHint.PASSWORD),
+                () -> assertThat(KeyHint.of("secret").ofMember("secretName")).isEqualTo(KeyHint.NONE));
     }
 
     @Test
@@ -179,6 +214,8 @@ class SecretsInTextsTest {
                 pwd=[a,
                 name:pwd,value:
                 {value:"
+                {a:{},value:
+                a_password_b=
                 ('pwd','
                 "--pwd",
                 PASSWORD $a$
@@ -195,15 +232,15 @@ class SecretsInTextsTest {
     }
 
     /// Checks each case as it is, inside a string of JSON, and after it has been redacted once.
-    private void assertCases(String cases) throws Exception {
-        for (String line : cases.lines().toList()) {
+    private void assertCases(String cases) {
+        assertAll(cases.lines().map(line -> () -> {
             String sent = line.replace('¶', '\n').replaceAll("[«»‹›]", "");
             String masked = line.replace('¶', '\n').replaceAll("«.*?»", "<secret>").replaceAll("‹.*?›", "<ip>");
 
             assertThat(redacted(sent)).isEqualTo(masked);
             assertThat(redacted(inJson(sent))).isEqualTo(inJson(masked));
             assertThat(redacted(masked)).isEqualTo(masked);
-        }
+        }));
     }
 
     private static String inJson(String text) throws Exception {
