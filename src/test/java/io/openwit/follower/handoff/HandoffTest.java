@@ -194,11 +194,12 @@ class HandoffTest {
         });
         BatchId first = append(TestBatches.logs(ACME, "a"));
         BatchId second = append(TestBatches.logs(ACME, "b"));
+        long endOfAnswered = wal.endBytes();
         BatchId unanswered = append(TestBatches.logs(ACME, "c"));
         try (CutProxy proxy = new CutProxy(storage.port())) {
             start(UsualWays.flight(new FlightEndpoint("127.0.0.1", proxy.port())));
             assertThat(third.await(60, SECONDS)).isTrue();
-            await().atMost(60, SECONDS).until(() -> handoff.storedBytes() > 0);
+            await().atMost(60, SECONDS).until(() -> handoff.storedBytes() >= endOfAnswered);
 
             proxy.cut();
             await().atMost(60, SECONDS).until(() -> telemetry.alarms().standing().containsKey("storage-unreachable"));

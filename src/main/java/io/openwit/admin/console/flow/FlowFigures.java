@@ -60,7 +60,7 @@ public record FlowFigures(
             Map<String, Double> refusals,
             Map<String, TenantFlow> tenants) {}
 
-    /// @param lagRecords of all Kafka partitions of this node; empty for other doors, and unless the lag of each is known
+    /// @param lagRecords of all Kafka partitions of this node; empty for other doors, or if a lag is unknown
     record DoorFlow(double rowsPerSecond, double bytesPerSecond, OptionalDouble lagRecords) {}
 
     /// @param rejectedRows since the start, by reason
