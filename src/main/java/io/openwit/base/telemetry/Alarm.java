@@ -174,8 +174,8 @@ public enum Alarm {
             "For a minute, a partition has neither advanced nor been known to be at its end. The alarm names the"
                     + " partition and the cause.",
             "Check that the partition has a leader, and that the node can reach the address which this broker"
-                    + " advertises. End a transaction that hangs. If no member has the partition, restart the nodes of"
-                    + " the group."),
+                    + " advertises. End a transaction that hangs, or raise a quota that pauses the partition. If no"
+                    + " member has the partition, restart the nodes of the group."),
     KAFKA_PARTITION_STOPPED("kafka-partition-stopped", CRITICAL,
             "A record cannot be read, and `on_error` of its topic is `stop`.",
             "Restart the node when the record can be read, or set `on_error` to `dead_letter` to skip it."),
@@ -191,7 +191,7 @@ public enum Alarm {
             "Kafka has deleted or damaged records before this node read them. The alarm names their offsets if they"
                     + " are known, and is active until the node restarts.",
             "Have the producers send the records again. Raise the retention of the topic if"
-                    + " `openwit_kafka_lag_records` was high."),
+                    + " `openwit_kafka_lag_records` was high. If the topic was recreated on purpose, restart the node."),
     KAFKA_TOPIC_MISSING("kafka-topic-missing", WARNING,
             "No topic matches one of the patterns, or the node may not see it. The other topics are read.",
             "Create the topic, grant access to it, or correct `ingestion.kafka.topics`."),

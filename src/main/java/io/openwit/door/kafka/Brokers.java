@@ -82,7 +82,12 @@ final class Brokers {
         nextLookNanos = now + LOOK_NANOS;
         if (!heard || now - nextAskNanos >= 0) {
             nextAskNanos = now + ASK_NANOS;
-            findMissing(client.topics(LOOK_LIMIT));
+            try {
+                findMissing(client.topics(LOOK_LIMIT));
+            } catch (KafkaFailure e) {
+                memberNanos = now; // The node cannot join without brokers or topics.
+                throw e;
+            }
         }
         heard = false;
         if (now - memberNanos >= OUTSIDE_NANOS) {

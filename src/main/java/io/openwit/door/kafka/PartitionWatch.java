@@ -66,6 +66,9 @@ final class PartitionWatch {
         /// When the partition was last known to be read.
         private long readNanos;
 
+        /// The state in which the partition was read at the last look; null before it has begun.
+        private @Nullable PartitionWork work;
+
         /// The first unsettled record at the last look.
         private long next = -1;
 
@@ -123,12 +126,16 @@ final class PartitionWatch {
                 gather(work, evidence, now);
                 partitions.showLag(work, end(partition));
             }
-            if (now - evidence.readNanos >= LIMIT_NANOS
-                    && MORE_EXACT.stream().noneMatch(its -> telemetry.alarms().isRaised(its, partition.toString()))) {
+            if (now - evidence.readNanos >= LIMIT_NANOS && !hasOtherAlarm(partition)) {
                 stalled.computeIfAbsent(cause(partition, work), _ -> new ArrayList<>()).add(partition);
             }
         });
         telemetry.alarms().set(Alarm.KAFKA_PARTITION_STALLED, "", describe(stalled));
+    }
+
+    private boolean hasOtherAlarm(Partition partition) {
+        return telemetry.alarms().isRaised(Alarm.KAFKA_UNREACHABLE, "")
+                || MORE_EXACT.stream().anyMatch(its -> telemetry.alarms().isRaised(its, partition.toString()));
     }
 
     private void updateSurvey(long now) {
@@ -148,6 +155,13 @@ final class PartitionWatch {
 
     private void gather(PartitionWork work, Evidence evidence, long now) {
         Partition partition = work.partition();
+        if (evidence.work != null && evidence.work != work) {
+            // The topic was recreated or the partition truncated, so the known ends are wrong.
+            evidence.fetchedEnd = -1;
+            survey = Survey.NONE;
+            needsSurvey = true;
+        }
+        evidence.work = work;
         OptionalLong fetched = client.end(partition);
         fetched.ifPresent(work::sawEnd);
         boolean hasFetchedEnd = work.takeFetched() && fetched.isPresent();

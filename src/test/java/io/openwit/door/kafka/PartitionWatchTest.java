@@ -3,6 +3,7 @@ package io.openwit.door.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.openwit.base.telemetry.Alarm;
 import io.openwit.door.DoorFixture;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,7 +41,7 @@ class PartitionWatchTest {
 
         @Override
         public List<String> topics(Duration limit) {
-            return List.of("lines");
+            return topics;
         }
 
         @Override
@@ -53,6 +54,7 @@ class PartitionWatchTest {
     private final PartitionWork work = new PartitionWork(OWN, RULE, 100, new Progress(100, ""), true);
     private long now = door.clocks.monotonicNanos();
     private boolean hangs;
+    private List<String> topics = List.of("lines");
 
     @BeforeEach
     void begin() {
@@ -185,6 +187,38 @@ class PartitionWatchTest {
 
         assertThatThrownBy(() -> brokers.look(left + TimeUnit.SECONDS.toNanos(60)))
                 .hasMessageContaining("outside its consumer group");
+    }
+
+    @Test
+    void theMinuteOutsideTheGroupBeginsWhenThereIsATopicToJoinFor() throws KafkaFailure {
+        Brokers brokers = new Brokers(client, List.of(RULE), door.clocks, door.telemetry);
+        client.isMember = false;
+        topics = List.of();
+        assertThatThrownBy(() -> brokers.look(now + TimeUnit.SECONDS.toNanos(100))).isInstanceOf(KafkaFailure.class);
+
+        topics = List.of("lines");
+        brokers.look(now + TimeUnit.SECONDS.toNanos(110));
+
+        assertThat(brokers.failure()).isNull();
+    }
+
+    @Test
+    void anOutageOfAllBrokersRaisesOneAlarm() {
+        hangs = true;
+        door.telemetry.alarms().raise(Alarm.KAFKA_UNREACHABLE, "the brokers do not answer");
+        pass(61);
+
+        assertThat(door.telemetry.alarms().standing()).containsOnlyKeys("kafka-unreachable");
+    }
+
+    @Test
+    void aRecreatedTopicDoesNotShowTheLagOfTheOldOne() {
+        hangs = true;
+        partitions.remove(OWN);
+        partitions.begin(new PartitionWork(OWN, RULE, 0, new Progress(0, ""), true));
+        pass(1);
+
+        assertThat(lags()).isEmpty();
     }
 
     private void brokersSay(Optional<String> leader, Map<Partition, Long> ends) {
