@@ -182,12 +182,13 @@ final class BenchCommand extends Subcommand {
             name = "pipeline",
             description = {
                 "Runs a whole node with storage and Postgres, and sends load through its gRPC and HTTP ports.",
-                "The first table has the rates at which the node acknowledges rows for a few seconds. The second one has"
-                        + " what it sustains: the rows that reach Parquet files, the backlog, and the CPU time and disk"
+                "The first table has the rates at which the node acknowledges rows for a few seconds. The second one"
+                        + " has what it sustains: the rows that reach Parquet files, the backlog, and the CPU time"
+                        + " and disk"
                         + " writes for a row.",
                 "The same process makes the load, so its CPU time counts with the node's.",
-                "With --sustain 5m the second part takes five minutes, and up to 20 GiB of the disk. It ends early if the"
-                        + " volume is full."
+                "With --sustain 5m the second part takes five minutes, and up to 20 GiB of the disk. It ends early if"
+                        + " the volume is full."
             })
     static final class Pipeline extends DiskBench {
         private static final Duration MIN_SUSTAIN = Duration.ofSeconds(1);

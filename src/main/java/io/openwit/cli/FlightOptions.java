@@ -1,15 +1,11 @@
 package io.openwit.cli;
 
-import io.openwit.base.model.FailureText;
 import io.openwit.base.process.CommandException;
-import io.openwit.cli.client.TokenOptions;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.follower.handoff.HandoffConfig.Compression;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -18,9 +14,7 @@ import picocli.CommandLine.Option;
 
 /// The options of a command that sends batches to Flight endpoints.
 final class FlightOptions {
-    @Option(names = "--token-file", paramLabel = "FILE",
-            description = "A file with the token for the Flight server. Default: the token in " + TokenOptions.VARIABLE
-                    + ".")
+    @Option(names = "--token-file", paramLabel = "FILE", description = "A file with the token for the Flight server.")
     private @Nullable Path tokenFile;
 
     @Mixin
@@ -51,7 +45,7 @@ final class FlightOptions {
     HandoffConfig to(FlightEndpoint endpoint, int endpoints) throws CommandException {
         return new HandoffConfig(
                 endpoint,
-                tokenFile(),
+                Optional.ofNullable(tokenFile),
                 acknowledge,
                 HandoffConfig.DEFAULT_STREAM_BATCHES,
                 HandoffConfig.DEFAULT_MAX_IN_FLIGHT_BYTES / endpoints,
@@ -61,22 +55,5 @@ final class FlightOptions {
                 tls.read(Optional.ofNullable(serverCertificate), Optional.empty()),
                 Optional.empty(),
                 Optional.empty());
-    }
-
-    /// The handoff reads its token from a file for each stream, so the token of the environment gets a temporary file.
-    /// Only its owner can read that file.
-    private Optional<Path> tokenFile() throws CommandException {
-        Optional<String> token = tokenFile == null ? TokenOptions.ofEnvironment() : Optional.empty();
-        if (token.isPresent()) {
-            try {
-                Path file = Files.createTempFile("openwit", ".token");
-                file.toFile().deleteOnExit();
-                tokenFile = Files.writeString(file, token.get());
-            } catch (IOException e) {
-                throw CommandException.failed("use --token-file; " + TokenOptions.VARIABLE
-                        + " needs a temporary file: " + FailureText.of(e), e);
-            }
-        }
-        return Optional.ofNullable(tokenFile);
     }
 }

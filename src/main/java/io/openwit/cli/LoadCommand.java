@@ -53,8 +53,8 @@ final class LoadCommand extends Subcommand {
     @Option(
             names = "--protocol",
             paramLabel = "grpc|http|kafka",
-            description = "How to send. Default: the scheme of the target, or grpc if it has none. With kafka, each request is one"
-                    + " record in the topics otlp_SIGNAL_default.")
+            description = "How to send. Default: the scheme of the target, or grpc if it has none. With kafka, each"
+                    + " request is one record in the topics otlp_SIGNAL_default.")
     private @Nullable String protocol;
 
     @Option(

@@ -45,8 +45,9 @@ import picocli.CommandLine.Option;
         description = {
             "Sends the batches that a lost node has not yet delivered to storage, each with its own id, or to one"
                     + " output.",
-            "DIR may be a copy that lacks files, and is never changed. Storage drops the batches that it already has, so"
-                    + " the command may be interrupted and repeated. An OTLP backend stores them again, unless --state"
+            "DIR may be a copy that lacks files, and is never changed. Storage drops the batches that it already has,"
+                    + " so the command may be interrupted and repeated. An OTLP backend stores them again,"
+                    + " unless --state"
                     + " is given. Exit code 1 if anything could not be delivered.",
             "DIR may also be processing.wal.copy.url with the name of the node: s3://BUCKET/PATH/NODE or"
                     + " file:///PATH/NODE. That node may be running."

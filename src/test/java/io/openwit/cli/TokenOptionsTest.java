@@ -51,12 +51,12 @@ final class TokenOptionsTest {
     }
 
     @Test
-    void eachCommandWithATokenTakesAFileAndTheVariable() {
+    void eachCommandWithATokenTakesAFileAndOnlyThoseForANodeTakeTheVariable() {
         assertThat(all(Main.commandLine()).map(CommandLine::getCommandSpec)
                 .filter(command -> command.optionsMap().keySet().stream().anyMatch(name -> name.contains("token"))))
                 .hasSizeGreaterThan(15)
                 .allSatisfy(command -> assertThat(String.join(" ", command.findOption("--token-file").description()))
-                        .contains("OPENWIT_TOKEN"));
+                        .matches(text -> text.contains("OPENWIT_TOKEN") != text.contains("Flight server")));
     }
 
     @ParameterizedTest

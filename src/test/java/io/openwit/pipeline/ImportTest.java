@@ -100,7 +100,7 @@ class ImportTest {
     }
 
     @Test
-    void eachRejectedRowIsNamedByItsLineInTheFile() throws Exception {
+    void aRejectedRowIsNamedByItsLineOrByTheLineOfItsOtlpRequest() throws Exception {
         String fine = ("{\"msg\":\"" + "x".repeat(900) + "\",\"ts\":" + System.currentTimeMillis() + "}\n\n");
         String file = write("bad.log", (fine.repeat(1_000) + """
                 {"msg":nope}
@@ -114,8 +114,8 @@ class ImportTest {
                 2200-01-01T00:00:00Z stdout F early
                 [{"msg":"fine","ts":NOW},
                  {"msg":"old","time":"2002-01-01T00:00:00Z"}]
+                {"resourceLogs":[{"scopeLogs":[{"logRecords":[{"timeUnixNano":"NOW000000"}]}]}]}
                 {"resourceLogs":[{"scopeLogs":[{"logRecords":[
-                  {"timeUnixNano":"NOW000000"},
                   {"timeUnixNano":"1000000000"}]}]}]}
                 {"resourceMetrics":[{"scopeMetrics":[{"metrics":[{"name":"m",
                   "gauge":{"dataPoints":[
@@ -133,9 +133,9 @@ class ImportTest {
                         line -> assertThat(line).startsWith("2006: ").contains("2001-01-01T00:00:00Z", "max_past"),
                         line -> assertThat(line).startsWith("2009: ").contains("2200-01-01T00:00:00Z", "max_future"),
                         line -> assertThat(line).startsWith("2011: ").contains("2002-01-01T00:00:00Z"),
-                        line -> assertThat(line).startsWith("2014: ").contains("1970-01-01T00:00:01Z"),
-                        line -> assertThat(line).startsWith("2017: ").contains("not a number"),
-                        line -> assertThat(line).startsWith("2018: ").contains("without a time"));
+                        line -> assertThat(line).startsWith("2013: ").contains("OTLP request", "1970-01-01T00:00:01Z"),
+                        line -> assertThat(line).startsWith("2015: ").contains("of this request", "not a number"),
+                        line -> assertThat(line).startsWith("2015: ").contains("OTLP request", "without a time"));
     }
 
     @Test

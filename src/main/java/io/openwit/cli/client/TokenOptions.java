@@ -21,7 +21,7 @@ public final class TokenOptions {
             description = "The token itself. Other users of the machine can see it in the list of processes.")
     private @Nullable String token;
 
-    /// Kept, because the file may be a pipe.
+    /// The token from `--token-file`. The file is read only once, because it may be a pipe.
     private @Nullable String content;
 
     /// @throws CommandException the token cannot be read
@@ -41,7 +41,7 @@ public final class TokenOptions {
     }
 
     /// An empty variable counts as not set.
-    public static Optional<String> ofEnvironment() throws CommandException {
+    private static Optional<String> ofEnvironment() throws CommandException {
         String value = System.getenv(VARIABLE);
         return value == null || value.isBlank() ? Optional.empty() : Optional.of(checked(VARIABLE, value));
     }

@@ -32,7 +32,7 @@ public final class ChunkUpload implements FileImport.Target {
 
     private static final String CHECK_URL = "; --url needs the HTTP port, usually 4318, and https if that has TLS";
 
-    /// For each file, of rejections, of warnings, and of unknown zones.
+    /// The most rejections that are printed for one file. Warnings and unknown zones each have the same limit.
     private static final int MAX_MESSAGES = 10;
 
     private final Sender sender;
@@ -73,7 +73,7 @@ public final class ChunkUpload implements FileImport.Target {
         for (int failures = 0;; failures++) {
             switch (attempt(request, line)) {
                 case Answer.Acknowledged answer -> {
-                    count(answer, lines);
+                    count(answer, lines, request.isLines() ? "" : "in the OTLP request that begins here: ");
                     return;
                 }
                 case Answer.Refused(String why, boolean isTooLarge) -> {
@@ -112,17 +112,18 @@ public final class ChunkUpload implements FileImport.Target {
         return CommandException.failed(file + ':' + line + ": cannot send to " + url + ": " + why);
     }
 
-    private void count(Answer.Acknowledged answer, NavigableMap<Integer, Long> lines) {
+    /// @param where precedes the reason of each row that the node names
+    private void count(Answer.Acknowledged answer, NavigableMap<Integer, Long> lines, String where) {
         hasAnswered = true;
         answer.taken().ifPresentOrElse(rows -> {
             accepted.addAndGet(rows.accepted());
             duplicate.addAndGet(rows.duplicate());
         }, () -> isCounted = false);
         List<FirstRejections.Row> named = answer.first().rows();
-        named.forEach(row -> reject(lines.floorEntry(row.position()).getValue(), row.reason()));
+        named.forEach(row -> reject(lines.floorEntry(row.position()).getValue(), where + row.reason()));
         long first = lines.firstEntry().getValue();
         String why = named.isEmpty() ? answer.why() : answer.first().corrections();
-        String notice = "in the request that begins here: " + why;
+        String notice = "at or after this line: " + why;
         if (!why.isEmpty() && (answer.rejected() == 0 || !named.isEmpty())) {
             warn(first, notice);
         }

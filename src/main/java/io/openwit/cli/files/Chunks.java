@@ -39,7 +39,7 @@ final class Chunks {
         final ByteArrayOutputStream body = new ByteArrayOutputStream();
         String key = "";
 
-        /// The line of the file for each position of the body where a row begins.
+        /// The line of the file for each position of the body where a log line or an OTLP request begins.
         NavigableMap<Integer, Long> lines = new TreeMap<>();
     }
 
@@ -57,27 +57,23 @@ final class Chunks {
             target.warn(line, "invalid UTF-8 becomes U+FFFD in this row and others like it; convert the file to UTF-8");
             bytes = new String(bytes, UTF_8).getBytes(UTF_8);
         }
-        add(new Kind(Signal.LOGS, true), bytes, bytes.length, Map.of(0, line));
+        add(new Kind(Signal.LOGS, true), bytes, bytes.length, line);
     }
 
     /// Requests in protobuf that follow each other are one request.
-    ///
-    /// @param lines the lines of the file by positions in the protobuf, of which one is 0
-    void addRequest(Signal signal, ByteSink protobuf, Map<Integer, Long> lines) throws IOException, CommandException {
-        add(new Kind(signal, false), protobuf.array(), protobuf.length(), lines);
+    void addRequest(Signal signal, ByteSink protobuf, long line) throws IOException, CommandException {
+        add(new Kind(signal, false), protobuf.array(), protobuf.length(), line);
     }
 
-    private void add(Kind kind, byte[] bytes, int length, Map<Integer, Long> lines)
-            throws IOException, CommandException {
+    private void add(Kind kind, byte[] bytes, int length, long line) throws IOException, CommandException {
         if (kind.signal != expected.orElse(kind.signal)) {
-            throw new IOException(
-                    "line " + lines.get(0) + " has " + kind.signal.label() + ", which --signal does not name");
+            throw new IOException("line " + line + " has " + kind.signal.label() + ", which --signal does not name");
         }
         Chunk chunk = open.computeIfAbsent(kind, _ -> new Chunk());
         if (chunk.body.size() + length > BYTES) {
             send(kind, chunk);
         }
-        lines.forEach((position, line) -> chunk.lines.put(chunk.body.size() + position, line));
+        chunk.lines.put(chunk.body.size(), line);
         chunk.body.write(bytes, 0, length);
     }
 

@@ -56,7 +56,7 @@ final class ContainerRows {
         this.target = target;
     }
 
-    /// @param plain has the row before, which the line of a runtime ends
+    /// @param plain reads the file's other text. Its open row is finished if `text` is a line of a runtime
     /// @return false if the text is no line of containerd or CRI-O
     boolean addCri(String text, long line, TextRows plain) throws IOException, CommandException {
         Matcher prefix = CRI.matcher(text);

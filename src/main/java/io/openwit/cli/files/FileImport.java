@@ -42,7 +42,7 @@ public final class FileImport {
 
     /// Takes what a file yields, with the number of the line where it begins.
     public interface Target {
-        /// @param lines for each position of the body where a row begins, and for 0
+        /// @param lines the line of the file for each position of the body where a log line or an OTLP request begins
         /// @throws CommandException the import cannot go on
         void send(Export request, NavigableMap<Integer, Long> lines) throws CommandException;
 

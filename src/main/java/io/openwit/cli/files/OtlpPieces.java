@@ -11,7 +11,6 @@ import io.openwit.wire.otlp.json.TextStart;
 import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -20,7 +19,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.regex.Matcher;
@@ -55,16 +53,8 @@ final class OtlpPieces {
     private Signal signal = Signal.LOGS;
     private long line;
 
-    /// Follows the places of a divided request in ascending order, to count its lines.
-    private TextWindow counter = new TextWindow(InputStream.nullInputStream());
-
     /// A place in a request, with the text that makes a whole request of the values there.
-    private record Place(FileChannel file, int level, String before, String after) {
-        /// The request begins on the same line as the values.
-        String around(String values) {
-            return before.replace('\n', ' ') + values + after;
-        }
-    }
+    private record Place(FileChannel file, int level, String before, String after) {}
 
     OtlpPieces(Chunks chunks, FileImport.Target target) {
         this.chunks = chunks;
@@ -88,7 +78,7 @@ final class OtlpPieces {
         signal = itsSignal;
         line = in.line();
         int length = JsonExtent.length(in, 0, PIECE_BYTES);
-        if (length > 0 && convert(in.look(length), line).isEmpty()) {
+        if (length > 0 && convert(in.look(length)).isEmpty()) {
             in.skip(length);
             return true;
         }
@@ -96,7 +86,6 @@ final class OtlpPieces {
                 StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.DELETE_ON_CLOSE)) {
             boolean isWhole = JsonExtent.move(in, Channels.newOutputStream(file));
             if (isWhole) {
-                counter = window(file, 0);
                 alone(new Place(file, 0, "", ""), 0);
             }
             return isWhole;
@@ -109,9 +98,9 @@ final class OtlpPieces {
         if (isRow || !divide(place, at)) {
             TextWindow in = window(place.file, at);
             int length = JsonExtent.length(in, 0, TextWindow.MAX_ROW_BYTES);
-            String problem = length < 0 ? TextWindow.TOO_LARGE : convert(place.around(in.take(length)), lineAt(at));
+            String problem = length < 0 ? TextWindow.TOO_LARGE : convert(place.before + in.take(length) + place.after);
             if (!problem.isEmpty()) {
-                target.reject(lineAt(at), "at byte " + at + " of this request: " + problem);
+                target.reject(line, "at byte " + at + " of this request: " + problem);
             }
         }
     }
@@ -158,19 +147,16 @@ final class OtlpPieces {
             List<Long> starts = new ArrayList<>();
             for (int length; (length = JsonExtent.length(in, 0, PIECE_BYTES - piece.length())) > 0;) {
                 starts.add(at + in.position());
-                String value = in.take(length);
-                long lastLine = in.line();
+                piece.add(in.take(length));
                 in.skipAll(BETWEEN);
-                piece.add(value + "\n".repeat((int) Math.min(in.line() - lastLine, PIECE_BYTES)));
             }
             if (starts.isEmpty()) {
                 starts.add(at + in.position());
                 if (!JsonExtent.skip(in)) {
-                    target.reject(lineAt(starts.getFirst()),
-                            "at byte " + starts.getFirst() + " of this request: an array is damaged");
+                    target.reject(line, "at byte " + starts.getFirst() + " of this request: an array is damaged");
                     return;
                 }
-            } else if (convert(place.around(piece.toString()), lineAt(starts.getFirst())).isEmpty()) {
+            } else if (convert(place.before + piece + place.after).isEmpty()) {
                 continue;
             }
             for (long start : starts) {
@@ -179,32 +165,21 @@ final class OtlpPieces {
         }
     }
 
-    private long lineAt(long at) throws IOException {
-        while (counter.position() < at && counter.peek(0) != TextWindow.END) {
-            counter.skip(1);
-        }
-        return line + counter.line() - 1;
-    }
-
     /// @return why the request is invalid; empty if it was added to the chunks
-    private String convert(String request, long firstLine) throws IOException, CommandException {
+    private String convert(String request) throws IOException, CommandException {
         protobuf.clear();
-        Map<Integer, Long> lines;
         try {
             transcoder.toProtobuf(signal, request.getBytes(ISO_8859_1), 0, request.length(), protobuf);
-            lines = request.contains("\n")
-                    ? new OtlpRows(signal, protobuf).lines(request, firstLine)
-                    : Map.of(0, firstLine);
         } catch (MalformedRequestException e) {
             return FailureText.of(e);
         }
         String unknown = transcoder.unknownNames().toString();
         if (OTHER_ROWS.matcher(unknown).find()) {
-            target.reject(firstLine, "a request of " + signal.label() + " cannot have these members: " + unknown);
+            target.reject(line, "a request of " + signal.label() + " cannot have these members: " + unknown);
         } else if (!unknown.isEmpty()) {
-            target.warn(firstLine, "members that OTLP does not define are ignored: " + unknown);
+            target.warn(line, "members that OTLP does not define are ignored: " + unknown);
         }
-        chunks.addRequest(signal, protobuf, lines);
+        chunks.addRequest(signal, protobuf, line);
         return "";
     }
 

@@ -1,12 +1,16 @@
 package io.openwit.cli.files;
 
 import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.otlp.answer.ReadResult;
 import io.openwit.wire.otlp.foreign.ProtoFields;
 import io.openwit.wire.otlp.loglines.NdjsonTranscoder;
 import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.otlp.wire.Tags.EntryTag;
 import io.openwit.wire.otlp.wire.Tags.LogTag;
+import io.openwit.wire.otlp.wire.Tags.RequestTag;
+import io.openwit.wire.otlp.wire.Wire;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Set;
@@ -36,17 +40,24 @@ final class PipeName {
             } else {
                 request.put(first, 0, first.length);
             }
-            for (ProtoFields field : new OtlpRows(Signal.LOGS, request).fields()) {
-                while (field.next()) {
-                    if (field.tag() == LogTag.TIME_UNIX_NANO || field.tag() == LogTag.OBSERVED_TIME_UNIX_NANO) {
-                        times.add(field.value());
-                    }
-                }
-            }
+            Wire wire = new Wire();
+            wire.open(request.array(), request.length(), request.length());
+            addTimes(wire, Slice.of(0, request.length()), 0, times);
         } catch (MalformedRequestException _) {
             return false; // the node rejects the request, and names the cause
         }
         times.remove(0L);
         return times.size() > 1;
+    }
+
+    /// @param depth 0 for the request, and 3 for a record
+    private static void addTimes(Wire wire, long message, int depth, Set<Long> times) throws MalformedRequestException {
+        for (ProtoFields field = new ProtoFields(wire, message); field.next();) {
+            if (depth < 3 && field.tag() == (depth == 0 ? RequestTag.RESOURCE_ENTRIES : EntryTag.CONTENT)) {
+                addTimes(wire, field.value(), depth + 1, times);
+            } else if (field.tag() == LogTag.TIME_UNIX_NANO || field.tag() == LogTag.OBSERVED_TIME_UNIX_NANO) {
+                times.add(field.value());
+            }
+        }
     }
 }

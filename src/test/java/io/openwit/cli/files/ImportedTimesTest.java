@@ -48,7 +48,13 @@ final class ImportedTimesTest {
             UTC              | 2026-01-31 18:00:00 +0800 CST m=+0.01 x
             Asia/Shanghai    | 2026-01-31 18:00:00 CST [817] LOG:  x
             America/Chicago  | 2026-01-31 04:00:00 CST [817] LOG:  x
-            +05:30           | 2026-01-31 15:30:00 IST [817] LOG:  x
+            Asia/Kolkata     | 2026-01-31 15:30:00 IST [817] LOG:  x
+            Asia/Jerusalem   | 2026-01-31 12:00:00 IST x
+            America/Havana   | 2026-01-31 05:00:00 CST x
+            America/Halifax  | 2026-01-31 06:00:00 AST x
+            UTC              | 2026-01-31 11:00:00 BST x
+            UTC              | `2026-01-31 11:00:00 | CET | x`
+            UTC              | `2026-01-31 10:00:00 | INFO | x`
             Asia/Manila      | 2026-01-31 18:00:00 PST [817] LOG:  x
             Asia/Shanghai    | 2026-01-31 02:00:00 PST [817] LOG:  x
             +04:00           | 2026-01-31 02:00:00.000 PM INFO x
@@ -92,6 +98,13 @@ final class ImportedTimesTest {
             UTC           | CST          | 2026-01-31 18:00:00.107 CST [817] LOG:  x
             Asia/Shanghai | IST          | 2026-01-31 15:30:00 IST,,,4237
             UTC           | CST          | Sat Jan 31 18:00:00 CST 2026
+            Europe/Berlin | IST          | 2026-01-31 15:30:00 IST x
+            +01:00        | IST          | 2026-01-31 15:30:00 IST x
+            +06:00        | BST          | 2026-01-31 16:00:00 BST x
+            America/New_York | CST       | 2026-01-31 04:00:00 CST x
+            UTC           | +01:00       | `2026-01-31 11:00:00 | +01:00 | x`
+            UTC           | +0100        | 2026-01-31 11:00:00;+0100;x
+            UTC           | -05:00       | 2026-01-31 05:00:00,-05:00,x
             UTC           | YEKT         | 2026-01-31 15:00:00 YEKT x
             UTC           | Europe/Bonn  | 2026-01-31 11:00:00 Europe/Bonn x
             UTC           | ET           | 2026-01-31 05:00:00 ET x
@@ -113,7 +126,8 @@ final class ImportedTimesTest {
         "1/31/2026 2:05:06 PM x", " 1/31/2026 2:05:06 PM x", "03/04/2026 14:05 x", "260131 14:05:06 [Note] x",
         "26/01/31 14:05:06 INFO x", "01-31 14:05:06.123 7 7 I x", "14:05:06.123 [main] WARN x", "20260131T140506Z x",
         "2026-01-31-14.05.06.123456+060 x", "31-JAN-26 02.05.06 PM x", "2026-02-31 14:05:06 x", "1769868306.123 x",
-        "1:M 31 Jan 2026 14:05:06.123 * x", "2026年1月31日 14:05:06 x",
+        "1:M 31 Jan 2026 14:05:06.123 * x", "2026年1月31日 14:05:06 x", "2026年12月28日 10時00分00秒",
+        "2026년 12월 28일 10시 00분 x",
         "web-1  | 2026-01-31 14:05:06 x", "<189>12: Jan 31 14:05:06: x", "type=SYSCALL msg=audit(1769868306.123:4):",
         "a=b c=dddddddddddddddddddddddddddddddddddddddddddddddddddddddddddddddddddddddddddddddddddd time=14:05:06",
         "{'time':'1/31/2026 2:05:06 PM'}", "{'time':{'date':'2026-01-31 18:00:00','timezone':'CST'}}",
@@ -142,6 +156,17 @@ final class ImportedTimesTest {
     })
     void aTimeThatTheZoneDoesNotSettleCausesAWarning(String line) throws Exception {
         assertThat(read("Europe/Berlin", line).doubts).singleElement().asString().startsWith("1: ");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "Asia/Dhaka, 2026-01-31 16:00:00 BST, 2026-01-31T10:00:00Z",
+        "Europe/London, 2025-10-26 01:30:00 BST, 2025-10-26T00:30:00Z",
+        "America/Chicago, 2025-11-02 01:30:00 CST, 2025-11-02T07:30:00Z",
+        "America/Havana, 2025-07-01 06:00:00 CDT, 2025-07-01T10:00:00Z"
+    })
+    void theZoneDecidesWhatAnAbbreviationMeans(String zone, String line, Instant time) throws Exception {
+        assertThat(times(read(zone, line))).containsExactly(time);
     }
 
     @Test

@@ -192,19 +192,19 @@ public final class ReadResult {
         }
     }
 
-    /// Leaves out the rows behind the first [Places#MAX] values of a text.
+    /// Leaves out the rows after the first [Places#MAX] values of a text.
     public FirstRejections firstRejections() {
         if (!isLocating || rejected == 0) {
             return FirstRejections.NONE;
         }
         List<Row> all = new ArrayList<>(firstLines);
         for (Row row : firstRows) {
-            int behind = 0;
-            while (behind < origins.count() && origins.slice(behind) >>> Integer.SIZE < row.position()) {
-                behind++;
+            int next = 0;
+            while (next < origins.count() && origins.slice(next) >>> Integer.SIZE < row.position()) {
+                next++;
             }
-            if (behind < Places.MAX) {
-                all.add(behind == 0 ? row : new Row((int) origins.slice(behind - 1), row.reason()));
+            if (next < Places.MAX) {
+                all.add(next == 0 ? row : new Row((int) origins.slice(next - 1), row.reason()));
             }
         }
         all.sort(Comparator.comparingInt(Row::position));

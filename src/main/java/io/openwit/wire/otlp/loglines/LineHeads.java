@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
 ///
 /// Source: RFC 5424; RFC 3164; Apache HTTP Server, "Log Files".
 public final class LineHeads {
-    /// The level is one of the first words behind the time, after a thread, a process or a logger.
+    /// The level is one of the first words after the time, after a thread, a process or a logger.
     private static final int MAX_WORDS = 4;
 
     /// No time or level is longer.
@@ -114,7 +114,7 @@ public final class LineHeads {
         Matcher dateless = DATELESS.matcher(line);
         if (dateless.lookingAt()) {
             String word = dateless.group(1);
-            return new Head(LogTimes.NONE, word == null ? levelBehind(line, dateless.end()) : levelBehind(word, 0));
+            return new Head(LogTimes.NONE, word == null ? levelAfter(line, dateless.end()) : levelAfter(word, 0));
         }
         return ofPairs(line);
     }
@@ -124,11 +124,11 @@ public final class LineHeads {
         if (time == null) {
             return Head.NONE;
         }
-        return time.head().level().isEmpty() ? time.head().withLevel(levelBehind(line, time.end())) : time.head();
+        return time.head().level().isEmpty() ? time.head().withLevel(levelAfter(line, time.end())) : time.head();
     }
 
     /// A word counts as the level if it is in capitals, comes first, or is marked as in `[warn]` and `level=warn`.
-    private static String levelBehind(String line, int from) {
+    private static String levelAfter(String line, int from) {
         Matcher sender = HOST_AND_PROCESS.matcher(line).region(from, line.length());
         Matcher words = WORD.matcher(line).region(sender.lookingAt() ? sender.end() : from, line.length());
         for (int i = 0; i < MAX_WORDS && words.find(); i++) {

@@ -26,7 +26,7 @@ final class LineTimes {
     static final String CLOCK = "\\d\\d?:\\d\\d:\\d\\d(?:[.,]\\d{1,12}|:\\d{3}\\b)?";
     private static final String HALF_DAY = "(?: ?(?:[AP]M|[ap]m|[AaPp]\\. ?[Mm]\\.)(?!\\w))?+";
 
-    /// Syslog has the host behind its time, so `am-01` and `WEST.example` are neither a half of the day nor a zone.
+    /// Syslog has the host after its time, so `am-01` and `WEST.example` are neither a half of the day nor a zone.
     private static final String HOST = " [A-Za-z]{2,5}[.-]\\w";
 
     /// A number such as `-1234`, or `-12` before a word, may belong to the message.
@@ -50,8 +50,9 @@ final class LineTimes {
                     + "|(?<yearless>" + DAY + "  ?" + CLOCK + "(?:(?=(?<host>" + HOST + "))|" + HALF_DAY + ")))"
                     + "(?<offset>" + OFFSET + ")?)(?![.,]?\\d)");
 
-    /// What may name a zone behind a time: a region, a name of Windows, a number with a sign, or a short word.
-    private static final Pattern ZONE = Pattern.compile("(?: ?|(?<apart>]? {0,2}[(\\[]?|,(?![+-])))(?<name>" + REGION
+    /// What may name a zone after a time: a region, a name of Windows, a number with a sign, or a short word.
+    private static final Pattern ZONE = Pattern.compile("(?: ?|(?<apart>]? {0,2}[(\\[]?|,(?![+-])"
+            + "|]? {0,8}[|;\\t] ?|[ ,\"-]{1,4}(?=[+-]\\d\\d:\\d\\d)))(?<name>" + REGION
             + "|(?:[A-Z][a-z]{0,15}\\.? ){1,3}(?:Standard|Daylight|Summer|European) Time"
             + "|(?<number>[+-]\\d[\\d:]{0,8})|(?<word>[A-Za-z]{1,5})\\b)");
 
@@ -61,21 +62,22 @@ final class LineTimes {
             + "(?:[A-Z]{2,4}T|[ECMP]T|[ce]es?t|[pcm][sd]t|[ijk]st)");
 
     /// A clock, a date with separators, the digits of a date, or the seconds since 1970 or since the boot.
+    /// Chinese, Japanese and Korean separate the numbers of a date with characters outside ASCII.
     private static final Pattern LIKE_TIME = Pattern.compile("\\d:[0-5]\\d:[0-5]\\d|(?<![\\w.:])\\d\\d?:[0-5]\\d\\b"
             + "|20\\d\\d[-/.]\\d\\d?[-/.]\\d|\\d[-/.]\\d\\d?[-/.]20\\d\\d|\\d/\\d\\d?/\\d\\d|\\d-[A-Za-z]{3}-\\d\\d"
             + "|(?<!\\d)(?:20\\d\\d[01]\\d[0-3]\\d|1\\d{9})|^\\W?\\d{6}[ T_-]\\d{6}|^@40000000"
-            + "|^\\[ *\\d+\\.\\d{6}]");
+            + "|^\\[ *\\d+\\.\\d{6}]|\\d(?: ?\\P{ASCII}{1,3} ?\\d\\d?){2}");
 
     private final ZoneId zone;
     private final LocalDate end;
 
     /// @param head has a level if one stands before the time
-    /// @param end the position behind the time and its zone
+    /// @param end the position after the time and its zone
     record Found(Head head, int end) {}
 
     LineTimes(ZoneId zone, Instant written) {
         this.zone = zone;
-        // Leaves room for a wrong zone.
+        // A line read in the wrong zone can seem a day newer than its file, and must not move to the year before.
         end = LocalDate.ofInstant(written, ZoneOffset.UTC).plusDays(2);
     }
 

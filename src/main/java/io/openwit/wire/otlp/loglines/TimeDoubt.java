@@ -30,7 +30,7 @@ public record TimeDoubt(Kind kind, String zone) {
                         + " earlier line";
             case UNKNOWN_ZONE ->
                 "the zone " + zone + " is ambiguous or unknown, so this row and others like it have a wrong time"
-                        + " unless --zone names their zone";
+                        + " unless --zone names their region";
             case CLOCK_CHANGE ->
                 "the clocks of " + zone + " change at this time, so this row and others like it may be an hour off";
             case ZONE_NOT_APPLIED ->
