@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Decides which callers the admin address serves, and notes its refusals in the audit file. Thread-safe.
 public final class AdminGuard {
-    /// The name of this door in the audit file.
-    static final String DOOR = "admin";
+    /// The name of this port in the audit file.
+    static final String PORT_NAME = "admin";
 
     final Optional<ServerTls> tls;
     final boolean hasMetrics;
@@ -32,7 +32,7 @@ public final class AdminGuard {
     private final Optional<Supplier<String>> metricsToken;
     private final Viewers viewers;
     private final Audit audit;
-    private final Browsers browsers;
+    private final BrowserOriginGuard browsers;
 
     /// Identifies the caller of a request by its headers, or by its certificate.
     @FunctionalInterface
@@ -40,7 +40,7 @@ public final class AdminGuard {
         /// @param certificateName common name of the caller's certificate; empty if it has shown none
         /// @param header returns the value of a header, or null if there is none
         /// @return empty if the request has no valid token or certificate, but needs one
-        Optional<Viewer> find(Optional<String> certificateName, Function<String, @Nullable String> header);
+        Optional<AdminCaller> find(Optional<String> certificateName, Function<String, @Nullable String> header);
     }
 
     /// @param metricsToken the present token for `/metrics`; empty if it needs none
@@ -55,7 +55,7 @@ public final class AdminGuard {
         Set<String> hosts = new HashSet<>(config.get(AdminSettings.ADMIN_ALLOWED_HOSTS));
         hosts.add(config.get(AdminSettings.ADMIN_BIND));
         hosts.add(config.get(NodeSettings.NODE_ID_KEY).value());
-        browsers = new Browsers(hosts, tls.isPresent());
+        browsers = new BrowserOriginGuard(hosts, tls.isPresent());
     }
 
     void refuseForeignPage(Request request) throws RouteException {
@@ -66,20 +66,20 @@ public final class AdminGuard {
     }
 
     /// @return empty if the path needs no viewer
-    Optional<Viewer> admit(Access access, Request request) throws RouteException {
-        if (access == Access.SCRAPER && hasMetrics && !mayReadMetrics(request)) {
+    Optional<AdminCaller> admit(AdminAccessLevel access, Request request) throws RouteException {
+        if (access == AdminAccessLevel.SCRAPER && hasMetrics && !mayReadMetrics(request)) {
             throw refused(request, HttpStatus.UNAUTHORIZED_401,
                     "the token of observability.prometheus.token_file is needed: Authorization: Bearer TOKEN");
         }
         if (!access.needsViewer()) {
             return Optional.empty();
         }
-        Viewer viewer = findViewer(request).orElseThrow(() -> refused(request, HttpStatus.UNAUTHORIZED_401,
+        AdminCaller viewer = findViewer(request).orElseThrow(() -> refused(request, HttpStatus.UNAUTHORIZED_401,
                 (request.getHeaders().contains(HttpHeader.AUTHORIZATION)
                         ? "the token is unknown or has expired"
                         : "a token is needed: Authorization: Bearer TOKEN")
                         + aboutCertificate(certificateName(request))));
-        if (viewer.tenant().isPresent() && !access.admitsTenant(Browsers.isBrowser(request.getHeaders()))) {
+        if (viewer.tenant().isPresent() && !access.admitsTenant(BrowserOriginGuard.isBrowser(request.getHeaders()))) {
             throw new RouteException(HttpStatus.FORBIDDEN_403, "the token of a tenant cannot call "
                     + Request.getPathInContext(request) + ": use the one in admin.token_file"
                     + "; see docs/security.md#the-admin-port");
@@ -88,7 +88,7 @@ public final class AdminGuard {
     }
 
     boolean mayKnowAllTenants(Request request) {
-        return mayReadMetrics(request) || findViewer(request).equals(Optional.of(Viewer.EVERYTHING));
+        return mayReadMetrics(request) || findViewer(request).equals(Optional.of(AdminCaller.EVERYTHING));
     }
 
     /// The metrics name all tenants.
@@ -101,7 +101,7 @@ public final class AdminGuard {
         return sent != null && MessageDigest.isEqual(sent.text().getBytes(UTF_8), token.getBytes(UTF_8));
     }
 
-    private Optional<Viewer> findViewer(Request request) {
+    private Optional<AdminCaller> findViewer(Request request) {
         return viewers.find(certificateName(request), name -> request.getHeaders().get(name));
     }
 
@@ -124,7 +124,7 @@ public final class AdminGuard {
     }
 
     private RouteException refused(Request request, int status, String why) {
-        audit.accessRefused(DOOR, addressOf(request), why);
+        audit.accessRefused(PORT_NAME, addressOf(request), why);
         return new RouteException(status, why);
     }
 }

@@ -115,7 +115,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
 
     private void answer(AdminPath entry, Request request, AdminReply reply)
             throws IOException, InterruptedException, RouteException {
-        Optional<Viewer> viewer = guard.admit(entry.access(), request);
+        Optional<AdminCaller> viewer = guard.admit(entry.access(), request);
         String id = entry.idIn(Request.getPathInContext(request));
         switch (entry) {
             case CONSOLE -> ConsoleFiles.serve(ConsoleFiles.PAGE, reply);
@@ -130,7 +130,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
         }
     }
 
-    private Record ask(AdminPath entry, Viewer viewer, String id, Request request)
+    private Record ask(AdminPath entry, AdminCaller viewer, String id, Request request)
             throws IOException, InterruptedException, RouteException {
         AdminRoute route = Optional.ofNullable(routes.get(entry)).orElseThrow(entry::missing);
         byte[] body;
@@ -141,7 +141,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
             throw new RouteException(HttpStatus.PAYLOAD_TOO_LARGE_413, entry.whyTooLarge());
         }
         try {
-            return route.answer(new Question(
+            return route.answer(new AdminRequest(
                     viewer, id, Request.extractQueryParameters(request).toMultiMap(), new String(body, UTF_8),
                     Request.getServerName(request), AdminGuard.addressOf(request)));
         } catch (IllegalArgumentException e) {

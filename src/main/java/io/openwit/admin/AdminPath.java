@@ -9,31 +9,31 @@ public enum AdminPath {
     CONSOLE(
             "GET", "/",
             "The page of the [console](../monitoring.md#the-console).",
-            Access.ANY,
+            AdminAccessLevel.ANY,
             "",
             "200 with HTML."),
     CONSOLE_FILE(
             "GET", "/console/ID",
             "A script, style sheet or image of the console.",
-            Access.ANY,
+            AdminAccessLevel.ANY,
             "",
             "200 with the file. 404 for another name."),
     METRICS(
             "GET", "/metrics",
             "The metrics of this process.",
-            Access.SCRAPER,
+            AdminAccessLevel.SCRAPER,
             "The header `Accept: …` chooses between the text formats of Prometheus and OpenMetrics.",
             "200 with the metrics. 401 without the token. 404 if `observability.prometheus.enabled` is false."),
     LIVE(
             "GET", "/health/live",
             "Whether the process answers at all.",
-            Access.ANY,
+            AdminAccessLevel.ANY,
             "",
             "200 with `{\"live\": true}`."),
     READY(
             "GET", "/health/ready",
             "Whether the node listens for data, and its alarms.",
-            Access.ANY,
+            AdminAccessLevel.ANY,
             "",
             "200 if the node is ready, otherwise 503. Both have `ready`, `state`, `node`, `role`, `doors`,"
                     + " `sync_on_write`, and `alarms` with the `name` and `detail` of each. A full WAL raises an"
@@ -41,7 +41,7 @@ public enum AdminPath {
     QUERY(
             "POST", "/api/query",
             "Runs one SQL statement on the views `logs`, `traces` and `metrics`.",
-            Access.OWNER,
+            AdminAccessLevel.OWNER,
             "The body is the statement. `format`: `json` (the default, an array of objects), `csv`, `spreadsheet`,"
                     + " `vertical` or `table`. A table cuts values at 60 characters, unless `cut=false`.",
             "200 with the rows; the header `X-OpenWit-Warning` has a warning about them, if there is one. 400 for"
@@ -52,31 +52,31 @@ public enum AdminPath {
     FLOW(
             "GET", "/api/flow",
             "The stages of this node with their rates, the row counts, the bottleneck and the alarms.",
-            Access.OWNER,
+            AdminAccessLevel.OWNER,
             "",
             "200 with the figures. A tenant gets only its own row counts and rates."),
     FLOW_HISTORY(
             "GET", "/api/flow/history",
             "The rates and the backlog of the last hour.",
-            Access.OWNER,
+            AdminAccessLevel.OWNER,
             "",
             "200 with `time` and one list for each figure."),
     FLOW_NODES(
             "GET", "/api/flow/nodes",
             "The backlog of the other ingest nodes, as Postgres knows it.",
-            Access.OPERATOR,
+            AdminAccessLevel.OPERATOR,
             "",
             "200 with `nodes`. 403 for a tenant's token. 503 if Postgres is unreachable."),
     TENANTS(
             "GET", "/api/tenants",
             "What each tenant has sent to this gateway since its start.",
-            Access.OWNER,
+            AdminAccessLevel.OWNER,
             "",
             "200 with `tenants`. 404 on a node without a gateway."),
     TAIL(
             "GET", "/api/tail",
             "The latest rows of the WAL.",
-            Access.OWNER,
+            AdminAccessLevel.OWNER,
             "All optional: `after`, the `cursor` of the previous answer; `tenant`; `signal`; `service`, in which `*`"
                     + " stands for any text; `grep`, plain text in any case; `limit`: 100 by default, at most 1,000."
                     + " With `every=true`, rows beyond the limit wait for the next call instead of being skipped. With"
@@ -87,7 +87,7 @@ public enum AdminPath {
     BATCHES(
             "GET", "/api/batches",
             "Searches for batches, the newest first.",
-            Access.OWNER,
+            AdminAccessLevel.OWNER,
             "All optional: `tenant`; `from` (inclusive) and `to` (exclusive), times of arrival such as"
                     + " `2026-01-31T12:00:00Z`; `state`: `WAL_WRITTEN`, `HANDED_OFF`, `STORED` or `FAILED`; `limit`:"
                     + " 100 by default, at most 1,000.",
@@ -96,14 +96,14 @@ public enum AdminPath {
     BATCH(
             "GET", "/api/batches/ID",
             "One batch and how far it has come, also at each output.",
-            Access.OWNER,
+            AdminAccessLevel.OWNER,
             "",
             "200 with the batch. 400 for a malformed id. 404 if the batch is not known yet or is another tenant's,"
                     + " and on a node that keeps no metadata. 503 if Postgres is unreachable."),
     LETTERS(
             "GET", "/api/deadletters",
             "The newest dead letters of this node.",
-            Access.OWNER,
+            AdminAccessLevel.OWNER,
             "`limit`: dead letters of each kind, 1 to 1,000; 100 by default. `output`: only the dead letters of this"
                     + " output.",
             "200 with `dead_letters`; those of an output have the id `BATCH@NAME` and the field `output`. 400 for"
@@ -112,40 +112,40 @@ public enum AdminPath {
     LETTER(
             "GET", "/api/deadletters/ID",
             "One dead letter with its content.",
-            Access.OWNER,
+            AdminAccessLevel.OWNER,
             "The id of a batch selects all its dead letters. `output`: only the dead letter of this output.",
             "200 with lines of JSON. 404 if the dead letter does not exist or is another tenant's. 503 if it cannot be"
                     + " read."),
     LETTER_GROUPS(
             "GET", "/api/deadletters/groups",
             "The newest dead letters, grouped by reason and tenant.",
-            Access.OWNER,
+            AdminAccessLevel.OWNER,
             "",
             "200 with `groups` and `complete`. 404 on a node without dead letters. 503 if they cannot be read."),
     LETTER_EXAMPLE(
             "GET", "/api/deadletters/example",
             "The first rows of one dead letter.",
-            Access.OWNER,
+            AdminAccessLevel.OWNER,
             "`letter`: its id.",
             "200 with `reason`, `can_try`, `rows` and `text`. 404 if the dead letter does not exist or is another"
                     + " tenant's."),
     RULES(
             "GET", "/api/rules",
             "The rules for rows that this gateway applies, as YAML.",
-            Access.OPERATOR,
+            AdminAccessLevel.OPERATOR,
             "",
             "200 with `yaml`. 403 for a tenant's token. 404 on a node without a gateway."),
     TRY_RULES(
             "POST", "/api/rules/try",
             "Applies a draft of rules to one dead letter. Nothing is stored or changed.",
-            Access.OPERATOR,
+            AdminAccessLevel.OPERATOR,
             "`letter`: its id. The body is the draft.",
             "200 with `accepted`, `rejected`, `notes` and `rows`. 400 for a mistake in the draft. 403 for a tenant's"
                     + " token. 404 for an unknown dead letter."),
     REDRIVE(
             "POST", "/api/deadletters/redrive",
             "Sends dead letters again, and removes those that are accepted.",
-            Access.OWNER_WITHOUT_BROWSER,
+            AdminAccessLevel.OWNER_WITHOUT_BROWSER,
             "The body has ids, separated by white space. An empty body means all dead letters, and the id of a batch"
                     + " all of its dead letters. `output`: only the dead letters of this output.",
             "200 with the counts `stored` and `refused`, and `reasons`. 404 if an id is unknown; nothing is sent then."
@@ -153,27 +153,27 @@ public enum AdminPath {
     SET_ASIDE(
             "POST", "/api/deadletters/set-aside",
             "Moves a batch that waits for storage or for outputs to the dead letters.",
-            Access.OWNER_WITHOUT_BROWSER,
+            AdminAccessLevel.OWNER_WITHOUT_BROWSER,
             "The body is the id of the batch. `output`, or the id `BATCH@NAME`: only for this output.",
             "200 with `id`, also if the batch is a dead letter already, and with `letters` if these have other ids. 404"
                     + " if no such batch waits on this node. 503 if it cannot be moved."),
     SCHEMAS(
             "GET", "/api/schemas",
             "The attribute keys and types that this gateway has seen since its start.",
-            Access.OWNER,
+            AdminAccessLevel.OWNER,
             "`signal`: `logs`, `traces` or `metrics`. `tenant`: `default` by default; a tenant's token always gets"
                     + " its own.",
             "200 with the keys. 400 without a valid signal or tenant. 404 on a node without a gateway."),
     KAFKA(
             "GET", "/api/sources/kafka",
             "The state of the Kafka consumer and of its partitions.",
-            Access.OWNER,
+            AdminAccessLevel.OWNER,
             "",
             "200 with the state and `partitions`. 404 if the node reads no topic."),
     LAKE_REPAIR(
             "POST", "/api/lake/repair",
             "Repairs the lake after Postgres was restored, and answers when that is done.",
-            Access.OPERATOR,
+            AdminAccessLevel.OPERATOR,
             "",
             "200 with `repaired`, `lost_files` and `restore_from`, which is null if no rows are lost; after a repair"
                     + " also with `finding`, `registered`, `table_files` and `kept_files`. 403 for a tenant's token."
@@ -182,13 +182,13 @@ public enum AdminPath {
     CLUSTER(
             "GET", "/api/cluster",
             "The nodes of the cluster, with their state, load and share of the rows.",
-            Access.TENANT,
+            AdminAccessLevel.TENANT,
             "",
             "200 with the nodes. A node that belongs to no cluster lists itself."),
     ARCHIVE(
             "GET", "/api/cluster/archive",
             "The size of a node's archive, which stays on the node after a drain.",
-            Access.OPERATOR,
+            AdminAccessLevel.OPERATOR,
             "`node`: the name of a node with the same Postgres; the node that is asked by default.",
             "200 with `days` and `bytes`, and for the node that is asked `outputs_with_gaps` and `in_bucket`. 400 if"
                     + " this node cannot know that archive. 403 for a tenant's token."
@@ -196,26 +196,26 @@ public enum AdminPath {
     DRAIN(
             "POST", "/api/cluster/drain",
             "Stops giving a node new work. Does not wait until the node is empty.",
-            Access.OPERATOR,
+            AdminAccessLevel.OPERATOR,
             "The body is the name of the node. An empty body means the node that is asked.",
             "200 with the nodes. 400 if the node is unknown, or cannot be drained from here. 403 for a tenant's token."
                     + " 503 if Postgres or the disk fails; nothing has changed then."),
     UNDRAIN(
             "POST", "/api/cluster/undrain",
             "Lets a drained node take work again.",
-            Access.OPERATOR,
+            AdminAccessLevel.OPERATOR,
             "As for `/api/cluster/drain`.",
             "As for `/api/cluster/drain`."),
     LAKE_IMPORT(
             "POST", "/api/lake/import",
             "Begins to move the Parquet files of this storage node into the lake, unless an import runs.",
-            Access.OPERATOR,
+            AdminAccessLevel.OPERATOR,
             "",
             "As for `/api/lake/import/state`."),
     LAKE_IMPORT_STATE(
             "GET", "/api/lake/import/state",
             "How far the last import since the start of this node has come.",
-            Access.OPERATOR,
+            AdminAccessLevel.OPERATOR,
             "",
             "200 with `running`, `finished`, the `files`, `bytes` and `rows` that were moved, `files_left`,"
                     + " `bytes_left`, the last `failure`, the files that were `refused`, and the alarm about `damaged`"
@@ -223,7 +223,7 @@ public enum AdminPath {
     ERASE_PLAN(
             "GET", "/api/erase/plan",
             "What an erasure of a tenant would delete on this node.",
-            Access.OPERATOR,
+            AdminAccessLevel.OPERATOR,
             "`tenant`.",
             "200 with `places`, and with the processes that may have rows too: `senders`, `endpoints` and `outputs`."
                     + " Also with `watch`, the buckets that are `turned_off`, and what `--isolated` has `cut_off`."
@@ -231,7 +231,7 @@ public enum AdminPath {
     ERASE(
             "POST", "/api/erase",
             "Begins to erase a tenant on this node alone. `openwit erase` calls it on each node.",
-            Access.OPERATOR,
+            AdminAccessLevel.OPERATOR,
             "`tenant`. `order`: an id of up to 64 letters, digits and hyphens, the same for all nodes. `hold`: `true`"
                     + " as for `/api/erase/hold`. The body has a line for each ingest node that gets the order: its"
                     + " name, and its `cut` if it has answered already. A single node needs no id and no body. `watch`:"
@@ -241,13 +241,13 @@ public enum AdminPath {
     ERASE_HOLD(
             "POST", "/api/erase/hold",
             "Keeps throttling the new rows of an erased tenant, while other nodes erase it.",
-            Access.OPERATOR,
+            AdminAccessLevel.OPERATOR,
             "`tenant`. `hold`: `true` for the next 30 seconds; any other value ends the hold.",
             "As for `/api/erase/state`."),
     ERASE_STATE(
             "GET", "/api/erase/state",
             "How far the last erasure of a tenant has come on this node.",
-            Access.OPERATOR,
+            AdminAccessLevel.OPERATOR,
             "`tenant`.",
             "200 with `ordered` (null without an erasure), `order`, `cut`, `finished`, `paused`, the places that are"
                     + " `done`, what the `unfinished` ones wait for, and the buckets that are `turned_off` and not"
@@ -258,9 +258,9 @@ public enum AdminPath {
     @SuppressWarnings("ImmutableEnumChecker") // A record of strings is immutable.
     private final HttpPath definition;
 
-    private final Access access;
+    private final AdminAccessLevel access;
 
-    AdminPath(String method, String path, String purpose, Access access, String parameters, String answers) {
+    AdminPath(String method, String path, String purpose, AdminAccessLevel access, String parameters, String answers) {
         definition = new HttpPath(method, path, purpose, access.description(), parameters, answers);
         this.access = access;
     }
@@ -279,7 +279,7 @@ public enum AdminPath {
         return definition;
     }
 
-    Access access() {
+    AdminAccessLevel access() {
         return access;
     }
 

@@ -15,7 +15,7 @@ public interface AdminRoute {
     ///
     /// @throws IllegalArgumentException a parameter or the body is malformed; the answer is 400
     /// @throws IOException the answer is 503
-    Record answer(Question question) throws IOException, InterruptedException, RouteException;
+    Record answer(AdminRequest question) throws IOException, InterruptedException, RouteException;
 
     /// The page of every answer that refuses a request.
     record Failure(String error) {}

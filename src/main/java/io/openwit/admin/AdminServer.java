@@ -2,8 +2,8 @@ package io.openwit.admin;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.net.HeadDeadline;
-import io.openwit.base.net.LargeHeaders;
+import io.openwit.base.net.HeaderSizeLimiter;
+import io.openwit.base.net.RequestHeadDeadline;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.config.AdminSettings;
 import java.io.IOException;
@@ -39,7 +39,7 @@ public final class AdminServer implements AutoCloseable {
         threads.setDaemon(true);
         server = new Server(threads);
         HttpConfiguration http = new HttpConfiguration();
-        http.setRequestHeaderSize(LargeHeaders.MAX_BYTES);
+        http.setRequestHeaderSize(HeaderSizeLimiter.MAX_BYTES);
         http.setSendServerVersion(false);
         connector = new ServerConnector(server, 1, 1, protocols(guard, telemetry, new HttpConnectionFactory(http)));
         connector.setHost(config.get(AdminSettings.ADMIN_BIND));
@@ -47,7 +47,7 @@ public final class AdminServer implements AutoCloseable {
         connector.setIdleTimeout(IDLE_TIMEOUT.toMillis());
         server.addConnector(connector);
         server.addBean(new NetworkConnectionLimit(MAX_CONNECTIONS, connector));
-        server.setHandler(new SlowHeads(connector, HeadDeadline.LIMIT, handler));
+        server.setHandler(new HeaderTimeout(connector, RequestHeadDeadline.LIMIT, handler));
         server.setStopTimeout(0);
     }
 
@@ -55,7 +55,7 @@ public final class AdminServer implements AutoCloseable {
         if (guard.tls.isEmpty()) {
             return new ConnectionFactory[] {http};
         }
-        ConnectionFactory encrypted = guard.tls.get().forJetty(http.getProtocol(), AdminGuard.DOOR, telemetry.audit());
+        ConnectionFactory encrypted = guard.tls.get().forJetty(http.getProtocol(), AdminGuard.PORT_NAME, telemetry.audit());
         return new ConnectionFactory[] {encrypted, http};
     }
 

@@ -5,7 +5,7 @@
 /// | `model` | the shared types, and `BatchConsumer`, the seam between gateway and ingest node |
 /// | `telemetry` | all metrics, spans and alarms |
 /// | `process` | threads, the system clocks, the log, exit codes |
-/// | `job` | periodic work, with its retries and its alarm |
+/// | `stepper`, `job` | components that work in bounded steps; periodic work, with its retries and its alarm |
 /// | `erase` | the erasures of tenants, and the contract of a place that has their data |
 /// | `keys`, `reload` | keys of the configuration with their values; files that are read again when they change |
 /// | `fairness` | room and turns, divided among tenants |

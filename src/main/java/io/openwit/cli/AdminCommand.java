@@ -44,29 +44,29 @@ abstract class AdminCommand extends Subcommand {
     }
 
     private AdminClient connect() throws CommandException, ConfigException {
-        Optional<LocalNode> node = localNode();
+        Optional<LocalNodeConfig> node = localNode();
         if (url != null || node.isEmpty()) {
             return connect(url == null ? AdminClient.DEFAULT_URL : url);
         }
-        LocalNode own = node.get();
+        LocalNodeConfig own = node.get();
         return new AdminClient(own.adminUrl(), tokenOf(node), tls.read(own.adminCertificate(), Optional.empty()));
     }
 
     /// A client for any node, with the token and the certificates of this command.
     final AdminClient connect(String address) throws CommandException, ConfigException {
-        Optional<LocalNode> node = localNode();
+        Optional<LocalNodeConfig> node = localNode();
         return new AdminClient(
-                address, tokenOf(node), tls.read(Optional.empty(), node.flatMap(LocalNode::authorities)));
+                address, tokenOf(node), tls.read(Optional.empty(), node.flatMap(LocalNodeConfig::authorities)));
     }
 
-    private Optional<LocalNode> localNode() throws ConfigException {
+    private Optional<LocalNodeConfig> localNode() throws ConfigException {
         // The environment describes the node on this machine, whose token is not meant for the node at --url.
         return file == null && (url != null || SettingVariables.in(System.getenv()).isEmpty())
                 ? Optional.empty()
-                : Optional.of(LocalNode.read(Optional.ofNullable(file), List.of()));
+                : Optional.of(LocalNodeConfig.read(Optional.ofNullable(file), List.of()));
     }
 
-    private Optional<String> tokenOf(Optional<LocalNode> node) throws CommandException {
+    private Optional<String> tokenOf(Optional<LocalNodeConfig> node) throws CommandException {
         Optional<String> given = token.read();
         return given.isEmpty() && node.isPresent() ? node.get().operatorsToken() : given;
     }

@@ -17,7 +17,7 @@ import io.openwit.follower.archive.ArchivedFile;
 import io.openwit.follower.archive.CatalogueEntry.Archived;
 import io.openwit.follower.archive.bucket.BucketListing;
 import io.openwit.follower.archive.bucket.BucketRestore;
-import io.openwit.wal.LostSectors;
+import io.openwit.wal.BadSectorDisk;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Instant;
@@ -141,7 +141,7 @@ final class ArchiveCommand extends CommandGroup {
         @Override
         void print(ArchiveSelection part, PrintWriter out, ProgressBar bar, Consumer<ArchiveDamage> damages)
                 throws CommandException, IOException {
-            ArchiveReader reader = archiveOptions.open(new LostSectors(new FileDisk()));
+            ArchiveReader reader = archiveOptions.open(new BadSectorDisk(new FileDisk()));
             Table table = new Table(out);
             reader.list(part, table::print, damages);
             table.printSum();
@@ -160,7 +160,7 @@ final class ArchiveCommand extends CommandGroup {
         @Override
         void print(ArchiveSelection part, PrintWriter out, ProgressBar bar, Consumer<ArchiveDamage> damages)
                 throws CommandException, IOException {
-            ArchiveReader reader = archiveOptions.open(new LostSectors(bar.countingReads(new FileDisk())));
+            ArchiveReader reader = archiveOptions.open(new BadSectorDisk(bar.countingReads(new FileDisk())));
             bar.expect(() -> reader.sum(part, ArchivedFile::length));
             Table table = new Table(out);
             new ArchiveVerifier(reader, part, damages).verify(table::print);

@@ -5,8 +5,8 @@ import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectStoreRejectedException;
 import io.openwit.base.objects.ObjectUrl;
-import io.openwit.base.objects.ObjectsRefusedException;
 import io.openwit.base.process.CommandException;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
@@ -50,7 +50,7 @@ final class ArchiveOptions {
                 throw CommandException.failed("there is no archive in " + source);
             }
             return reader;
-        } catch (IllegalArgumentException | ObjectsRefusedException e) {
+        } catch (IllegalArgumentException | ObjectStoreRejectedException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);
         } catch (IOException e) {
             throw unreadable(e);

@@ -15,7 +15,7 @@ import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveRestore;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.CatalogueEntry.Archived;
-import io.openwit.follower.archive.RestoreShare;
+import io.openwit.follower.archive.RestoreFilter;
 import io.openwit.follower.archive.bucket.BucketReader;
 import io.openwit.follower.archive.bucket.BucketRestore;
 import io.openwit.follower.handoff.Destination;
@@ -27,9 +27,9 @@ import io.openwit.follower.output.OutputRestore;
 import io.openwit.follower.output.OutputRestore.Request;
 import io.openwit.follower.resend.AnsweredBatches;
 import io.openwit.follower.resend.BatchSource;
-import io.openwit.follower.resend.Counts;
-import io.openwit.follower.resend.Target;
-import io.openwit.wal.LostSectors;
+import io.openwit.follower.resend.ResendProgress;
+import io.openwit.follower.resend.ResendTarget;
+import io.openwit.wal.BadSectorDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.DateTimeException;
@@ -110,7 +110,7 @@ final class ArchiveRestoreCommand extends Subcommand {
     private @Nullable Path state;
 
     private final SystemClocks clocks = new SystemClocks();
-    private final Disk disk = new LostSectors(new FileDisk());
+    private final Disk disk = new BadSectorDisk(new FileDisk());
 
     @Override
     public Integer call() throws CommandException, ConfigException, InterruptedException {
@@ -162,19 +162,19 @@ final class ArchiveRestoreCommand extends Subcommand {
             }
             HandoffConfig config = config();
             FlightEndpoint address = config.endpoint();
-            Map<ObjectUrl, RestoreShare> shares = new LinkedHashMap<>();
+            Map<ObjectUrl, RestoreFilter> shares = new LinkedHashMap<>();
             for (Map.Entry<ObjectUrl, EndpointHistory> node : reader.endpoints().entrySet()) {
-                shares.put(node.getKey(), all ? RestoreShare.all() : share(node.getValue(), address));
+                shares.put(node.getKey(), all ? RestoreFilter.all() : share(node.getValue(), address));
             }
             BatchSource source = new BucketRestore(
                     reader, selection, node -> Objects.requireNonNull(shares.get(node)),
-                    Target.storage(config, clocks).checked());
+                    ResendTarget.storage(config, clocks).checked());
             Path answers = stateOr(usualState(reader, address.toString()));
-            Counts counts = ArchiveRestore.toStorage(source, address, disk, answers, report::resume);
+            ResendProgress counts = ArchiveRestore.toStorage(source, address, disk, answers, report::resume);
             shares.forEach((node, share) -> share.leftOut()
                     .forEach(line -> say("left out of " + node.name() + ": " + line)));
             report.printSum(counts, true);
-            return counts.complete() && shares.values().stream().noneMatch(RestoreShare::hasLeftOutUnknown);
+            return counts.complete() && shares.values().stream().noneMatch(RestoreFilter::hasLeftOutUnknown);
         }
     }
 
@@ -186,7 +186,7 @@ final class ArchiveRestoreCommand extends Subcommand {
                 OutputOptions.target(request.output(), request.selection()));
         AnsweredBatches answered = AnsweredBatches.open(disk, stateOr(usualState(reader, key)), key);
         try (answered) {
-            Counts counts = report.resume(answered).run(source);
+            ResendProgress counts = report.resume(answered).run(source);
             report.printSum(counts, false);
             // An OTLP backend stores a repeat, so the answers stay until it has everything.
             if (counts.complete()) {
@@ -213,7 +213,7 @@ final class ArchiveRestoreCommand extends Subcommand {
                     + " data directory of a node that has had this output");
         }
         say(plan(request, restore.gaps()));
-        Target target = OutputOptions.target(request.output(), request.selection());
+        ResendTarget target = OutputOptions.target(request.output(), request.selection());
         OutputRestore.Result result;
         try {
             result = restore.run(target, stateOr(restore.usualState()), report::resume);
@@ -248,16 +248,16 @@ final class ArchiveRestoreCommand extends Subcommand {
             HandoffConfig config, ArchiveReader reader, ArchiveSelection selection, ResendReport report)
             throws CommandException, IOException, InterruptedException {
         FlightEndpoint address = config.endpoint();
-        RestoreShare share = all ? RestoreShare.all() : share(reader, address);
-        BatchSource source = new ArchiveRestore(reader, selection, share, Target.storage(config, clocks).checked());
+        RestoreFilter share = all ? RestoreFilter.all() : share(reader, address);
+        BatchSource source = new ArchiveRestore(reader, selection, share, ResendTarget.storage(config, clocks).checked());
         Path usual = reader.directory().resolve("restore-" + address.host() + "-" + address.port() + ".state");
-        Counts counts = ArchiveRestore.toStorage(source, address, disk, stateOr(usual), report::resume);
+        ResendProgress counts = ArchiveRestore.toStorage(source, address, disk, stateOr(usual), report::resume);
         share.leftOut().forEach(line -> say("left out: " + line));
         report.printSum(counts, true);
         return counts.complete() && !share.hasLeftOutUnknown();
     }
 
-    private RestoreShare share(ArchiveReader reader, FlightEndpoint to) throws CommandException {
+    private RestoreFilter share(ArchiveReader reader, FlightEndpoint to) throws CommandException {
         try {
             return share(EndpointHistory.read(disk, reader.directory(), this::warn), to);
         } catch (IOException e) {
@@ -265,12 +265,12 @@ final class ArchiveRestoreCommand extends Subcommand {
         }
     }
 
-    private RestoreShare share(EndpointHistory recorded, FlightEndpoint to) throws CommandException {
+    private RestoreFilter share(EndpointHistory recorded, FlightEndpoint to) throws CommandException {
         EndpointHistory history = checked(() -> assumed == null
                 ? recorded
                 : recorded.assuming(
                         Stream.of(assumed.split(",", -1)).map(String::strip).map(Destination::parse).toList()));
-        return checked(() -> RestoreShare.of(history, name(), to, this::warn));
+        return checked(() -> RestoreFilter.of(history, name(), to, this::warn));
     }
 
     private Optional<String> name() {

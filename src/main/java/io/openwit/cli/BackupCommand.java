@@ -103,7 +103,7 @@ final class BackupCommand extends Subcommand {
     private Path dataDirectory() throws ConfigException {
         return dataDirectory != null
                 ? dataDirectory
-                : LocalNode.read(Optional.ofNullable(file), sets).config().get(NodeSettings.DATA_DIR);
+                : LocalNodeConfig.read(Optional.ofNullable(file), sets).config().get(NodeSettings.DATA_DIR);
     }
 
     private static int maxOpenFiles() {

@@ -11,10 +11,10 @@ import io.openwit.cli.bench.BenchDirectory;
 import io.openwit.cli.bench.BenchTable;
 import io.openwit.cli.bench.Benchmark.Setup;
 import io.openwit.cli.bench.DecodeBench;
-import io.openwit.cli.bench.DoorsBench;
 import io.openwit.cli.bench.KafkaBench;
 import io.openwit.cli.bench.PeersBench;
 import io.openwit.cli.bench.PipelineBench;
+import io.openwit.cli.bench.ProtocolsBench;
 import io.openwit.cli.bench.SteadyLoad;
 import io.openwit.cli.bench.TenantsBench;
 import io.openwit.cli.bench.WalBench;
@@ -43,7 +43,7 @@ import picocli.CommandLine.ParameterException;
             BenchCommand.Pipeline.class,
             BenchCommand.Tenants.class,
             BenchCommand.Kafka.class,
-            BenchCommand.Doors.class,
+            BenchCommand.Sources.class,
             BenchPeersCommand.class
         })
 final class BenchCommand extends Subcommand {
@@ -224,7 +224,7 @@ final class BenchCommand extends Subcommand {
         @Override
         void measure(Setup setup) throws CommandException, ConfigException, IOException, InterruptedException {
             Duration sustained = sustained();
-            SteadyLoad steady = checked(() -> new SteadyLoad(Rate.rowsPerSecond(rate), tenants));
+            SteadyLoad steady = checked(() -> new SteadyLoad(RateOption.rowsPerSecond(rate), tenants));
             if (querySeconds < 0) {
                 throw CommandException.usage("--query-every must be 0 or more, not " + querySeconds);
             }
@@ -277,14 +277,14 @@ final class BenchCommand extends Subcommand {
                 "A request has 1,000 records, or 2,000 series with ten labels and one sample. The CPU time counts as in"
                         + " bench peers. Takes about three minutes, and up to 8 GiB of the disk."
             })
-    static final class Doors extends DiskBench {
-        Doors() {
+    static final class Sources extends DiskBench {
+        Sources() {
             super(4);
         }
 
         @Override
         void measure(Setup setup) throws CommandException, IOException, InterruptedException {
-            print(new DoorsBench(setup).run(preparedScript()));
+            print(new ProtocolsBench(setup).run(preparedScript()));
         }
     }
 

@@ -2,8 +2,8 @@ package io.openwit.cli;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
+import io.openwit.cli.bench.BenchedProgram;
 import io.openwit.cli.bench.Benchmark.Setup;
-import io.openwit.cli.bench.Contender;
 import io.openwit.cli.bench.LoadShape;
 import io.openwit.cli.bench.PeersBench;
 import io.openwit.cli.bench.PeersPlan;
@@ -88,7 +88,7 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
 
     @Override
     void measure(Setup setup) throws CommandException, IOException, InterruptedException {
-        Optional<Contender> peer = peer();
+        Optional<BenchedProgram> peer = peer();
         PeersPlan plan = checked(() -> new PeersPlan(peer, forwards, shapes, Protocol.ofLabel(protocol),
                 Signal.ofLabel(signal), rounds, Duration.ofSeconds(warm), setup.time()));
         if (chart != null && (Files.isDirectory(chart) || !Files.isWritable(chart.toAbsolutePath().getParent()))) {
@@ -102,7 +102,7 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
         }
     }
 
-    private Optional<Contender> peer() throws CommandException {
+    private Optional<BenchedProgram> peer() throws CommandException {
         if (collector != null && victoriaLogs != null) {
             throw CommandException.usage("give either --collector or --victoria-logs");
         }
@@ -110,11 +110,11 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
             throw CommandException.usage("--file-queue needs --collector");
         }
         if (collector != null) {
-            return Optional.of(new Contender.Collector(program("--collector", collector), hasFileQueue));
+            return Optional.of(new BenchedProgram.Collector(program("--collector", collector), hasFileQueue));
         }
         return victoriaLogs == null
                 ? Optional.empty()
-                : Optional.of(new Contender.VictoriaLogs(program("--victoria-logs", victoriaLogs)));
+                : Optional.of(new BenchedProgram.VictoriaLogs(program("--victoria-logs", victoriaLogs)));
     }
 
     private static Path program(String option, Path file) throws CommandException {

@@ -38,11 +38,11 @@ final class ClusterCommand extends AdminCommand {
     }
 
     /// An address on loopback is the same on all machines, so it gets the name of its machine.
-    static String adminAddress(Map<String, String> doors) {
-        if (!(doors.get("admin") instanceof String admin)) {
+    static String adminAddress(Map<String, String> ports) {
+        if (!(ports.get("admin") instanceof String admin)) {
             return "";
         }
-        if (HostPort.isLoopback(HostPort.parse(admin).host()) && doors.get("gossip") instanceof String gossip) {
+        if (HostPort.isLoopback(HostPort.parse(admin).host()) && ports.get("gossip") instanceof String gossip) {
             String machine = HostPort.parse(gossip).host();
             return HostPort.isLoopback(machine) ? admin : admin + " on " + machine;
         }

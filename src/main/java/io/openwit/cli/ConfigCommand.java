@@ -3,7 +3,7 @@ package io.openwit.cli;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.process.ExitCode;
-import io.openwit.config.Overrides;
+import io.openwit.config.ConfigOverrides;
 import io.openwit.config.rules.ConfigRules;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -32,7 +32,7 @@ final class ConfigCommand extends CommandGroup {
         @Override
         public Integer call() {
             try {
-                Config config = ConfigRules.read(Optional.of(file), Overrides.ofProcess(List.of()), System::getenv);
+                Config config = ConfigRules.read(Optional.of(file), ConfigOverrides.ofProcess(List.of()), System::getenv);
                 ConfigRules.warnings(config, Instant.now()).forEach(this::tell);
                 long written = config.settings().stream()
                         .filter(setting -> !setting.origin().equals(Config.DEFAULT))
@@ -58,7 +58,7 @@ final class ConfigCommand extends CommandGroup {
 
         @Override
         public Integer call() throws ConfigException {
-            Config config = ConfigRules.read(Optional.ofNullable(file), Overrides.ofProcess(List.of()), System::getenv);
+            Config config = ConfigRules.read(Optional.ofNullable(file), ConfigOverrides.ofProcess(List.of()), System::getenv);
             for (Config.Setting<?> setting : config.settings()) {
                 String value = setting.shown();
                 String line = setting.name() + ": " + (value.isEmpty() ? "\"\"" : value);

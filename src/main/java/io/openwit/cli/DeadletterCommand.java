@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
 import io.openwit.admin.PageJson;
-import io.openwit.admin.api.LetterPages;
-import io.openwit.base.deadletter.Redriven;
+import io.openwit.admin.api.DeadLetterPages;
+import io.openwit.base.deadletter.RedriveResult;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
-import io.openwit.base.process.TerminalText;
+import io.openwit.base.process.TerminalEscaper;
 import io.openwit.cli.client.AdminClient;
 import java.io.PrintWriter;
 import java.net.URLEncoder;
@@ -61,7 +61,7 @@ final class DeadletterCommand extends CommandGroup {
         int run(AdminClient admin) throws CommandException, InterruptedException {
             PrintWriter out = out();
             List<?> letters =
-                    admin.get(narrowed(PATH + "?limit=" + limit, '&'), LetterPages.Listing.class).deadLetters();
+                    admin.get(narrowed(PATH + "?limit=" + limit, '&'), DeadLetterPages.Listing.class).deadLetters();
             if (letters.isEmpty()) {
                 out.println("there are no dead letters");
                 return ExitCode.DONE;
@@ -80,7 +80,7 @@ final class DeadletterCommand extends CommandGroup {
                 String id, @Nullable String tenant, @Nullable String signal, @Nullable Long rows, @Nullable String at,
                 Optional<String> output, @Nullable String topic, long partition, long offset,
                 Optional<String> endpoint, @Nullable String source, String reason) {
-            /// The Kafka record, the endpoint that refused the batch, or the door that refused the rows.
+            /// The Kafka record, the endpoint that refused the batch, or the source that refused the rows.
             String place() {
                 return topic != null ? topic + "/" + partition + " offset " + offset : endpoint.orElse(known(source));
             }
@@ -102,7 +102,7 @@ final class DeadletterCommand extends CommandGroup {
 
         @Override
         int run(AdminClient admin) throws CommandException, InterruptedException {
-            admin.copy(narrowed(PATH + "/" + id, '?'), TerminalText.filtered(System.out));
+            admin.copy(narrowed(PATH + "/" + id, '?'), TerminalEscaper.filtered(System.out));
             return ExitCode.DONE;
         }
     }
@@ -121,7 +121,7 @@ final class DeadletterCommand extends CommandGroup {
         @Override
         int run(AdminClient admin) throws CommandException, InterruptedException {
             String chosen = String.join("\n", requireNonNullElse(ids, List.<String>of()));
-            Redriven result = admin.post(narrowed(PATH + "/redrive", '?'), chosen, Redriven.class);
+            RedriveResult result = admin.post(narrowed(PATH + "/redrive", '?'), chosen, RedriveResult.class);
             result.reasons().forEach(err()::println);
             say(result.stored() + " stored, " + result.refused() + " refused");
             // A `partial_success` leaves no letter, but a reason.
@@ -140,7 +140,7 @@ final class DeadletterCommand extends CommandGroup {
 
         @Override
         int run(AdminClient admin) throws CommandException, InterruptedException {
-            LetterPages.Moved moved = admin.post(narrowed(PATH + "/set-aside", '?'), id, LetterPages.Moved.class);
+            DeadLetterPages.Moved moved = admin.post(narrowed(PATH + "/set-aside", '?'), id, DeadLetterPages.Moved.class);
             moved.letters().orElse(List.of(id)).forEach(letter -> say(letter + " is a dead letter"));
             return ExitCode.DONE;
         }

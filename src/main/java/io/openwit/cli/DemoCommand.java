@@ -6,7 +6,7 @@ import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.JvmFlags;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.bench.BenchDirectory;
-import io.openwit.cli.bench.WholeNode;
+import io.openwit.cli.bench.BenchNode;
 import io.openwit.cli.client.AdminClient;
 import io.openwit.cli.demo.BrokerProcess;
 import io.openwit.cli.demo.Demo;
@@ -107,7 +107,7 @@ final class DemoCommand extends Subcommand {
         if (broker != null) {
             settings.addAll(broker.asSource(Demo.GROUP, "otlp_{signal}_{tenant}"));
         }
-        NodeRuntime node = new WholeNode("demo", directory, adminPort(), settings).runtime();
+        NodeRuntime node = new BenchNode("demo", directory, adminPort(), settings).runtime();
         try {
             Demo demo = new Demo(node, broker, tables, out(), Duration.ofSeconds(seconds));
             if (!demo.run()) {
@@ -136,11 +136,11 @@ final class DemoCommand extends Subcommand {
     }
 
     private void serve(NodeRuntime node) {
-        String url = "http://" + node.doors().get("admin");
+        String url = "http://" + node.ports().get("admin");
         say("\nthe node keeps running with light traffic; Ctrl-C ends it");
         say("in a terminal: ./openwit top" + (url.equals(AdminClient.DEFAULT_URL) ? "" : " --url " + url));
         say("console: " + url + "/");
-        try (ShopTraffic traffic = new ShopTraffic(node.doors(), new SystemClocks())) {
+        try (ShopTraffic traffic = new ShopTraffic(node.ports(), new SystemClocks())) {
             traffic.run();
         } catch (InterruptedException _) {
             say("stopping …");

@@ -9,7 +9,7 @@ import io.openwit.base.model.MemberRole;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.cli.client.AdminClient;
-import io.openwit.cli.client.Polling;
+import io.openwit.cli.client.ProgressPolling;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
 import java.time.Duration;
@@ -34,7 +34,7 @@ import picocli.CommandLine.Parameters;
         })
 class DrainCommand extends AdminCommand {
     /// Looks may fail, because the node that is asked may be restarted meanwhile.
-    private static final Polling POLLING = new Polling(Duration.ofMillis(500), 60);
+    private static final ProgressPolling POLLING = new ProgressPolling(Duration.ofMillis(500), 60);
 
     /// Looks between two lines about the progress.
     private static final int LOOKS_PER_LINE = 20;

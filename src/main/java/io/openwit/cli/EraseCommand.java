@@ -1,6 +1,6 @@
 package io.openwit.cli;
 
-import io.openwit.base.erase.Place;
+import io.openwit.base.erase.ErasurePlace;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
@@ -135,7 +135,7 @@ final class EraseCommand extends AdminCommand {
                 });
                 began = System.nanoTime();
                 await(scope, began + MAX_HOLD.toNanos(),
-                        node -> held.isEmpty() || !node.answers() || !node.isErasing(Place.STORAGE));
+                        node -> held.isEmpty() || !node.answers() || !node.isErasing(ErasurePlace.STORAGE));
             } finally {
                 holders.shutdownNow();
             }
@@ -149,13 +149,13 @@ final class EraseCommand extends AdminCommand {
     /// @param onHeld takes each node that has begun a pause for the other nodes
     private static void order(ErasureScope scope, Consumer<ErasingNode> onHeld) throws InterruptedException {
         List<ErasingNode> nodes = scope.nodes();
-        List<ErasingNode> ingestNodes = nodes.stream().filter(node -> node.has(Place.WAL)).toList();
+        List<ErasingNode> ingestNodes = nodes.stream().filter(node -> node.has(ErasurePlace.WAL)).toList();
         String id = UUID.randomUUID().toString();
         for (ErasingNode node : nodes) {
             String cuts = ingestNodes.stream()
                     .map(each -> each.name() + each.cut().map(cut -> " " + cut).orElse(""))
                     .collect(Collectors.joining("\n"));
-            boolean isHeld = nodes.size() > 1 && node.has(Place.WAL);
+            boolean isHeld = nodes.size() > 1 && node.has(ErasurePlace.WAL);
             try {
                 node.order(id, cuts, isHeld);
                 if (isHeld) {
@@ -164,7 +164,7 @@ final class EraseCommand extends AdminCommand {
             } catch (CommandException e) {
                 scope.lose(node, "it has not confirmed the order: " + e.getMessage());
                 // The node may still make a cut, which no storage knows. `--status` must not take that for this order.
-                id = node.has(Place.WAL) ? UUID.randomUUID().toString() : id;
+                id = node.has(ErasurePlace.WAL) ? UUID.randomUUID().toString() : id;
             }
         }
     }

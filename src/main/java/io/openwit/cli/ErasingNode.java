@@ -3,7 +3,7 @@ package io.openwit.cli;
 import io.openwit.admin.PageJson;
 import io.openwit.admin.erase.ErasurePages.Plan;
 import io.openwit.admin.erase.ErasurePages.State;
-import io.openwit.base.erase.Place;
+import io.openwit.base.erase.ErasurePlace;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.client.AdminClient;
@@ -40,7 +40,7 @@ final class ErasingNode {
         return plan.node();
     }
 
-    boolean has(Place place) {
+    boolean has(ErasurePlace place) {
         return plan.places().containsKey(place.label());
     }
 
@@ -101,7 +101,7 @@ final class ErasingNode {
         return isFinished() || (!state.turnedOff().isEmpty() && state.unfinished().isEmpty());
     }
 
-    boolean isErasing(Place place) {
+    boolean isErasing(ErasurePlace place) {
         return state.unfinished().containsKey(place.label());
     }
 

@@ -1,13 +1,13 @@
 package io.openwit.cli;
 
 import io.openwit.admin.api.ClusterPage;
-import io.openwit.admin.erase.Neighbours;
-import io.openwit.base.erase.Place;
+import io.openwit.admin.erase.ErasurePeers;
+import io.openwit.base.erase.ErasurePlace;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.net.Hosts;
+import io.openwit.base.net.HostParser;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.client.AdminClient;
 import java.net.URI;
@@ -64,8 +64,8 @@ final class ErasureScope implements AutoCloseable {
             }
         }
         reached.values().forEach(this::noteNeighbours);
-        noteRole(Place.WAL, "ingest-nodes");
-        noteRole(Place.INPUT_LETTERS, "gateways");
+        noteRole(ErasurePlace.WAL, "ingest-nodes");
+        noteRole(ErasurePlace.INPUT_LETTERS, "gateways");
         missing.keySet().removeAll(without);
     }
 
@@ -86,23 +86,23 @@ final class ErasureScope implements AutoCloseable {
 
     /// @param listing the admin address of the node that knows the member
     private void reach(String name, ClusterPage.Shown member, URI listing) throws InterruptedException {
-        String door = member.doors().get("admin");
-        if (!member.alive() || door == null) {
+        String source = member.doors().get("admin");
+        if (!member.alive() || source == null) {
             missing.put(name, "it is " + member.state());
             return;
         }
         // The token must not go to whatever listens on that port of this machine.
-        if (HostPort.isLoopback(HostPort.parse(door).host())
-                && !HostPort.isLoopback(Objects.requireNonNull(Hosts.of(listing)))) {
+        if (HostPort.isLoopback(HostPort.parse(source).host())
+                && !HostPort.isLoopback(Objects.requireNonNull(HostParser.of(listing)))) {
             missing.put(name, "its admin port listens only on its own machine" + HINT);
             return;
         }
         try {
-            ErasingNode node = new ErasingNode(open(listing.getScheme() + "://" + door), tenant);
+            ErasingNode node = new ErasingNode(open(listing.getScheme() + "://" + source), tenant);
             if (name.equals(node.name())) {
                 add(node);
             } else {
-                missing.put(name, "the node at its admin address " + door + " is " + node.name() + HINT);
+                missing.put(name, "the node at its admin address " + source + " is " + node.name() + HINT);
             }
         } catch (CommandException e) {
             missing.put(name, e.getMessage() + HINT);
@@ -116,7 +116,7 @@ final class ErasureScope implements AutoCloseable {
             }
         }
         node.plan().cutOff().forEach(other -> missing.putIfAbsent(other, node.name() + " runs with --isolated"));
-        for (Neighbours.Endpoint endpoint : node.plan().endpoints()) {
+        for (ErasurePeers.Endpoint endpoint : node.plan().endpoints()) {
             if (endpoint.storage().filter(this::isReached).isEmpty()) {
                 missing.putIfAbsent(endpoint.address(), "it stores rows of " + node.name()
                         + endpoint.problem().map(problem -> "; " + problem).orElse(HINT));
@@ -129,7 +129,7 @@ final class ErasureScope implements AutoCloseable {
     }
 
     /// Nodes without gossip do not know their gateways, and gateways do not name their ingest nodes.
-    private void noteRole(Place typical, String name) {
+    private void noteRole(ErasurePlace typical, String name) {
         if (reached.values().stream().noneMatch(node -> node.has(typical))) {
             missing.put(name, "none was reached; --also gives the admin address of each");
         }
@@ -138,8 +138,8 @@ final class ErasureScope implements AutoCloseable {
     /// In the order in which they get the order: a storage needs the cuts of the nodes that send to it.
     List<ErasingNode> nodes() {
         return reached.values().stream()
-                .sorted(Comparator.comparing((ErasingNode node) -> node.has(Place.STORAGE))
-                        .thenComparing(node -> !node.has(Place.WAL)))
+                .sorted(Comparator.comparing((ErasingNode node) -> node.has(ErasurePlace.STORAGE))
+                        .thenComparing(node -> !node.has(ErasurePlace.WAL)))
                 .toList();
     }
 

@@ -9,8 +9,8 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.client.TokenOptions;
-import io.openwit.cli.files.ChunkUpload;
 import io.openwit.cli.files.FileImport;
+import io.openwit.cli.files.ImportUploader;
 import io.openwit.cli.files.InputFile;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.Sender;
@@ -93,7 +93,7 @@ final class ImportCommand extends Subcommand {
         try (Sender sender = Sender.open(target(), clocks, Thread::startVirtualThread);
                 ProgressBar bar = openBar("importing", ProgressBar.Unit.BYTES)) {
             bar.expect(() -> inputs.stream().mapToLong(InputFile::bytes).sum());
-            ChunkUpload upload = new ChunkUpload(sender, url, owner, clocks, this::warn);
+            ImportUploader upload = new ImportUploader(sender, url, owner, clocks, this::warn);
             Thread onSignal = Thread.ofPlatform().unstarted(() -> say("interrupted; " + upload.summary()));
             Runtime.getRuntime().addShutdownHook(onSignal);
             try {
@@ -146,7 +146,7 @@ final class ImportCommand extends Subcommand {
     }
 
     /// @return whether the file was read to its end
-    private boolean send(InputFile input, FileImport.Options options, ChunkUpload upload, ProgressBar bar)
+    private boolean send(InputFile input, FileImport.Options options, ImportUploader upload, ProgressBar bar)
             throws CommandException {
         upload.begin(input.label());
         String itsName = Optional.ofNullable(name).or(input::name).orElse("");

@@ -1,10 +1,10 @@
 package io.openwit.cli;
 
-import io.openwit.admin.api.ImportPages.State;
+import io.openwit.admin.api.LakeImportPages.State;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.cli.client.AdminClient;
-import io.openwit.cli.client.Polling;
+import io.openwit.cli.client.ProgressPolling;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
 import java.time.Duration;
@@ -31,7 +31,7 @@ final class LakeCommand extends CommandGroup {
     static final class Import extends AdminCommand {
 
         private static final String PATH = "/api/lake/import";
-        private static final Polling POLLING = new Polling(Duration.ofMillis(250), 0);
+        private static final ProgressPolling POLLING = new ProgressPolling(Duration.ofMillis(250), 0);
         /// Looks between two lines about the progress.
         private static final int LOOKS_PER_LINE = 40;
 

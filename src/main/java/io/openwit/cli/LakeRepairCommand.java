@@ -1,6 +1,6 @@
 package io.openwit.cli;
 
-import io.openwit.admin.api.RepairPage;
+import io.openwit.admin.api.LakeRepairPage;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.cli.client.AdminClient;
@@ -21,7 +21,7 @@ final class LakeRepairCommand extends AdminCommand {
 
     @Override
     int run(AdminClient admin) throws CommandException, InterruptedException {
-        RepairPage page = admin.post("/api/lake/repair", "", RepairPage.class);
+        LakeRepairPage page = admin.post("/api/lake/repair", "", LakeRepairPage.class);
         if (page.repaired()) {
             say("Postgres or the catalog was older than the lake: " + page.finding().orElse(""));
             page.registered().orElse(List.of())

@@ -75,7 +75,7 @@ final class LoadCommand extends Subcommand {
     @Option(
             names = "--rate",
             paramLabel = "ROWS_PER_S|max",
-            defaultValue = Rate.MAX,
+            defaultValue = RateOption.MAX,
             description = "Rows per second of all connections together. Default: ${DEFAULT-VALUE}")
     private String rate;
 
@@ -137,7 +137,7 @@ final class LoadCommand extends Subcommand {
                     .signals(signals.stream().map(name -> Signal.ofLabel(name.strip())).toArray(Signal[]::new))
                     .rowsPerRequest(rowsPerRequest)
                     .connections(connections)
-                    .rowsPerSecond(Rate.rowsPerSecond(rate))
+                    .rowsPerSecond(RateOption.rowsPerSecond(rate))
                     .duration(ValueType.duration(duration))
                     .duplicates(duplicates)
                     .tls(tls.read());

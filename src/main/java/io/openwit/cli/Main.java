@@ -2,14 +2,14 @@ package io.openwit.cli;
 
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.natives.LoadFailure;
+import io.openwit.base.natives.NativeLoadFailure;
 import io.openwit.base.process.CommandException;
+import io.openwit.base.process.DnsCacheSettings;
 import io.openwit.base.process.ExitCode;
-import io.openwit.base.process.NameCache;
 import io.openwit.base.process.ProcessLog;
 import io.openwit.base.process.Release;
 import io.openwit.base.process.TemporaryDirectory;
-import io.openwit.base.process.TerminalText;
+import io.openwit.base.process.TerminalEscaper;
 import io.openwit.cli.terminal.ArgumentText;
 import java.util.Arrays;
 import java.util.List;
@@ -82,7 +82,7 @@ public final class Main implements Runnable {
     public static void main(String[] arguments) {
         // Set before any code asks for a logger.
         System.setProperty("java.util.logging.manager", "io.openwit.base.process.ProcessLog$Manager");
-        NameCache.shorten();
+        DnsCacheSettings.shorten();
         if (Arrays.stream(arguments).filter(word -> !word.startsWith("-")).findFirst().equals(Optional.of("run"))) {
             NodeLog.beforeConfiguration(List.of(arguments));
         }
@@ -128,7 +128,7 @@ public final class Main implements Runnable {
         List<CommandLine> lines = parsed.asCommandLineList();
         if (lines.stream().noneMatch(line -> line.isUsageHelpRequested() || DRAWING.contains(line.getCommandName()))) {
             CommandLine root = lines.getFirst();
-            root.setOut(TerminalText.filtered(root.getOut())).setErr(TerminalText.filtered(root.getErr()));
+            root.setOut(TerminalEscaper.filtered(root.getOut())).setErr(TerminalEscaper.filtered(root.getErr()));
         }
     }
 
@@ -152,7 +152,7 @@ public final class Main implements Runnable {
         } catch (CommandException | InterruptedException e) {
             throw new ExecutionException(line, "the temporary directory cannot be changed", e);
         } catch (LinkageError e) {
-            String words = LoadFailure.explain(e).orElseThrow(() -> e);
+            String words = NativeLoadFailure.explain(e).orElseThrow(() -> e);
             throw new ExecutionException(line, words, CommandException.failed(words, e));
         }
     }
@@ -178,7 +178,7 @@ public final class Main implements Runnable {
                     ErrorText.withPage(oneLine(known.getMessage()), line.getCommandSpec().qualifiedName()));
             case ConfigException known -> say(line, ExitCode.USAGE, ErrorText.ofMistake(oneLine(known.getMessage())));
             case InterruptedException _ -> say(line, ExitCode.FAILED, "interrupted");
-            default -> say(line, ExitCode.FAILED, LoadFailure.explain(e)
+            default -> say(line, ExitCode.FAILED, NativeLoadFailure.explain(e)
                     .orElseGet(() -> oneLine(FailureText.of(e)) + (verbose ? "" : " (--verbose shows where)")));
         };
     }

@@ -12,12 +12,10 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
-import io.openwit.config.Overrides;
+import io.openwit.config.ConfigOverrides;
 import io.openwit.config.rules.ConfigRules;
 import io.openwit.config.rules.GatewayLimits;
-import io.openwit.config.rules.RuleSections;
-import io.openwit.door.Compression;
-import io.openwit.door.CorruptBodyException;
+import io.openwit.config.rules.RowRulesReader;
 import io.openwit.follower.output.OutputSettings;
 import io.openwit.gateway.DryRun;
 import io.openwit.gateway.DryRunJson;
@@ -25,6 +23,8 @@ import io.openwit.gateway.Encoding;
 import io.openwit.gateway.TooLargeToShowException;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.rules.SeenSchemas;
+import io.openwit.source.Compression;
+import io.openwit.source.CorruptBodyException;
 import io.openwit.wire.otlp.json.TextStart;
 import java.io.IOException;
 import java.io.InputStream;
@@ -72,7 +72,7 @@ final class NormalizeCommand extends Subcommand {
 
     @Override
     public Integer call() throws CommandException, ConfigException, IOException {
-        Config config = ConfigRules.read(Optional.ofNullable(file), Overrides.ofProcess(sets), System::getenv);
+        Config config = ConfigRules.read(Optional.ofNullable(file), ConfigOverrides.ofProcess(sets), System::getenv);
         TenantId owner = checked(() -> new TenantId(tenant));
         Optional<Signal> asked = checked(() -> Optional.ofNullable(signal).map(Signal::ofLabel));
         int maxBytes = Math.toIntExact(GatewayLimits.largestRequest(config));
@@ -80,9 +80,9 @@ final class NormalizeCommand extends Subcommand {
         Optional<Signal> found = signalOf(request);
         Signal kind = asked.or(() -> found).orElse(Signal.LOGS);
         Encoding encoding = kind == Signal.LOGS && found.isEmpty() ? Encoding.NDJSON : Encoding.JSON;
-        ReachedOutputs reached = new ReachedOutputs(config.get(OutputSettings.OUTPUTS), owner);
+        DryRunOutputs reached = new DryRunOutputs(config.get(OutputSettings.OUTPUTS), owner);
         DryRun dryRun = new DryRun(
-                GatewayLimits.of(config), new SystemClocks(), () -> false, RuleSections.book(config),
+                GatewayLimits.of(config), new SystemClocks(), () -> false, RowRulesReader.book(config),
                 new SeenSchemas());
         Caller caller = new Caller(owner, "normalize", Set.of(kind));
         DryRun.Result result = dryRun.run(caller, kind, encoding, request, request.length, reached::add, all -> all);
@@ -142,12 +142,12 @@ final class NormalizeCommand extends Subcommand {
                 });
     }
 
-    private static void explain(DryRun.Result result, Accepted accepted, ReachedOutputs reached, PrintWriter err) {
+    private static void explain(DryRun.Result result, Accepted accepted, DryRunOutputs reached, PrintWriter err) {
         err.println("stored: " + rows(accepted.rows()));
         if (accepted.rejected() > 0) {
             err.println("rejected: " + rows(accepted.rejected()) + ": " + String.join("; ", result.reasons()));
         }
-        result.mended().forEach((reason, rows) -> err.println("corrected: " + rows(rows) + ": " + reason.text()));
+        result.corrected().forEach((reason, rows) -> err.println("corrected: " + rows(rows) + ": " + reason.text()));
         if (accepted.rejected() == 0 && !accepted.notice().isEmpty()) {
             err.println(accepted.notice());
         }

@@ -4,15 +4,15 @@ import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.objects.ObjectStore;
-import io.openwit.base.objects.ObjectStores;
+import io.openwit.base.objects.RoutingObjectStore;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.SystemClocks;
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.tls.ClientTls;
-import io.openwit.config.Overrides;
+import io.openwit.config.ConfigOverrides;
 import io.openwit.config.rules.LakeRules;
-import io.openwit.config.rules.NamedOutput;
+import io.openwit.config.rules.OutputLookup;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.flight.FlightResender;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
@@ -20,7 +20,7 @@ import io.openwit.follower.handoff.otlp.OtlpResender;
 import io.openwit.follower.handoff.otlp.client.BackendClient;
 import io.openwit.follower.handoff.select.Selection;
 import io.openwit.follower.output.OutputConfig;
-import io.openwit.follower.resend.Target;
+import io.openwit.follower.resend.ResendTarget;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -77,16 +77,16 @@ final class OutputOptions {
 
         /// The store of the section `object_store`. The caller closes it.
         ObjectStore objects() throws ConfigException {
-            return new ObjectStores(
+            return new RoutingObjectStore(
                     LakeRules.buckets(Optional.ofNullable(file), overrides(Optional.empty())), new Metrics());
         }
 
         private OutputConfig output(String name, Optional<String> forward) throws CommandException, ConfigException {
-            return NamedOutput.read(name, Optional.ofNullable(file), overrides(forward), System::getenv);
+            return OutputLookup.read(name, Optional.ofNullable(file), overrides(forward), System::getenv);
         }
 
-        private Overrides overrides(Optional<String> forward) {
-            return new Overrides(System.getenv(), sets, Optional.empty(), forward);
+        private ConfigOverrides overrides(Optional<String> forward) {
+            return new ConfigOverrides(System.getenv(), sets, Optional.empty(), forward);
         }
     }
 
@@ -116,18 +116,18 @@ final class OutputOptions {
     }
 
     /// @throws CommandException a file with a certificate or a token cannot be used
-    static Target target(OutputConfig output, Selection selection) throws CommandException {
+    static ResendTarget target(OutputConfig output, Selection selection) throws CommandException {
         try {
             Optional<ClientTls> tls = output.usesTls() ? Optional.of(ClientTls.of(output.tls())) : Optional.empty();
             Clocks clocks = new SystemClocks();
-            return new Target(selection, () -> switch (output.backend()) {
+            return new ResendTarget(selection, () -> switch (output.backend()) {
                 case OutputConfig.Backend.Otlp(OtlpEndpoint endpoint) -> new OtlpResender(
                         endpoint, BackendClient.to(endpoint, tls, clocks), OtlpResender.PATIENCE, clocks,
                         new SplittableRandom());
                 case OutputConfig.Backend.Flight(HandoffConfig flight) ->
                     new FlightResender(flight.forOutput(tls), clocks);
             }).checked();
-        } catch (MistakenFileException | IOException e) {
+        } catch (InvalidFileException | IOException e) {
             throw CommandException.usage("output " + output.name() + ": " + FailureText.of(e), e);
         }
     }

@@ -44,7 +44,7 @@ final class PrepareCommand extends Subcommand {
             owners.forEach(PrepareCommand::stopAfter);
             Path file = Files.writeString(place.resolve("openwit.yaml"), "memory:\n  max_memory_gb: 4\n");
             command("run", "--print-heap", "--ignore-environment", "--config", file.toString());
-            TrainingRun.run(place, url -> command("query", "--url", url, QUERY));
+            AotTrainingRun.run(place, url -> command("query", "--url", url, QUERY));
             Files.createFile(place.resolve("trained"));
         }
         return ExitCode.DONE;

@@ -2,7 +2,7 @@ package io.openwit.cli;
 
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
-import io.openwit.base.process.TerminalText;
+import io.openwit.base.process.TerminalEscaper;
 import io.openwit.cli.client.AdminClient;
 import io.openwit.cli.terminal.StandardStream;
 import java.io.OutputStream;
@@ -42,7 +42,7 @@ final class QueryCommand extends AdminCommand {
         boolean isTerminal = StandardStream.OUTPUT.isTerminal();
         // CSV has no escapes, so a program gets it as it is.
         boolean isExact = (format == Format.CSV || format == Format.SPREADSHEET) && !isTerminal;
-        OutputStream out = isExact ? System.out : TerminalText.filtered(System.out);
+        OutputStream out = isExact ? System.out : TerminalEscaper.filtered(System.out);
         admin.query(sql, format.name().toLowerCase(Locale.ROOT), isTerminal, out).ifPresent(this::warn);
         return ExitCode.DONE;
     }

@@ -3,13 +3,13 @@ package io.openwit.cli;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.terminal.ProgressBar;
-import io.openwit.follower.handoff.KeptBatch;
+import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.Resender.Answer;
 import io.openwit.follower.handoff.Resender.RowResults;
 import io.openwit.follower.output.OutputConfig;
 import io.openwit.follower.resend.AnsweredBatches;
-import io.openwit.follower.resend.Counts;
 import io.openwit.follower.resend.Resend;
+import io.openwit.follower.resend.ResendProgress;
 import java.io.PrintWriter;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -64,7 +64,7 @@ final class ResendReport implements Resend.Listener {
     @Override
     public void answered(Answer answer) {
         switch (answer) {
-            case Answer.Taken(KeptBatch batch) -> answeredRows += batch.rows();
+            case Answer.Taken(BatchToResend batch) -> answeredRows += batch.rows();
             case Answer.Refused refusal when !refusal.isRejection() || source == Source.WAL_COPY ->
                 err.println((source == Source.ARCHIVE ? "refused: " : "not delivered: ") + refusal.why());
             case Answer.Refused _,Answer.TakenInPart _,Answer.Unfinished _ -> {
@@ -84,7 +84,7 @@ final class ResendReport implements Resend.Listener {
 
     /// Prints a line at most once a second, unless a bar shows the progress.
     @Override
-    public void passed(long amount, Counts counts) {
+    public void passed(long amount, ResendProgress counts) {
         bar.ifPresent(shown -> shown.add(amount));
         long now = clocks.monotonicNanos();
         if (bar.filter(ProgressBar::isShown).isEmpty() && counts.batches() > 0 && now - shownAtNanos >= PAUSE_NANOS) {
@@ -98,7 +98,7 @@ final class ResendReport implements Resend.Listener {
     }
 
     /// @param isStorage false for an output, whose rows [#printRows] counts
-    void printSum(Counts counts, boolean isStorage) {
+    void printSum(ResendProgress counts, boolean isStorage) {
         String answers = " batches: " + counts.answered() + " answered, " + counts.answeredBefore()
                 + " answered before, " + counts.refused() + " refused";
         String places = "; " + counts.damaged() + " damaged places";
@@ -111,7 +111,7 @@ final class ResendReport implements Resend.Listener {
         });
     }
 
-    private static String sizeOf(Counts counts) {
+    private static String sizeOf(ResendProgress counts) {
         return counts.rows() + " rows, " + counts.bytes() + " bytes";
     }
 

@@ -6,8 +6,8 @@ import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.keys.Role;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.natives.CodeDirectory;
-import io.openwit.base.natives.LoadFailure;
+import io.openwit.base.natives.NativeLibraryDirectory;
+import io.openwit.base.natives.NativeLoadFailure;
 import io.openwit.base.natives.Platform;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.DataDirectory;
@@ -18,8 +18,8 @@ import io.openwit.base.process.JvmFlags;
 import io.openwit.base.process.ProcessSettings;
 import io.openwit.base.process.TemporaryDirectory;
 import io.openwit.base.reload.ReloadRequests;
-import io.openwit.config.Isolation;
-import io.openwit.config.Overrides;
+import io.openwit.config.ConfigOverrides;
+import io.openwit.config.IsolatedRunKeys;
 import io.openwit.config.rules.ConfigRules;
 import io.openwit.config.rules.ContainerMemory;
 import io.openwit.config.rules.MemoryPlan;
@@ -183,7 +183,7 @@ public final class RunCommand extends Subcommand {
         if (obstacle.isEmpty()) {
             obstacle = TemporaryDirectory.settle(this::temporaryInData)
                     .map(problems -> "native libraries cannot be unpacked (" + problems + "): "
-                            + LoadFailure.NEEDS_DIRECTORY);
+                            + NativeLoadFailure.NEEDS_DIRECTORY);
         }
         if (obstacle.isPresent()) {
             // This gives the failure the configured format of the log.
@@ -192,24 +192,24 @@ public final class RunCommand extends Subcommand {
         }
     }
 
-    private List<CodeDirectory> temporaryInData() throws ConfigException {
+    private List<NativeLibraryDirectory> temporaryInData() throws ConfigException {
         // A pipe can be read only once, so its data directory is unknown here.
         if (file != null && Files.exists(file) && !Files.isRegularFile(file)) {
             return List.of();
         }
         Path data = read(Optional.ofNullable(file)).get(NodeSettings.DATA_DIR);
-        return List.of(CodeDirectory.own(DataDirectory.temporary(data)));
+        return List.of(NativeLibraryDirectory.own(DataDirectory.temporary(data)));
     }
 
     /// Also sets the log up, so that a mistake of the configuration is reported in the configured format.
     private Config read(Optional<Path> source) throws ConfigException {
         Map<String, String> variables = ignoresEnvironment ? Map.of() : System.getenv();
-        Overrides overrides = new Overrides(variables, sets, Optional.ofNullable(role), Optional.ofNullable(forward));
+        ConfigOverrides overrides = new ConfigOverrides(variables, sets, Optional.ofNullable(role), Optional.ofNullable(forward));
         boolean isVerbose = spec.root().userObject() instanceof Main main && main.isVerbose();
         try {
             Config config = ConfigRules.read(source, overrides, System::getenv);
             NodeLog.configure(config, isVerbose);
-            return isIsolated ? Isolation.of(config) : config;
+            return isIsolated ? IsolatedRunKeys.of(config) : config;
         } catch (ConfigException e) {
             NodeLog.configure(e.readable(), isVerbose);
             throw e;

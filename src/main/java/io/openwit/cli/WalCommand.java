@@ -8,7 +8,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
-import io.openwit.base.process.TerminalText;
+import io.openwit.base.process.TerminalEscaper;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
 import io.openwit.follower.output.WalReplay;
@@ -170,7 +170,7 @@ final class WalCommand extends CommandGroup {
         int read(WalVerifier wal) throws CommandException, IOException {
             WalDump.Selection selection = selection();
             // Not the command line's writer, because JSON is UTF-8 whatever the character set of the terminal.
-            OutputStream out = TerminalText.filtered(
+            OutputStream out = TerminalEscaper.filtered(
                     new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), OUT_BYTES));
             WalDump dump = new WalDump(selection, out, this::tellDamage);
             Optional<WalPosition> oldest = wal.read(new WalPosition(from), new WalPosition(to), dump);

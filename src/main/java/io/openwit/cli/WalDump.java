@@ -12,7 +12,7 @@ import io.openwit.wal.WalVerifier.BatchReader;
 import io.openwit.wal.WalVerifier.Damage;
 import io.openwit.wal.WalVerifier.StoredBatch;
 import io.openwit.wire.columnar.read.SealedRows;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.write.OtlpWriter;
 import io.openwit.wire.otlp.write.RowJson;
 import java.io.IOException;

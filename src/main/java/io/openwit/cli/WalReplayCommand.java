@@ -5,24 +5,24 @@ import io.openwit.base.disk.FileDisk;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectStoreRejectedException;
 import io.openwit.base.objects.ObjectUrl;
-import io.openwit.base.objects.ObjectsRefusedException;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
-import io.openwit.follower.copy.LostCopy;
+import io.openwit.follower.copy.LostNodeWalCopy;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.otlp.ProgressFile;
-import io.openwit.follower.output.LostRecipients;
+import io.openwit.follower.output.OfflineRecipients;
 import io.openwit.follower.output.OutputConfig;
 import io.openwit.follower.output.OutputDirectory;
 import io.openwit.follower.output.WalReplay;
 import io.openwit.follower.resend.AnsweredBatches;
 import io.openwit.follower.resend.BatchSource;
-import io.openwit.follower.resend.Counts;
-import io.openwit.follower.resend.Target;
+import io.openwit.follower.resend.ResendProgress;
+import io.openwit.follower.resend.ResendTarget;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalVerifier;
 import java.io.IOException;
@@ -88,9 +88,9 @@ final class WalReplayCommand extends WalCommand.Reading {
             return super.call();
         }
         Optional<OutputConfig> output = outputOptions.read(spec, true);
-        Map<Destination, Target> storage = storage();
+        Map<Destination, ResendTarget> storage = storage();
         try (ObjectStore store = outputOptions.configuration.objects()) {
-            LostCopy copy = openCopy(store);
+            LostNodeWalCopy copy = openCopy(store);
             try (AnsweredBatches before = answeredBefore(output, storage)) {
                 boolean isComplete = fromCopy(copy, output, storage, before);
                 if (before != null && isComplete) {
@@ -105,15 +105,15 @@ final class WalReplayCommand extends WalCommand.Reading {
 
     // --- from a bucket
 
-    private LostCopy openCopy(ObjectStore store) throws CommandException {
+    private LostNodeWalCopy openCopy(ObjectStore store) throws CommandException {
         try {
-            LostCopy copy = new LostCopy(store, ObjectUrl.parse(source), Thread::startVirtualThread);
+            LostNodeWalCopy copy = new LostNodeWalCopy(store, ObjectUrl.parse(source), Thread::startVirtualThread);
             if (copy.isEmpty()) {
                 throw CommandException.failed("there is no copy of a WAL in " + source
                         + ": give processing.wal.copy.url with /NODE, the node.id of the lost node");
             }
             return copy;
-        } catch (IllegalArgumentException | ObjectsRefusedException e) {
+        } catch (IllegalArgumentException | ObjectStoreRejectedException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);
         } catch (IOException e) {
             throw CommandException.failed("the WAL in " + source + " cannot be read: " + FailureText.of(e), e);
@@ -122,7 +122,7 @@ final class WalReplayCommand extends WalCommand.Reading {
 
     /// @return whether the recipient has everything
     private boolean fromCopy(
-            LostCopy copy, Optional<OutputConfig> output, Map<Destination, Target> storage,
+            LostNodeWalCopy copy, Optional<OutputConfig> output, Map<Destination, ResendTarget> storage,
             @Nullable AnsweredBatches before)
             throws CommandException, IOException, InterruptedException {
         Map<String, Boolean> known = copy.outputs();
@@ -134,7 +134,7 @@ final class WalReplayCommand extends WalCommand.Reading {
             if (copy.hasEndpoints() || !known.isEmpty()) {
                 requireAmong(known.keySet(), output.get());
             }
-            Target to = OutputOptions.target(output.get(), output.get().selection());
+            ResendTarget to = OutputOptions.target(output.get(), output.get().selection());
             warnOfRepeats(output.get());
             isComplete = send(copy.toOutput(output.get().name(), to), output, before, report).complete();
         } else if (!copy.hasEndpoints() && !known.isEmpty()) {
@@ -152,14 +152,14 @@ final class WalReplayCommand extends WalCommand.Reading {
     @Override
     int read(WalVerifier wal) throws CommandException, ConfigException, IOException, InterruptedException {
         Optional<OutputConfig> output = outputOptions.read(spec, false);
-        Map<Destination, Target> storage = storage();
+        Map<Destination, ResendTarget> storage = storage();
         if (wal.isOpen()) {
             throw CommandException.usage("the node of " + directory() + " is running, and sends its batches itself");
         }
         if (!Wal.isIn(disk, wal.directory()) && wal.followers().isEmpty()) {
             throw noWal();
         }
-        LostRecipients recipients = new LostRecipients(disk, wal);
+        OfflineRecipients recipients = new OfflineRecipients(disk, wal);
         List<String> owed = recipients.owedOutputs();
         Set<String> withLetters = nameLetters(wal, recipients);
         boolean isComplete;
@@ -170,7 +170,7 @@ final class WalReplayCommand extends WalCommand.Reading {
             isComplete = owed.isEmpty() && withLetters.isEmpty();
         } else {
             WalReplay replay = WalReplay.toStorage(disk, wal, storage);
-            for (Target to : storage.values()) {
+            for (ResendTarget to : storage.values()) {
                 try {
                     to.checked();
                 } catch (IOException e) {
@@ -183,7 +183,7 @@ final class WalReplayCommand extends WalCommand.Reading {
         return isComplete ? ExitCode.DONE : ExitCode.FAILED;
     }
 
-    private boolean toOutput(WalVerifier wal, LostRecipients recipients, OutputConfig output)
+    private boolean toOutput(WalVerifier wal, OfflineRecipients recipients, OutputConfig output)
             throws CommandException, IOException, InterruptedException {
         String name = output.name();
         requireAmong(recipients.outputs(), output);
@@ -208,13 +208,13 @@ final class WalReplayCommand extends WalCommand.Reading {
         return isComplete && gaps == 0;
     }
 
-    private boolean fromDirectory(WalReplay replay, Optional<OutputConfig> output, Map<Destination, Target> storage)
+    private boolean fromDirectory(WalReplay replay, Optional<OutputConfig> output, Map<Destination, ResendTarget> storage)
             throws CommandException, IOException, InterruptedException {
         try (AnsweredBatches before = answeredBefore(output, storage);
                 ProgressBar bar = openBar("replaying", Unit.BYTES)) {
             bar.expect(replay::backlogBytes);
             ResendReport report = new ResendReport(ResendReport.Source.WAL, spec.commandLine(), Optional.of(bar));
-            Counts counts = send(replay, output, before, report);
+            ResendProgress counts = send(replay, output, before, report);
             // An OTLP backend stores a repeat, so the answers of an output stay until it has everything.
             if (before != null && (output.isPresent() ? counts.complete() : counts.failures() == 0)) {
                 before.remove();
@@ -226,7 +226,7 @@ final class WalReplayCommand extends WalCommand.Reading {
     /// Reports the batches that any recipient refused before the node was lost. They are no longer in the WAL.
     ///
     /// @return the names of the outputs that have some, and [#STORAGE]
-    private Set<String> nameLetters(WalVerifier wal, LostRecipients recipients) throws IOException {
+    private Set<String> nameLetters(WalVerifier wal, OfflineRecipients recipients) throws IOException {
         Set<String> names = new HashSet<>();
         if (hasRefusedBatches(wal.directory().resolveSibling("deadletter"), "storage", "the deadletter directory")) {
             names.add(STORAGE);
@@ -255,10 +255,10 @@ final class WalReplayCommand extends WalCommand.Reading {
 
     // --- from both
 
-    private static Counts send(
+    private static ResendProgress send(
             BatchSource batches, Optional<OutputConfig> output, @Nullable AnsweredBatches before, ResendReport report)
             throws IOException, InterruptedException {
-        Counts counts = report.begin(before).run(batches);
+        ResendProgress counts = report.begin(before).run(batches);
         report.printSum(counts, output.isEmpty());
         output.ifPresent(report::printRows);
         return counts;
@@ -294,21 +294,21 @@ final class WalReplayCommand extends WalCommand.Reading {
                         + " output " + name + remedy + " --output " + name + " --config FILE`"));
     }
 
-    private Map<Destination, Target> storage() throws CommandException {
-        Map<Destination, Target> targets = new LinkedHashMap<>();
+    private Map<Destination, ResendTarget> storage() throws CommandException {
+        Map<Destination, ResendTarget> targets = new LinkedHashMap<>();
         Set<String> names = new HashSet<>();
         for (String text : endpoints) {
             Destination to = checked("--endpoint: ", () -> Destination.parse(text));
             if (!names.add(to.name())) {
                 throw CommandException.usage("--endpoint: two servers have the name " + to.name());
             }
-            targets.put(to, Target.storage(flight.to(to.endpoint(), endpoints.size()), clocks));
+            targets.put(to, ResendTarget.storage(flight.to(to.endpoint(), endpoints.size()), clocks));
         }
         return targets;
     }
 
     /// @return null without `--state`
-    private @Nullable AnsweredBatches answeredBefore(Optional<OutputConfig> output, Map<Destination, Target> storage)
+    private @Nullable AnsweredBatches answeredBefore(Optional<OutputConfig> output, Map<Destination, ResendTarget> storage)
             throws CommandException {
         if (state == null) {
             return null;

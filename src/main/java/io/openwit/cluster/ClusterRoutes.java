@@ -7,19 +7,19 @@ import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.Recogniser;
 import io.openwit.base.model.RoutingTable;
 import io.openwit.base.model.RowMask;
-import io.openwit.base.model.Stepper;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.cluster.control.Routing;
-import io.openwit.cluster.control.Routing.Fitness;
+import io.openwit.cluster.control.RoutingPlanner;
+import io.openwit.cluster.control.RoutingPlanner.Fitness;
 import io.openwit.gateway.Route;
 import io.openwit.gateway.Routes;
 import java.util.ArrayList;
@@ -50,7 +50,7 @@ public final class ClusterRoutes implements Stepper {
     private final Connector connector;
     private final Supplier<ClusterView> cluster;
     private final Telemetry telemetry;
-    private final FormerOwners formerOwners;
+    private final FormerOwnerLookup formerOwners;
     private final Map<NodeId, Link> links = new TreeMap<>();
     private volatile @Nullable Routes routes;
     private volatile @Nullable FingerprintKey key;
@@ -65,10 +65,10 @@ public final class ClusterRoutes implements Stepper {
     public interface Connection {
         BatchConsumer consumer();
 
-        /// Asks the node which rows of a batch it has, as [Recogniser#recognise] describes. A connection that cannot
-        /// ask gives no answer.
+        /// Asks the node which rows of a batch it has, as [DuplicateLookup#recognise] describes. A connection that
+        /// cannot ask gives no answer.
         default Future<Optional<RowMask>> recognise(BatchHeader header) {
-            return Recogniser.NO_ANSWER;
+            return DuplicateLookup.NO_ANSWER;
         }
 
         /// Whether the node does not answer the requests of this gateway. Thread-safe, and asked for each batch.
@@ -93,7 +93,7 @@ public final class ClusterRoutes implements Stepper {
         this.connector = connector;
         this.cluster = cluster;
         this.telemetry = telemetry;
-        formerOwners = new FormerOwners(clocks, telemetry.metrics());
+        formerOwners = new FormerOwnerLookup(clocks, telemetry.metrics());
     }
 
     /// The present routes; null until an ingest node takes rows.
@@ -119,10 +119,10 @@ public final class ClusterRoutes implements Stepper {
         }
         Set<NodeId> failing = new HashSet<>(links.keySet());
         failing.removeIf(node -> !route(node).failing().getAsBoolean());
-        Map<NodeId, Fitness> nodes = Routing.fitness(view, Routing.plan(view), failing);
+        Map<NodeId, Fitness> nodes = RoutingPlanner.fitness(view, RoutingPlanner.plan(view), failing);
         nodes.keySet().retainAll(links.keySet());
         formerOwners.see(nodes, links.values().stream().filter(Link::alive).map(Link::connection).toList());
-        Routing.table(nodes).ifPresent(table -> publish(table, nodes));
+        RoutingPlanner.table(nodes).ifPresent(table -> publish(table, nodes));
         // Clients wait for these answers. The new table comes first, so that no further batch takes their place.
         lost.forEach(connection -> connection.abandon("the node does not answer gossip"));
         report(nodes);
@@ -165,12 +165,12 @@ public final class ClusterRoutes implements Stepper {
     }
 
     private static Optional<HostPort> address(Member member) {
-        String door = member.doors().get(Routing.DOOR);
-        if (door == null || !member.roles().contains(MemberRole.INGEST)) {
+        String server = member.ports().get(RoutingPlanner.PORT_NAME);
+        if (server == null || !member.roles().contains(MemberRole.INGEST)) {
             return Optional.empty();
         }
         try {
-            return Optional.of(HostPort.parse(door));
+            return Optional.of(HostPort.parse(server));
         } catch (IllegalArgumentException e) {
             LOG.warning("a node is ignored, because its address is malformed: node=" + member.node() + " reason="
                     + e.getMessage());

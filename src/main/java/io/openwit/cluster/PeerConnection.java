@@ -3,9 +3,9 @@ package io.openwit.cluster;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.Outcome.Unavailable;
-import io.openwit.base.model.Recogniser;
 import io.openwit.base.model.RowMask;
 import io.openwit.cluster.ClusterRoutes.Connection;
 import java.util.Optional;
@@ -84,7 +84,7 @@ final class PeerConnection implements Connection {
 
     @Override
     public Future<Optional<RowMask>> recognise(BatchHeader header) {
-        return reached().map(connection -> connection.recognise(header)).orElse(Recogniser.NO_ANSWER);
+        return reached().map(connection -> connection.recognise(header)).orElse(DuplicateLookup.NO_ANSWER);
     }
 
     @Override

@@ -10,13 +10,13 @@ import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RoutingPlan;
-import io.openwit.base.model.Stepper;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cluster.ClusterRoutes.Connection;
 import io.openwit.cluster.ClusterRoutes.Connector;
 import io.openwit.cluster.PeerConnection.Reach;
-import io.openwit.cluster.control.Routing;
-import io.openwit.cluster.control.Routing.Fitness;
+import io.openwit.cluster.control.RoutingPlanner;
+import io.openwit.cluster.control.RoutingPlanner.Fitness;
 import io.openwit.cluster.gossip.Membership;
 import io.openwit.config.rules.GossipRules;
 import io.openwit.gateway.Routes;
@@ -48,7 +48,7 @@ public final class StandaloneRoutes implements Stepper {
     private final Connector connector;
     private final Supplier<ClusterView> cluster;
     private final ClusterRoutes routes;
-    private final UnreachedMembers unreached;
+    private final UnreachableMemberAlarm unreached;
     private final Map<NodeId, PeerConnection> peers = new HashMap<>();
 
     /// What [#routes] sees in this step.
@@ -58,9 +58,9 @@ public final class StandaloneRoutes implements Stepper {
 
     /// The ingest node of this process.
     ///
-    /// @param door the address on which it listens for batches
+    /// @param server the address on which it listens for batches
     /// @param isReplaced whether another process has taken its place
-    public record Own(NodeId node, HostPort door, Connection connection, BooleanSupplier isReplaced) {}
+    public record Own(NodeId node, HostPort server, Connection connection, BooleanSupplier isReplaced) {}
 
     /// Takes the first step, so that there are routes at once.
     ///
@@ -70,7 +70,7 @@ public final class StandaloneRoutes implements Stepper {
         this.own = own;
         this.connector = connector;
         this.cluster = cluster;
-        unreached = new UnreachedMembers(telemetry.alarms());
+        unreached = new UnreachableMemberAlarm(telemetry.alarms());
         routes = new ClusterRoutes(this::open, () -> corrected, clocks, telemetry);
         step();
     }
@@ -121,7 +121,7 @@ public final class StandaloneRoutes implements Stepper {
 
     private Reach reach(Member member) {
         PeerConnection peer = peers.get(member.node());
-        if (peer == null || !peer.address().toString().equals(member.doors().get(Routing.DOOR))) {
+        if (peer == null || !peer.address().toString().equals(member.ports().get(RoutingPlanner.PORT_NAME))) {
             return Reach.UNKNOWN;
         }
         peer.follow(member.epoch());
@@ -140,11 +140,11 @@ public final class StandaloneRoutes implements Stepper {
         Member member = sighting.member();
         return member.state() == MemberState.LEAVING
                 ? sighting
-                : new Sighting(with(member, member.doors(), MemberState.JOINING), sighting.alive(), 0);
+                : new Sighting(with(member, member.ports(), MemberState.JOINING), sighting.alive(), 0);
     }
 
     /// This node, whatever gossip knows of it so far. It takes its share while it starts, because its ingest node is
-    /// open before its doors are. While it stops, it takes the last requests if no other node does.
+    /// open before its ports are. While it stops, it takes the last requests if no other node does.
     private Sighting self(ClusterView view, List<Sighting> others) {
         Member member = view.find(own.node()).map(Sighting::member).orElseGet(() -> new Member(
                 own.node(), 0, Set.of(MemberRole.INGEST), Map.of(), MemberState.JOINING, Member.IDLE, 0,
@@ -152,19 +152,19 @@ public final class StandaloneRoutes implements Stepper {
         MemberState state = switch (member.state()) {
             case JOINING, READY -> MemberState.READY;
             case DRAINING -> MemberState.DRAINING;
-            case LEAVING -> anyTakesRows(others, Routing.plan(view)) ? MemberState.LEAVING : MemberState.READY;
+            case LEAVING -> anyTakesRows(others, RoutingPlanner.plan(view)) ? MemberState.LEAVING : MemberState.READY;
         };
-        return new Sighting(with(member, Map.of(Routing.DOOR, own.door().toString()), state), true, 0);
+        return new Sighting(with(member, Map.of(RoutingPlanner.PORT_NAME, own.server().toString()), state), true, 0);
     }
 
     private boolean anyTakesRows(List<Sighting> others, RoutingPlan plan) {
         Set<NodeId> failing = Maps.filterValues(peers, PeerConnection::isFailing).keySet();
-        return Routing.fitness(new ClusterView(others), plan, failing).containsValue(Fitness.FREE);
+        return RoutingPlanner.fitness(new ClusterView(others), plan, failing).containsValue(Fitness.FREE);
     }
 
-    private static Member with(Member member, Map<String, String> doors, MemberState state) {
+    private static Member with(Member member, Map<String, String> ports, MemberState state) {
         return new Member(
-                member.node(), member.epoch(), member.roles(), doors, state, member.capacity(), member.waiting(),
+                member.node(), member.epoch(), member.roles(), ports, state, member.capacity(), member.waiting(),
                 member.plan(), member.protocol(), member.program());
     }
 
@@ -183,9 +183,9 @@ public final class StandaloneRoutes implements Stepper {
 
     /// A member on another machine announces a loopback address if `ingest_node.bind` has its default.
     private boolean leadsHere(HostPort address) {
-        HostPort door = own.door();
-        return address.port() == door.port()
-                && (address.host().equals(door.host())
-                        || (HostPort.isLoopback(address.host()) && GossipRules.isAnyAddress(door.host())));
+        HostPort server = own.server();
+        return address.port() == server.port()
+                && (address.host().equals(server.host())
+                        || (HostPort.isLoopback(address.host()) && GossipRules.isAnyAddress(server.host())));
     }
 }

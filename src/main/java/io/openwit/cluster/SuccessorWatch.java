@@ -1,7 +1,7 @@
 package io.openwit.cluster;
 
-import io.openwit.base.model.Chore;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.stepper.IdleStepper;
 import io.openwit.wal.ingest.Fencing;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -12,12 +12,12 @@ import java.util.function.Supplier;
 ///
 /// This process then accepts nothing more. What it still sends is refused by storage and Postgres, which know the
 /// epoch of its successor.
-public final class SuccessorWatch implements Chore {
+public final class SuccessorWatch implements IdleStepper {
     /// After a pause, batches are refused at most this long while Postgres does not answer.
     private static final long MAX_HOLD_NANOS = 5_000_000_000L;
 
     /// The pause of a node without a cluster and with its own Postgres. Only storage can know its successor.
-    private static final Rest REST_ALONE = new Rest(Replacement.ASK_STORAGE_NANOS);
+    private static final Rest REST_ALONE = new Rest(ReplacedNodeCheck.ASK_STORAGE_NANOS);
 
     private final Fencing fencing;
     private final boolean isAlone;

@@ -2,9 +2,10 @@
 /// so tests run them without a process.
 ///
 /// - Routing: [ClusterRoutes] keeps a gateway's routes up to date.
-/// - Drain: [Drain] follows the operator's commands. [OwnState] and [OwnMember] say what the node announces.
-/// - Fencing: [StartEpoch] finds the epoch of a start, and [SecondNode] refuses a second process of a node.
-///   [SuccessorWatch] and [Replacement] end the work of a process that a later start has replaced.
+/// - Drain: [DrainState] follows the operator's commands. [LocalMemberState] and [LocalMember] say what the node
+///   announces.
+/// - Fencing: [StartEpoch] finds the epoch of a start, and [DuplicateNodeCheck] refuses a second process of a node.
+///   [SuccessorWatch] and [ReplacedNodeCheck] end the work of a process that a later start has replaced.
 ///
 /// | sub-package | has |
 /// |---|---|

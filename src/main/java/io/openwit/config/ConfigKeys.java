@@ -1,22 +1,22 @@
 package io.openwit.config;
 
-import io.openwit.base.deadletter.LetterSettings;
+import io.openwit.base.deadletter.DeadLetterSettings;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.objects.ObjectSettings;
 import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.base.process.ProcessSettings;
 import io.openwit.base.tls.TlsSettings;
-import io.openwit.door.DoorSettings;
-import io.openwit.door.grpc.GrpcSettings;
-import io.openwit.door.http.HttpSettings;
-import io.openwit.door.kafka.KafkaSettings;
 import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.handoff.HandoffSettings;
 import io.openwit.follower.output.OutputSettings;
 import io.openwit.gateway.GatewaySettings;
 import io.openwit.gateway.access.AccessSettings;
 import io.openwit.gateway.rules.RuleSettings;
+import io.openwit.source.SourceSettings;
+import io.openwit.source.grpc.GrpcSettings;
+import io.openwit.source.http.HttpSettings;
+import io.openwit.source.kafka.KafkaSettings;
 import io.openwit.storage.config.LakeSettings;
 import io.openwit.storage.config.StorageSettings;
 import io.openwit.wal.ingest.IngestSettings;
@@ -30,7 +30,7 @@ public final class ConfigKeys {
     private static final List<ConfigKey<?>> ALL = Stream.of(
             NodeSettings.SECTION,
             TlsSettings.SECTION,
-            DoorSettings.SECTION,
+            SourceSettings.SECTION,
             GatewaySettings.BATCHING,
             KafkaSettings.SECTION,
             GrpcSettings.SECTION,
@@ -38,7 +38,7 @@ public final class ConfigKeys {
             BulkSettings.SECTION,
             GatewaySettings.BUFFER,
             IngestSettings.DEDUP,
-            LetterSettings.SECTION,
+            DeadLetterSettings.SECTION,
             IngestSettings.WAL,
             RuleSettings.SECTION,
             ArchiveSettings.SECTION,

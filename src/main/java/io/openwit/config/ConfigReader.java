@@ -52,7 +52,7 @@ public final class ConfigReader {
     /// @throws ConfigException the configuration has at least one mistake
     public static Config read(
             Optional<Path> file,
-            Overrides overrides,
+            ConfigOverrides overrides,
             Function<String, @Nullable String> environment,
             Function<Config, List<String>> rules)
             throws ConfigException {
@@ -63,7 +63,7 @@ public final class ConfigReader {
     private static Config read(
             Optional<Path> file,
             Optional<byte[]> content,
-            Overrides overrides,
+            ConfigOverrides overrides,
             Function<String, @Nullable String> environment,
             Function<Config, List<String>> rules)
             throws ConfigException {
@@ -114,7 +114,7 @@ public final class ConfigReader {
 
     /// `--set` can switch the handoff on again after `--forward`. The output of `--forward` joins the others, because
     /// the node would otherwise stop sending to them.
-    private void override(Overrides overrides) {
+    private void override(ConfigOverrides overrides) {
         overrides.variables().forEach(this::variable);
         overrides.forward().ifPresent(_ -> values.put(HandoffSettings.HANDOFF_ENABLED, false, FORWARD));
         overrides.sets().forEach(this::set);

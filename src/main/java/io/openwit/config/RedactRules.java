@@ -7,11 +7,11 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.NodeSettings;
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.gateway.rules.RuleSettings;
-import io.openwit.wire.otlp.find.Finder;
-import io.openwit.wire.otlp.rules.TextHashes;
+import io.openwit.wire.redact.SensitiveValueFinder;
+import io.openwit.wire.rules.TextHashes;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,22 +37,22 @@ public final class RedactRules {
             if (!name.matches("[\\w-]{1,32}")) {
                 mistakes.add(about + ": a name has 1 to 32 characters of A-Z a-z 0-9 _ -");
             }
-            if (++count == Finder.MAX_PATTERNS + 1) {
-                mistakes.add(about + " has more than " + Finder.MAX_PATTERNS + " entries");
+            if (++count == SensitiveValueFinder.MAX_PATTERNS + 1) {
+                mistakes.add(about + " has more than " + SensitiveValueFinder.MAX_PATTERNS + " entries");
             }
         }
         return mistakes;
     }
 
     /// Reads the key, which only gateways need. What editors add around a line is no part of it.
-    public static Optional<SecretKey> readKey(Config config) throws MistakenFileException {
+    public static Optional<SecretKey> readKey(Config config) throws InvalidFileException {
         Optional<Path> file = config.get(HASH_KEY_FILE);
         if (file.isEmpty() || !config.get(NodeSettings.DEPLOYMENT_ROLE).hasGateway()) {
             return Optional.empty();
         }
         String key = new String(ReloadedFiles.read(file.get()), ISO_8859_1).replaceFirst("^\357\273\277", "").strip();
         if (key.length() < MIN_KEY_BYTES) {
-            throw new MistakenFileException(file.get() + ": the key has fewer than " + MIN_KEY_BYTES
+            throw new InvalidFileException(file.get() + ": the key has fewer than " + MIN_KEY_BYTES
                     + " bytes; make one with `openssl rand -hex 32`");
         }
         return Optional.of(new SecretKeySpec(key.getBytes(ISO_8859_1), TextHashes.HMAC));

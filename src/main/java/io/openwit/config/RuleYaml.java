@@ -7,7 +7,7 @@ import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.model.TenantId;
 import io.openwit.gateway.rules.RuleSettings;
 import io.openwit.gateway.rules.SchemaReader;
-import io.openwit.wire.otlp.rules.TenantSchema;
+import io.openwit.wire.rules.TenantSchema;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.regex.Pattern;

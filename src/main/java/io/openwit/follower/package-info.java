@@ -1,4 +1,4 @@
-/// What gets every batch of the WAL, at its own pace. Read [Following] first.
+/// What gets every batch of the WAL, at its own pace. Read [FollowerService] first.
 ///
 /// | sub-package | has |
 /// |---|---|

@@ -23,7 +23,7 @@ final class DeliveryAttempts {
 
     private final Key key;
     private final GatewayParts shared;
-    private final RecentRefusals recent;
+    private final RecentlyFullNodes recent;
     private final long startNanos;
     private final List<Route> unanswered = new ArrayList<>();
     private final List<Route> refusing = new ArrayList<>();
@@ -31,7 +31,7 @@ final class DeliveryAttempts {
     private @Nullable Throttled soonestRoom;
     private boolean isLate;
 
-    DeliveryAttempts(Key key, GatewayParts shared, RecentRefusals recent) {
+    DeliveryAttempts(Key key, GatewayParts shared, RecentlyFullNodes recent) {
         this.key = key;
         this.shared = shared;
         this.recent = recent;

@@ -11,21 +11,21 @@ import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.access.Caller;
-import io.openwit.gateway.limits.BodyRefusedException;
+import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.gateway.rules.SeenSchemas;
 import io.openwit.gateway.rules.TenantRules;
 import io.openwit.wire.columnar.read.SealedRows;
-import io.openwit.wire.otlp.answer.MendReason;
-import io.openwit.wire.otlp.rules.ReaderLimits;
-import io.openwit.wire.otlp.wire.ByteSink;
-import io.openwit.wire.otlp.wire.LargeRequestException;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.write.OtlpWriter;
+import io.openwit.wire.rules.ReaderLimits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -72,8 +72,8 @@ public final class DryRun {
     /// @param outcome what its client would be told
     /// @param stored the rows that would be stored, as an export request in protobuf; empty if there are none
     /// @param reasons why rows would be rejected, one line for each kind of reason
-    /// @param mended number of mended rows by reason
-    public record Result(Outcome outcome, ByteSink stored, List<String> reasons, Map<MendReason, Long> mended) {}
+    /// @param corrected number of corrected rows by reason
+    public record Result(Outcome outcome, ByteSink stored, List<String> reasons, Map<CorrectionReason, Long> corrected) {}
 
     /// @param clockSuspect as in [Gateway]
     /// @param seen the attributes of earlier rows; a dry run adds nothing to them
@@ -111,7 +111,7 @@ public final class DryRun {
     }
 
     /// Notes why rows are rejected, and keeps none of them.
-    private record Reasons(List<String> lines) implements Rejects {
+    private record Reasons(List<String> lines) implements RejectedRowSink {
         @Override
         public int maxBytes(ExportRequest request) {
             return 1;
@@ -120,7 +120,7 @@ public final class DryRun {
         @Override
         public CompletableFuture<Boolean> keep(ExportRequest request, List<Rows> rows) {
             rows.forEach(rejected -> lines.add(rejected.reason()));
-            return Rejects.COUNTED.keep(request, rows);
+            return RejectedRowSink.COUNTED.keep(request, rows);
         }
     }
 
@@ -142,7 +142,7 @@ public final class DryRun {
         return run(caller.tenant(), request, body, length, viewer, show);
     }
 
-    /// Tries out a request that has more than a door gives it, such as the place and time of a Kafka record.
+    /// Tries out a request that has more than a source gives it, such as the place and time of a Kafka record.
     ///
     /// @param request makes the request around a copy of `body`
     public <T> T run(
@@ -206,13 +206,13 @@ public final class DryRun {
                 worker.step();
             }
             outcome = answer.outcome().join();
-        } catch (BodyRefusedException e) {
+        } catch (BodyRejectedException e) {
             return withoutRows(e.outcome());
         }
         if (stored.isTooLarge) {
             return withoutRows(new Rejected(Refusal.TOO_LARGE, TooLargeToShowException.detail(MAX_STORED_BYTES)));
         }
-        return new Result(outcome, stored.request, List.copyOf(reasons.lines()), mended(telemetry.metrics(), request));
+        return new Result(outcome, stored.request, List.copyOf(reasons.lines()), corrected(telemetry.metrics(), request));
     }
 
     /// The rows of all batches as one request. Requests in protobuf can be joined, because they only have repeated
@@ -238,16 +238,16 @@ public final class DryRun {
         }
     }
 
-    private static Map<MendReason, Long> mended(Metrics metrics, ExportRequest request) {
-        Map<MendReason, Long> mended = new EnumMap<>(MendReason.class);
-        for (MendReason reason : MendReason.values()) {
-            long rows = (long) metrics.rowsMended
+    private static Map<CorrectionReason, Long> corrected(Metrics metrics, ExportRequest request) {
+        Map<CorrectionReason, Long> corrected = new EnumMap<>(CorrectionReason.class);
+        for (CorrectionReason reason : CorrectionReason.values()) {
+            long rows = (long) metrics.rowsCorrected
                     .labelValues(metrics.tenant(request.caller().tenant()), request.signal().label(), reason.label())
                     .get();
             if (rows > 0) {
-                mended.put(reason, rows);
+                corrected.put(reason, rows);
             }
         }
-        return mended;
+        return corrected;
     }
 }

@@ -9,11 +9,11 @@ import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Signal;
 import io.openwit.gateway.DryRun.Result;
-import io.openwit.wire.otlp.answer.MendReason;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.json.OtlpJsonWriter;
-import io.openwit.wire.otlp.wire.ByteSink;
-import io.openwit.wire.otlp.wire.LargeRequestException;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStreamWriter;
@@ -45,8 +45,8 @@ public final class DryRunJson {
         return text(MAX_PRINTED_BYTES, out -> writeStored(out, signal, result, MAX_PRINTED_BYTES));
     }
 
-    /// Everything about a request that would be accepted: the numbers of rows, why rows would be rejected or mended or
-    /// were not found, and the rows.
+    /// Everything about a request that would be accepted: the numbers of rows, why rows would be rejected or corrected
+    /// or were not found, and the rows.
     ///
     /// @param accepted the outcome of `result`
     /// @throws TooLargeToShowException the text would be too long
@@ -64,8 +64,8 @@ public final class DryRunJson {
             }
             out.writeEndArray();
             out.writeObjectFieldStart("mended");
-            for (Map.Entry<MendReason, Long> mended : result.mended().entrySet()) {
-                out.writeNumberField(mended.getKey().text(), mended.getValue());
+            for (Map.Entry<CorrectionReason, Long> corrected : result.corrected().entrySet()) {
+                out.writeNumberField(corrected.getKey().text(), corrected.getValue());
             }
             out.writeEndObject();
             out.writeFieldName("stored");

@@ -5,22 +5,22 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.RequestTrace;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.RequestBody;
-import io.openwit.wire.otlp.foreign.Transcoder;
+import io.openwit.wire.transcode.Transcoder;
 import org.jspecify.annotations.Nullable;
 
-/// One OTLP export request from a door.
+/// One OTLP export request from a source.
 ///
 /// @param encoding as the client or the topic names it; [Encoding#JSON] may also be log lines
-/// @param body decompressed; the door owns it and closes it after the answer
+/// @param body decompressed; the source owns it and closes it after the answer
 /// @param idempotencyKey the client's name for the request, at most [#MAX_IDEMPOTENCY_KEY_BYTES] in UTF-8. A request
 ///     with the same key and the same content is a duplicate, whatever the times of its rows
-/// @param record the Kafka record that contained the request; null for other doors. It identifies the request like a
+/// @param record the Kafka record that contained the request; null for other sources. It identifies the request like a
 ///     key, and the header of the batch names it
 /// @param recordMillis the time of a Kafka record with log lines, since 1970. Lines without a time take it. 0 if there
 ///     is none
 /// @param apart whether the rows get batches of their own, so that no other request affects their outcome
-/// @param source the door, as in the metric label: `grpc`, `http`, `kafka`
-/// @param trace the door ends it
+/// @param source the source, as in the metric label: `grpc`, `http`, `kafka`
+/// @param trace the source ends it
 /// @param transcoder converts a body in [Encoding#FOREIGN]
 public record ExportRequest(
         Caller caller,

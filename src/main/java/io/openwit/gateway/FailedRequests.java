@@ -30,7 +30,7 @@ final class FailedRequests {
     /// Bytes at each end of a request that are checksummed. They contain times of rows, so they differ among requests.
     private static final int CHECKED_BYTES = 16 << 10;
 
-    private final Rejects rejects;
+    private final RejectedRowSink rejects;
 
     /// The contents of failed requests, oldest first.
     private final SequencedSet<Long> contents = new LinkedHashSet<>();
@@ -40,7 +40,7 @@ final class FailedRequests {
     /// Set while a request is being kept. Only one is kept at a time, to limit the memory for copies.
     private final AtomicBoolean keeping = new AtomicBoolean();
 
-    FailedRequests(Rejects rejects) {
+    FailedRequests(RejectedRowSink rejects) {
         this.rejects = rejects;
     }
 
@@ -87,7 +87,7 @@ final class FailedRequests {
         }
         String reason = "internal error in OpenWit: " + FailureText.of(mistake);
         byte[] value = Arrays.copyOf(request.body().array(), request.body().length());
-        Rejects.Rows whole = new Rejects.Rows(0, reason, request.encoding(), value);
+        RejectedRowSink.Rows whole = new RejectedRowSink.Rows(0, reason, request.encoding(), value);
         // Called from a stage, so that an exception also reaches the next one.
         return CompletableFuture.completedFuture(List.of(whole))
                 .thenCompose(rows -> rejects.keep(request, rows))

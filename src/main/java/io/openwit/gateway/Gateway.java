@@ -12,8 +12,8 @@ import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.base.system.OperatingSystem;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.RequestTrace;
@@ -25,15 +25,15 @@ import io.openwit.gateway.access.Authenticator;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.access.Peer;
 import io.openwit.gateway.access.Tokens;
-import io.openwit.gateway.limits.BodyRefusedException;
+import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.BufferPool;
 import io.openwit.gateway.limits.CountedConnection;
 import io.openwit.gateway.limits.Jitter;
-import io.openwit.gateway.limits.Permits;
+import io.openwit.gateway.limits.MemoryPermits;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.gateway.limits.Quotas;
 import io.openwit.gateway.limits.RequestBody;
-import io.openwit.gateway.limits.TenantUse;
+import io.openwit.gateway.limits.TenantQuotaUsage;
 import io.openwit.gateway.rules.SeenSchemas;
 import io.openwit.gateway.rules.TenantRules;
 import java.util.ArrayList;
@@ -51,10 +51,10 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// The interface of the gateway for all doors. It authenticates clients, limits memory, and answers a request when its
-/// rows are durable. Thread-safe.
+/// The interface of the gateway for all sources. It authenticates clients, limits memory, and answers a request when
+/// its rows are durable. Thread-safe.
 ///
-/// A door calls [#authenticate] with the headers, then [#newBody], and writes the body. Then it calls [#submit], and
+/// A source calls [#authenticate] with the headers, then [#newBody], and writes the body. Then it calls [#submit], and
 /// closes the body after the answer. The gateway works only in these calls and in the steps of its [#workers].
 public final class Gateway implements AutoCloseable {
     /// Bits of a request's number that are reserved for its pieces.
@@ -83,11 +83,11 @@ public final class Gateway implements AutoCloseable {
     private final AtomicLong requests = new AtomicLong();
     private final UnacknowledgedRequests unacknowledged;
     private final FailedRequests failed;
-    private final Permits permits;
+    private final MemoryPermits permits;
     private final BufferPool pool;
     private final SeenSchemas schemas = new SeenSchemas();
     private final DryRun dryRun;
-    private final List<Worker> workers = new ArrayList<>();
+    private final List<GatewayWorker> workers = new ArrayList<>();
     private final AtomicInteger nextWorker = new AtomicInteger();
     private volatile boolean closed;
 
@@ -107,7 +107,7 @@ public final class Gateway implements AutoCloseable {
             Clocks clocks,
             BooleanSupplier clockSuspect,
             TenantRules rules,
-            Rejects rejects,
+            RejectedRowSink rejects,
             Telemetry telemetry,
             Executor virtualThreads,
             RandomGenerator random) {
@@ -122,14 +122,14 @@ public final class Gateway implements AutoCloseable {
         Jitter jitter = new Jitter(random);
         this.quotas = new Quotas(quotas, clocks, telemetry, jitter);
         long bufferBytes = keys.get(GatewaySettings.BUFFER_BYTES);
-        permits = new Permits(bufferBytes, keys.get(GatewaySettings.BUFFER_MESSAGES), clocks, metrics, jitter);
+        permits = new MemoryPermits(bufferBytes, keys.get(GatewaySettings.BUFFER_MESSAGES), clocks, metrics, jitter);
         pool = new BufferPool(config.maxRequestBytes(), bufferBytes / POOL_SHARE);
         shared = new GatewayParts(
                 config, routes, key, clocks, clockSuspect, rules, rejects, telemetry, permits, pool,
-                new Origins(incarnation), schemas);
-        NodeDelivery delivery = new NodeDelivery(shared, jitter, virtualThreads);
+                new BatchOriginGenerator(incarnation), schemas);
+        IngestNodeDelivery delivery = new IngestNodeDelivery(shared, jitter, virtualThreads);
         for (int i = 0; i < config.limits().workers(); i++) {
-            workers.add(new Worker(shared, delivery));
+            workers.add(new GatewayWorker(shared, delivery));
         }
     }
 
@@ -148,7 +148,7 @@ public final class Gateway implements AutoCloseable {
         return schemas;
     }
 
-    /// Begins the trace of a request. The door passes it on with the request, and ends it with the answer.
+    /// Begins the trace of a request. The source passes it on with the request, and ends it with the answer.
     ///
     /// @param header as in [Peer#header]
     public RequestTrace trace(String source, Function<String, @Nullable String> header) {
@@ -190,22 +190,22 @@ public final class Gateway implements AutoCloseable {
         }
     }
 
-    /// Counts the client's connection for its tenant. The door calls this for each request.
+    /// Counts the client's connection for its tenant. The source calls this for each request.
     ///
     /// @param connection asked for only if the tenant has a quota
     /// @return null if the request may go on; otherwise the tenant has too many connections
     public @Nullable Throttled count(Caller caller, Supplier<CountedConnection> connection, String source) {
-        TenantUse use = quotas.of(caller.tenant());
+        TenantQuotaUsage use = quotas.of(caller.tenant());
         return use == null ? null : use.connect(connection.get(), source);
     }
 
     /// The open connections of a tenant; 0 if it has no quota.
     public long connections(TenantId tenant) {
-        TenantUse use = quotas.of(tenant);
+        TenantQuotaUsage use = quotas.of(tenant);
         return use == null ? 0 : use.openConnections();
     }
 
-    /// Divides a limit of a door among tenants.
+    /// Divides a limit of a source among tenants.
     public FairShares newShares() {
         return new FairShares(shared.clocks());
     }
@@ -213,23 +213,23 @@ public final class Gateway implements AutoCloseable {
     /// Creates a body for the decompressed bytes of a request. The caller closes it.
     ///
     /// @param tenant the tenant that will own the rows
-    /// @param source the door, as in [ExportRequest#source]
-    /// @throws BodyRefusedException *Throttled*: too many requests are waiting for an answer, or the tenant has reached
-    ///     a quota
-    public RequestBody newBody(TenantId tenant, String source) throws BodyRefusedException {
-        TenantUse use = quotas.of(tenant);
+    /// @param source the source, as in [ExportRequest#source]
+    /// @throws BodyRejectedException *Throttled*: too many requests are waiting for an answer, or the tenant has
+    ///     reached a quota
+    public RequestBody newBody(TenantId tenant, String source) throws BodyRejectedException {
+        TenantQuotaUsage use = quotas.of(tenant);
         Throttled overQuota = use == null ? null : use.refuse(source);
         if (overQuota != null) {
-            throw new BodyRefusedException(overQuota);
+            throw new BodyRejectedException(overQuota);
         }
         return newBodyDespiteQuota(tenant, source);
     }
 
     /// As [#newBody], for a request that can wait for its quota. [#submit] still applies the quota.
-    public RequestBody newBodyDespiteQuota(TenantId tenant, String source) throws BodyRefusedException {
+    public RequestBody newBodyDespiteQuota(TenantId tenant, String source) throws BodyRejectedException {
         if (!permits.takeRequest(tenant)) {
             metrics.requestRefused(source, tenant, "overload");
-            throw new BodyRefusedException(permits.throttled("too many requests are waiting for an answer"));
+            throw new BodyRejectedException(permits.throttled("too many requests are waiting for an answer"));
         }
         return new RequestBody(permits, pool, metrics, shared.clocks(), tenant, source);
     }
@@ -262,7 +262,7 @@ public final class Gateway implements AutoCloseable {
             return refused(request, "malformed", new Rejected(
                     Refusal.MALFORMED, "file names ignore case on this system, so a tenant must have no capitals"));
         }
-        TenantUse quota = quotas.of(request.caller().tenant());
+        TenantQuotaUsage quota = quotas.of(request.caller().tenant());
         LongConsumer onDecoded = _ -> {};
         if (quota != null) {
             int bytes = request.body().length();
@@ -274,7 +274,7 @@ public final class Gateway implements AutoCloseable {
             onDecoded = rows -> quota.decoded(bytes, expectedRows, rows);
         }
         RequestName ownName = new RequestName(incarnation, requests.incrementAndGet() << PIECE_BITS);
-        // The Kafka door counts the failures of its records itself.
+        // The Kafka source counts the failures of its records itself.
         boolean isRecord = request.record() != null;
         long content = isRecord ? 0 : FailedRequests.contentOf(request.body());
         boolean again = !isRecord && failed.hasFailed(content);
@@ -332,20 +332,20 @@ public final class Gateway implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        workers.forEach(Worker::hurry);
+        workers.forEach(GatewayWorker::hurry);
     }
 
     /// Chooses the same worker for the small requests of a tenant and signal, so that they share batches. For large
     /// requests, and if that worker has a backlog, chooses workers in turn, but takes the next one if it has less to do.
-    private Worker pickWorker(ExportRequest request) {
+    private GatewayWorker pickWorker(ExportRequest request) {
         int stream = request.caller().tenant().hashCode() + request.signal().ordinal();
-        Worker usual = workers.get(Math.floorMod(stream, workers.size()));
+        GatewayWorker usual = workers.get(Math.floorMod(stream, workers.size()));
         if (request.body().length() < LARGE_BYTES && usual.waitingBytes() < BACKLOG_BYTES) {
             return usual;
         }
         int turn = Math.floorMod(nextWorker.getAndIncrement(), workers.size());
-        Worker first = workers.get(turn);
-        Worker second = workers.get((turn + 1) % workers.size());
+        GatewayWorker first = workers.get(turn);
+        GatewayWorker second = workers.get((turn + 1) % workers.size());
         return second.waitingBytes() < first.waitingBytes() ? second : first;
     }
 

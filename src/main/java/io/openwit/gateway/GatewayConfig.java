@@ -5,12 +5,12 @@ import static io.openwit.gateway.GatewaySettings.BUFFER_BYTES;
 import static io.openwit.gateway.GatewaySettings.BUFFER_MESSAGES;
 
 import io.openwit.base.keys.Settings;
-import io.openwit.wire.otlp.rules.ReaderLimits;
+import io.openwit.wire.rules.ReaderLimits;
 import java.time.Duration;
 
 /// The configuration of a gateway. Each class reads its own keys of [GatewaySettings] when it is created.
 ///
-/// @param maxRequestBytes most bytes of one request at any door, after decompression
+/// @param maxRequestBytes most bytes of one request at any source, after decompression
 /// @param reader limits for one row; `maxPartBytes` is replaced by the bytes of a batch, or by what fits in a message
 public record GatewayConfig(Settings keys, int maxRequestBytes, ReaderLimits reader, Limits limits) {
     /// The limits that have no key.

@@ -4,7 +4,7 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.limits.BufferPool;
-import io.openwit.gateway.limits.Permits;
+import io.openwit.gateway.limits.MemoryPermits;
 import io.openwit.gateway.rules.SeenSchemas;
 import io.openwit.gateway.rules.TenantRules;
 import java.util.function.BooleanSupplier;
@@ -15,5 +15,5 @@ import java.util.function.Supplier;
 /// @param buffers memory for requests and sealed batches
 record GatewayParts(
         GatewayConfig config, Supplier<Routes> routes, FingerprintKey key, Clocks clocks, BooleanSupplier clockSuspect,
-        TenantRules rules, Rejects rejects, Telemetry telemetry, Permits permits, BufferPool buffers, Origins origins,
+        TenantRules rules, RejectedRowSink rejects, Telemetry telemetry, MemoryPermits permits, BufferPool buffers, BatchOriginGenerator origins,
         SeenSchemas schemas) {}

@@ -31,7 +31,7 @@ final class OpenBatch {
     /// A worker has one open batch for each key.
     ///
     /// Design note: an ingest node reports only the number of duplicates in a batch. With `source` in the key, they can
-    /// be counted by source exactly. A tenant seldom sends a signal through two doors, so this does not create more
+    /// be counted by source exactly. A tenant seldom sends a signal through two sources, so this does not create more
     /// batches.
     ///
     record Key(TenantId tenant, Signal signal, Route route, String source) {}

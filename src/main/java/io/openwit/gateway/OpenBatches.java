@@ -11,8 +11,8 @@ import io.openwit.base.telemetry.Spans;
 import io.openwit.base.telemetry.Stage;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.OpenBatch.Key;
-import io.openwit.wire.columnar.Sealer;
-import io.openwit.wire.columnar.Sealer.Codec;
+import io.openwit.wire.columnar.BatchSealer;
+import io.openwit.wire.columnar.BatchSealer.Codec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -30,7 +30,7 @@ import java.util.logging.Logger;
 /// - before a request that would exceed `batchBytes` or that needs its own batch, and after a request with its own
 ///   batch;
 /// - [#batchTimeout] after its first row;
-/// - early, if no request of its tenant is waiting and [Gathering] expects none;
+/// - early, if no request of its tenant is waiting and [BatchLinger] expects none;
 /// - if there are too many open batches, or too many bytes in them: the least recently used batch first.
 ///
 /// So a part is never distributed over two batches by chance. A part larger than `batchBytes` is split, and each piece
@@ -45,14 +45,14 @@ final class OpenBatches {
     private final int batchRows;
     private final long batchBytes;
     private final Duration batchTimeout;
-    private final NodeDelivery delivery;
+    private final IngestNodeDelivery delivery;
     private final Clocks clocks;
-    private final Origins origins;
+    private final BatchOriginGenerator origins;
     private final Telemetry telemetry;
     private final Metrics metrics;
-    private final Sealer sealer;
+    private final BatchSealer sealer;
     private final ColumnsPool pool;
-    private final Gathering gathering;
+    private final BatchLinger gathering;
 
     /// The open batches; the least recently used one is first.
     private final LinkedHashMap<Key, OpenBatch> open = new LinkedHashMap<>();
@@ -65,7 +65,7 @@ final class OpenBatches {
     /// When an idle worker must check its open batches again. Undefined if no batch is open.
     private long dueNanos;
 
-    OpenBatches(GatewayParts shared, NodeDelivery delivery) {
+    OpenBatches(GatewayParts shared, IngestNodeDelivery delivery) {
         GatewayConfig config = shared.config();
         limits = config.limits();
         batchRows = config.keys().get(GatewaySettings.BATCH_SIZE);
@@ -74,8 +74,8 @@ final class OpenBatches {
         this.delivery = delivery;
         origins = shared.origins();
         pool = new ColumnsPool(limits.workers());
-        gathering = new Gathering(batchTimeout);
-        sealer = new Sealer(Codec.LZ4_FRAME, shared.buffers()::room);
+        gathering = new BatchLinger(batchTimeout);
+        sealer = new BatchSealer(Codec.LZ4_FRAME, shared.buffers()::room);
         clocks = shared.clocks();
         telemetry = shared.telemetry();
         metrics = telemetry.metrics();

@@ -5,7 +5,7 @@ import io.openwit.wire.otlp.answer.FirstRejections;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// The answer to a request, which a door receives later. Thread-safe.
+/// The answer to a request, which a source receives later. Thread-safe.
 public final class PendingAnswer {
     private final CompletableFuture<Outcome> outcome;
     private final @Nullable PendingRequest request;

@@ -64,7 +64,7 @@ final class PendingRequest {
         onDecoded.accept(rows);
     }
 
-    /// Sets what is told the outcome of the whole request, before the door is.
+    /// Sets what is told the outcome of the whole request, before the source is.
     void beforeAnswer(Consumer<Outcome> listener) {
         beforeAnswer = listener;
     }

@@ -3,16 +3,16 @@ package io.openwit.gateway;
 import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpTags;
 import io.openwit.wire.otlp.RejectedRows;
-import io.openwit.wire.otlp.answer.NothingUnderstood;
+import io.openwit.wire.otlp.answer.EmptyRequestExplainer;
 import io.openwit.wire.otlp.json.JsonTranscoder;
-import io.openwit.wire.otlp.rules.DamagedProtobuf;
-import io.openwit.wire.otlp.rules.ReaderLimits;
-import io.openwit.wire.otlp.rules.RowRules;
-import io.openwit.wire.otlp.rules.Secrets;
-import io.openwit.wire.otlp.wire.ByteSink;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.Tags;
+import io.openwit.wire.rules.DamagedProtobufRedactor;
+import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowRules;
+import io.openwit.wire.rules.SecretKeyRules;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -36,7 +36,7 @@ public record RedactedRecord(Encoding encoding, byte[] value) {
     /// A compressed value with more content is not kept, because it cannot be searched within bounded memory.
     private static final int MAX_CONTENT_BYTES = 4 << 20;
 
-    // As at the doors, which take no value with more layers of compression or a larger window of zstd.
+    // As at the sources, which take no value with more layers of compression or a larger window of zstd.
     private static final int MAX_LAYERS = 3;
     private static final int MAX_WINDOW_LOG = 23;
 
@@ -95,18 +95,18 @@ public record RedactedRecord(Encoding encoding, byte[] value) {
         }
         // In damaged protobuf, tags and lengths look like letters and digits of the texts beside them.
         if (rules.normalisation().redaction().isOn()
-                && IntStream.range(0, value.length).anyMatch(i -> value[i] == Tags.KeyValueTag.VALUE)) {
+                && IntStream.range(0, value.length).anyMatch(i -> value[i] == OtlpTags.KeyValueTag.VALUE)) {
             return Optional.of(new RedactedRecord(Encoding.NDJSON_REDACTED, new byte[0]));
         }
         copies.rules(secrets.forLines(), keepsHashes);
-        byte[] lines = copies.text(DamagedProtobuf.withoutSecrets(value, new Secrets(secrets)), MAX_BYTES);
+        byte[] lines = copies.text(DamagedProtobufRedactor.withoutSecrets(value, new SecretKeyRules(secrets)), MAX_BYTES);
         return Arrays.equals(lines, value)
                 ? Optional.empty()
                 : Optional.of(new RedactedRecord(Encoding.NDJSON_REDACTED, lines));
     }
 
     private static Optional<byte[]> ofProtobuf(byte[] body, int length, RejectedRows copies) {
-        return new NothingUnderstood()
+        return new EmptyRequestExplainer()
                 .findSignal(body, length)
                 .map(signal -> copies.whole(signal, body, length, MAX_BYTES));
     }

@@ -4,15 +4,15 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.OtlpReader;
 import io.openwit.wire.otlp.answer.ReadResult;
 import io.openwit.wire.otlp.answer.RequestTimes;
-import io.openwit.wire.otlp.foreign.Transcoder;
-import io.openwit.wire.otlp.rules.ReaderLimits;
-import io.openwit.wire.otlp.rules.RowRules;
-import io.openwit.wire.otlp.rules.SeenKeys;
-import io.openwit.wire.otlp.wire.LargeRequestException;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowRules;
+import io.openwit.wire.rules.SeenKeys;
+import io.openwit.wire.transcode.Transcoder;
 import java.util.concurrent.TimeUnit;
 
 /// Reads requests into columns that fit in messages. Usually one pass is enough. A request whose rows become too large
@@ -52,7 +52,7 @@ final class SizeLimitedReader {
     /// Reads a request in protobuf.
     ///
     /// @return how well the times of the rows identify the request
-    RequestTimes.Precision read(Signal signal, byte[] bytes, int length, Reading reading)
+    RequestTimes.Precision read(Signal signal, byte[] bytes, int length, RequestInProgress reading)
             throws MalformedRequestException {
         ReaderLimits narrower = limits;
         RequestTimes.Precision times;
@@ -92,7 +92,7 @@ final class SizeLimitedReader {
         last = usual;
     }
 
-    private RequestTimes.Precision read(OtlpReader with, Signal signal, byte[] bytes, int length, Reading reading)
+    private RequestTimes.Precision read(OtlpReader with, Signal signal, byte[] bytes, int length, RequestInProgress reading)
             throws MalformedRequestException {
         ExportRequest request = reading.pending().request();
         last = with;
@@ -109,7 +109,7 @@ final class SizeLimitedReader {
 
     /// Reads a request again whose rows do not fit in messages. The rows first get their own batches, and then smaller
     /// and smaller pieces. The longest values are cut only if a single row does not fit, because it grows in columns.
-    private void readInPieces(ReaderLimits whole, Signal signal, byte[] bytes, int length, Reading reading)
+    private void readInPieces(ReaderLimits whole, Signal signal, byte[] bytes, int length, RequestInProgress reading)
             throws MalformedRequestException {
         ReaderLimits smaller = whole;
         do {

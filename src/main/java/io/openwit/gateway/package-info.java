@@ -1,12 +1,12 @@
-/// Reads the requests of all doors into batches, and delivers the batches to ingest nodes.
+/// Reads the requests of all sources into batches, and delivers the batches to ingest nodes.
 ///
-/// 1. [Gateway] is the interface for the doors. It authenticates a client, and takes its [ExportRequest].
-/// 2. A [Worker] reads the request. [Reading] divides its rows among the [Routes] and into [Sections], and
-///    [RequestIdentity] decides which later request counts as its retry.
+/// 1. [Gateway] is the interface for the sources. It authenticates a client, and takes its [ExportRequest].
+/// 2. A [GatewayWorker] reads the request. [RequestInProgress] divides its rows among the [Routes] and into
+///    [RequestSections], and [RequestIdentity] decides which later request counts as its retry.
 /// 3. [OpenBatches] holds each [OpenBatch] of a worker, and seals it when it is full or old.
-/// 4. [NodeDelivery] sends the sealed batch, and [PendingRequest] answers the client.
+/// 4. [IngestNodeDelivery] sends the sealed batch, and [PendingRequest] answers the client.
 ///
-/// [DryRun] shows what would be stored of a request, and [Rejects] keeps rejected rows.
+/// [DryRun] shows what would be stored of a request, and [RejectedRowSink] keeps rejected rows.
 ///
 /// | sub-package | has |
 /// |---|---|

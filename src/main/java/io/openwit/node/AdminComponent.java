@@ -4,22 +4,22 @@ import io.openwit.admin.AdminPath;
 import io.openwit.admin.AdminServer;
 import io.openwit.admin.NodeStatus;
 import io.openwit.admin.api.BatchPages;
-import io.openwit.admin.api.Credentials;
-import io.openwit.admin.api.ImportPages;
+import io.openwit.admin.api.DeadLetterCollection;
+import io.openwit.admin.api.DeadLetterPages;
+import io.openwit.admin.api.DeadLetterPrinter;
 import io.openwit.admin.api.KafkaPages;
-import io.openwit.admin.api.KeptLetters;
-import io.openwit.admin.api.LetterPages;
-import io.openwit.admin.api.LetterPrinter;
-import io.openwit.admin.api.RefusedBatches;
-import io.openwit.admin.api.RefusedInput;
-import io.openwit.admin.api.RepairPage;
+import io.openwit.admin.api.LakeImportPages;
+import io.openwit.admin.api.LakeRepairPage;
+import io.openwit.admin.api.RejectedBatchService;
+import io.openwit.admin.api.RejectedInputRecorder;
 import io.openwit.admin.api.SchemaPage;
-import io.openwit.admin.api.SqlAnswers;
+import io.openwit.admin.api.SqlQueryPage;
+import io.openwit.admin.api.TokenFileWatch;
 import io.openwit.admin.console.flow.FlowPage;
-import io.openwit.admin.console.flow.FlowParts;
-import io.openwit.admin.console.flow.FlowWatch;
+import io.openwit.admin.console.flow.FlowSampler;
 import io.openwit.admin.console.flow.HistoryPage;
 import io.openwit.admin.console.flow.NodesPage;
+import io.openwit.admin.console.flow.PipelineStages;
 import io.openwit.admin.console.flow.TenantsPage;
 import io.openwit.admin.console.rejects.RejectPages;
 import io.openwit.admin.console.tail.TailPage;
@@ -29,15 +29,15 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.base.process.CommandException;
-import io.openwit.base.process.Loops;
+import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
-import io.openwit.cluster.OtherStorage;
+import io.openwit.cluster.OtherStorageNodes;
 import io.openwit.config.AdminSettings;
-import io.openwit.door.http.HttpSettings;
-import io.openwit.follower.Following;
+import io.openwit.follower.FollowerService;
 import io.openwit.follower.metastore.BatchFinder;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.limits.Quota;
+import io.openwit.source.http.HttpSettings;
 import io.openwit.storage.StorageNode;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.repair.LakeRepair;
@@ -57,7 +57,7 @@ final class AdminComponent {
     private final Wiring wiring;
     private final NodeId self;
     private final Instant started;
-    private final List<KeptLetters> letters = new ArrayList<>();
+    private final List<DeadLetterCollection> letters = new ArrayList<>();
     private Optional<AdminServer> server = Optional.empty();
     private Optional<RejectPages> rejects = Optional.empty();
     private Optional<IngestComponent> ingest = Optional.empty();
@@ -71,13 +71,13 @@ final class AdminComponent {
     }
 
     /// Opens the port. Until [#endStart] it serves only metrics and health.
-    void open(Credentials credentials, ClusterComponent cluster) throws CommandException {
+    void open(TokenFileWatch credentials, ClusterComponent cluster) throws CommandException {
         AdminServer opening = new AdminServer(
                 wiring.config(), credentials.ofAdminPort(), () -> status(cluster), wiring.telemetry(),
                 wiring.virtualThreads());
         server = Optional.of(opening);
         String host = wiring.get(AdminSettings.ADMIN_BIND);
-        wiring.doors().open("admin", AdminSettings.ADMIN_PORT, host, wiring.get(AdminSettings.ADMIN_PORT), () -> {
+        wiring.ports().open("admin", AdminSettings.ADMIN_PORT, host, wiring.get(AdminSettings.ADMIN_PORT), () -> {
             opening.start();
             return opening.port();
         });
@@ -89,10 +89,10 @@ final class AdminComponent {
 
     void show(StorageNode storage, ClusterComponent cluster) {
         hasStorage = true;
-        OtherStorage others = new OtherStorage(self, cluster.members(), storage::otherEndpoints);
+        OtherStorageNodes others = new OtherStorageNodes(self, cluster.members(), storage::otherEndpoints);
         routes().add(
-                AdminPath.QUERY, new SqlAnswers(storage.sql(), storage.hasLake() ? Optional::empty : others::warning));
-        new ImportPages(storage.lakeImport(), wiring.telemetry()).addTo(routes());
+                AdminPath.QUERY, new SqlQueryPage(storage.sql(), storage.hasLake() ? Optional::empty : others::warning));
+        new LakeImportPages(storage.lakeImport(), wiring.telemetry()).addTo(routes());
     }
 
     void show(StorageNode storage, Lake lake) {
@@ -102,7 +102,7 @@ final class AdminComponent {
             wiring.telemetry().audit().repairOrdered(question.client());
             // This node may not have noticed the restore yet.
             storage.lakeWatch().ifPresent(LakeWatch::round);
-            return RepairPage.of(repair.run());
+            return LakeRepairPage.of(repair.run());
         });
     }
 
@@ -110,13 +110,13 @@ final class AdminComponent {
         ingest = Optional.of(own);
         BatchFinder finder = new BatchFinder(own.metadata().database());
         new BatchPages(finder::find, finder::search).addTo(routes());
-        LetterPrinter printer = new LetterPrinter();
-        own.letters().forEach(kind -> letters.add(new RefusedBatches(kind, printer)));
+        DeadLetterPrinter printer = new DeadLetterPrinter();
+        own.letters().forEach(kind -> letters.add(new RejectedBatchService(kind, printer)));
         routes().add(AdminPath.TAIL, new TailPage(own.node().wal(), own.node().fingerprintKey(), wiring.clocks(),
                 Runtime.getRuntime().availableProcessors()));
     }
 
-    void show(RefusedInput refused) {
+    void show(RejectedInputRecorder refused) {
         letters.addAll(refused.letters());
     }
 
@@ -126,30 +126,30 @@ final class AdminComponent {
         rejects.orElseThrow().follow(own.gateway().dryRun(), own::config, routes());
     }
 
-    void show(KafkaDoor door) {
-        routes().add(AdminPath.KAFKA, new KafkaPages(wiring.config(), door::status));
+    void show(KafkaComponent source) {
+        routes().add(AdminPath.KAFKA, new KafkaPages(wiring.config(), source::status));
     }
 
     /// @param postgres empty if this node uses none
     /// @return the thread that takes the samples
-    Loops.Group watchFlow(
+    StepperThreads.Group watchFlow(
             ClusterComponent cluster, Optional<MetadataComponent> postgres, Supplier<Map<TenantId, Quota>> quotas) {
-        FlowParts parts = new FlowParts(
+        PipelineStages parts = new PipelineStages(
                 wiring.role().hasGateway(),
                 ingest.map(own -> own.node().wal()),
-                ingest.map(own -> own.followers().collect(Following::parts)).orElse(List.of()),
+                ingest.map(own -> own.followers().collect(FollowerService::parts)).orElse(List.of()),
                 hasStorage,
                 quotas,
                 tenant -> gateway.map(own -> own.connections(tenant)).orElse(0L));
-        FlowWatch watch = new FlowWatch(parts, cluster.state()::state, wiring.clocks(), wiring.telemetry());
-        boolean hasHttpTls = wiring.tls().door(HttpSettings.HTTP_TLS).isPresent();
+        FlowSampler watch = new FlowSampler(parts, cluster.state()::state, wiring.clocks(), wiring.telemetry());
+        boolean hasHttpTls = wiring.tls().server(HttpSettings.HTTP_TLS).isPresent();
         routes().add(AdminPath.FLOW, new FlowPage(watch, wiring.config(), started, hasHttpTls, () -> status(cluster)));
         routes().add(AdminPath.FLOW_HISTORY, new HistoryPage(watch));
         routes().add(AdminPath.FLOW_NODES, new NodesPage(otherNodes(postgres), wiring.clocks()));
         if (parts.hasGateway()) {
             routes().add(AdminPath.TENANTS, new TenantsPage(watch));
         }
-        Loops.Group thread = wiring.threads();
+        StepperThreads.Group thread = wiring.threads();
         thread.start("flow-watch", watch.job());
         return thread;
     }
@@ -164,7 +164,7 @@ final class AdminComponent {
     /// Serves all paths from here on.
     void endStart(ClusterComponent cluster) {
         if (!letters.isEmpty()) {
-            new LetterPages(List.copyOf(letters)).addTo(routes());
+            new DeadLetterPages(List.copyOf(letters)).addTo(routes());
             rejects = Optional.of(new RejectPages(letters, wiring.config(), wiring.clocks()));
             rejects.get().addTo(routes());
         }
@@ -185,7 +185,7 @@ final class AdminComponent {
                 cluster.drain().explain(),
                 self.value(),
                 wiring.role().label(),
-                wiring.doors().addresses(),
+                wiring.ports().addresses(),
                 wiring.get(IngestSettings.WAL_SYNC),
                 NodeStatus.standing(wiring.telemetry().alarms()));
     }

@@ -9,17 +9,17 @@ import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.process.CommandException;
-import io.openwit.base.process.Loops;
-import io.openwit.base.process.StopSteps;
+import io.openwit.base.process.ShutdownSteps;
+import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
-import io.openwit.cluster.Drain;
-import io.openwit.cluster.OwnMember;
-import io.openwit.cluster.OwnState;
-import io.openwit.cluster.SecondNode;
+import io.openwit.cluster.DrainState;
+import io.openwit.cluster.DuplicateNodeCheck;
+import io.openwit.cluster.LocalMember;
+import io.openwit.cluster.LocalMemberState;
 import io.openwit.cluster.control.ControlPlane;
 import io.openwit.cluster.control.ControlStore;
 import io.openwit.cluster.control.ControlTables;
-import io.openwit.cluster.control.Thresholds;
+import io.openwit.cluster.control.LoadThresholds;
 import io.openwit.config.ClusterSettings;
 import io.openwit.config.rules.GossipRules;
 import io.openwit.follower.metastore.ArchiveTables;
@@ -38,8 +38,8 @@ final class ClusterComponent {
     private static final Duration GATEWAY_QUIET = Duration.ofSeconds(5);
 
     private final Wiring wiring;
-    private final Drain drain;
-    private final OwnState state;
+    private final DrainState drain;
+    private final LocalMemberState state;
     private final Optional<GossipComponent> gossip;
     private final Supplier<ClusterView> view;
 
@@ -55,22 +55,22 @@ final class ClusterComponent {
     /// Joins the cluster without an epoch, so that this process replaces no other one yet.
     ClusterComponent(Wiring wiring) throws CommandException, IOException {
         this.wiring = wiring;
-        drain = new Drain(
+        drain = new DrainState(
                 wiring.get(NodeSettings.NODE_ID_KEY),
                 wiring.directory().resolve("drain"),
                 wiring.role().hasIngest() ? Duration.ZERO : GATEWAY_QUIET,
                 wiring.clocks());
-        state = new OwnState(drain);
-        OwnMember own = new OwnMember(wiring.config(), state, wiring.doors()::addresses, wiring.clocks());
+        state = new LocalMemberState(drain);
+        LocalMember own = new LocalMember(wiring.config(), state, wiring.ports()::addresses, wiring.clocks());
         gossip = GossipComponent.start(wiring, own);
         view = gossip.isPresent() ? gossip.get()::view : own::alone;
     }
 
-    Drain drain() {
+    DrainState drain() {
         return drain;
     }
 
-    OwnState state() {
+    LocalMemberState state() {
         return state;
     }
 
@@ -82,7 +82,7 @@ final class ClusterComponent {
     /// @throws CommandException another process runs as the same node
     void refuseSecondNode() throws CommandException, InterruptedException {
         if (gossip.isPresent()) {
-            SecondNode.check(
+            DuplicateNodeCheck.check(
                     gossip.get().awaitOthers(), wiring.get(NodeSettings.NODE_ID_KEY), wiring.directory().path());
         }
     }
@@ -94,14 +94,14 @@ final class ClusterComponent {
     }
 
     /// Follows the drain commands of operators. Refuses new work at once if the node drained at its last stop. Call
-    /// this after the ingest node has started, and before any door opens.
+    /// this after the ingest node has started, and before any source opens.
     ///
     /// A gateway goes on answering while it drains, because clients may know no other one. It only says that it is not
     /// ready, so that load balancers leave it out.
     ///
     /// @param postgres empty if this process uses none
     /// @return the thread that follows the commands
-    Loops.Group follow(Optional<MetadataComponent> postgres) {
+    StepperThreads.Group follow(Optional<MetadataComponent> postgres) {
         if (gossip.isPresent() && GossipRules.sharesPostgres(wiring.config())) {
             store = postgres.map(shared -> new ControlTables(shared.database()));
             archives = postgres.map(shared -> node -> new ArchiveTables(shared.database(), node, 0));
@@ -111,7 +111,7 @@ final class ClusterComponent {
             announce();
         });
         drain.follow(store, members().orElse(() -> new ClusterView(List.of())));
-        Loops.Group thread = wiring.threads();
+        StepperThreads.Group thread = wiring.threads();
         thread.start("drain", drain.job());
         return thread;
     }
@@ -124,14 +124,14 @@ final class ClusterComponent {
     /// Takes part in the control plane. Call this only if [#canLead].
     ///
     /// @return ends that part
-    StopSteps.Step startControl() {
+    ShutdownSteps.Step startControl() {
         String start = wiring.get(NodeSettings.NODE_ID_KEY) + "." + state.epoch() + "."
                 + Integer.toHexString(wiring.random().nextInt());
         ControlPlane plane = new ControlPlane(
                 start,
                 store.orElseThrow(),
                 view,
-                new Thresholds(
+                new LoadThresholds(
                         wiring.get(ClusterSettings.QUEUE_WARNING),
                         wiring.get(ClusterSettings.QUEUE_CRITICAL),
                         wiring.get(ClusterSettings.MEMORY_PERCENT)),
@@ -140,7 +140,7 @@ final class ClusterComponent {
                 wiring.clocks(),
                 wiring.telemetry());
         Job job = Job.every(ControlPlane.INTERVAL, wiring.clocks(), plane::step);
-        Loops.Group thread = wiring.threads();
+        StepperThreads.Group thread = wiring.threads();
         thread.start("control", job);
         state.announcePlan(plane::plan);
         wakeControl = job::runSoon;

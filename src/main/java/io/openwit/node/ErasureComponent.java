@@ -1,17 +1,17 @@
 package io.openwit.node;
 
-import io.openwit.admin.api.RefusedInput;
+import io.openwit.admin.api.RejectedInputRecorder;
 import io.openwit.admin.erase.ErasurePages;
-import io.openwit.admin.erase.InputLetterEraser;
+import io.openwit.admin.erase.ErasurePeers;
+import io.openwit.admin.erase.InputDeadLetterEraser;
 import io.openwit.admin.erase.LakeEraser;
-import io.openwit.admin.erase.Neighbours;
 import io.openwit.admin.erase.QuarantineCheck;
 import io.openwit.admin.erase.StorageEraser;
 import io.openwit.base.disk.FileDisk;
-import io.openwit.base.erase.Erasures;
+import io.openwit.base.erase.ErasureRunner;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.NodeSettings;
-import io.openwit.base.process.Loops;
+import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
 import io.openwit.config.rules.FlightEndpoints;
 import io.openwit.config.rules.GossipRules;
@@ -32,19 +32,19 @@ final class ErasureComponent {
     private static final Duration STOP_LIMIT = Duration.ofSeconds(2);
 
     private final Wiring wiring;
-    private final Erasures erasures;
-    private final Loops.Group thread;
+    private final ErasureRunner erasures;
+    private final StepperThreads.Group thread;
     private Optional<StorageNode> storage = Optional.empty();
     private final List<HandoffConfig> endpoints = new ArrayList<>();
 
     ErasureComponent(Wiring wiring) throws IOException {
         this.wiring = wiring;
         thread = wiring.threads();
-        erasures = new Erasures(
+        erasures = new ErasureRunner(
                 new FileDisk(), wiring.directory().resolve("erasures"), wiring.clocks(), wiring.telemetry());
     }
 
-    Erasures erasures() {
+    ErasureRunner erasures() {
         return erasures;
     }
 
@@ -68,8 +68,8 @@ final class ErasureComponent {
         }
     }
 
-    void add(RefusedInput refused) {
-        erasures.add(new InputLetterEraser(refused.queues()));
+    void add(RejectedInputRecorder refused) {
+        erasures.add(new InputDeadLetterEraser(refused.queues()));
     }
 
     /// Resumes the unfinished erasures.
@@ -87,7 +87,7 @@ final class ErasureComponent {
         }
         return new ErasurePages(
                 wiring.get(NodeSettings.NODE_ID_KEY), erasures,
-                new Neighbours(storage, List.copyOf(endpoints), outputs, cutOff));
+                new ErasurePeers(storage, List.copyOf(endpoints), outputs, cutOff));
     }
 
     void stop() {

@@ -3,30 +3,30 @@ package io.openwit.node;
 import io.openwit.base.job.Job;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
-import io.openwit.base.process.Doors;
-import io.openwit.base.process.Loops;
+import io.openwit.base.process.ListenAddresses;
+import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import io.openwit.base.reload.ReloadedFiles;
-import io.openwit.base.telemetry.ZeroSeries;
+import io.openwit.base.stepper.Stepper;
+import io.openwit.base.telemetry.InitialMetricSeries;
 import io.openwit.config.rules.GatewayLimits;
 import io.openwit.config.rules.ReloadedRules;
-import io.openwit.config.rules.RuleSections;
-import io.openwit.door.DoorSettings;
-import io.openwit.door.OtlpDoor;
-import io.openwit.door.grpc.GrpcSettings;
-import io.openwit.door.grpc.OtlpGrpcServer;
-import io.openwit.door.http.HttpSettings;
-import io.openwit.door.http.OtlpHttpServer;
+import io.openwit.config.rules.RowRulesReader;
 import io.openwit.gateway.Gateway;
-import io.openwit.gateway.Rejects;
+import io.openwit.gateway.RejectedRowSink;
 import io.openwit.gateway.access.Tokens;
 import io.openwit.gateway.limits.Quota;
-import io.openwit.gateway.rules.RuleBook;
+import io.openwit.gateway.rules.RowRuleSet;
 import io.openwit.gateway.rules.TenantRules;
+import io.openwit.source.OtlpSource;
+import io.openwit.source.SourceSettings;
+import io.openwit.source.grpc.GrpcSettings;
+import io.openwit.source.grpc.OtlpGrpcServer;
+import io.openwit.source.http.HttpSettings;
+import io.openwit.source.http.OtlpHttpServer;
 import io.openwit.wire.gzip.Libdeflate;
 import io.openwit.wire.otlp.answer.RejectReason;
 import java.nio.file.Files;
@@ -41,26 +41,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The gateway of this process: its workers and the OTLP doors.
+/// The gateway of this process: its workers and the OTLP sources.
 final class GatewayComponent {
     private static final long LOOK_MILLIS = 2;
 
     private final Wiring wiring;
     private final Gateway gateway;
     private final ReloadedRules reloaded;
-    private final Loops.Group working;
-    private final Loops.Group accessCheck;
+    private final StepperThreads.Group working;
+    private final StepperThreads.Group accessCheck;
     private final @Nullable OtlpGrpcServer grpc;
     private final @Nullable OtlpHttpServer http;
 
-    /// Starts the workers of a gateway. Opens no door yet.
+    /// Starts the workers of a gateway. Opens no source yet.
     ///
     /// @param nodes the caller closes them, after this component
     GatewayComponent(
             Wiring wiring,
             Optional<Tokens> tokens,
             Supplier<Map<TenantId, Quota>> quotas,
-            Rejects rejects,
+            RejectedRowSink rejects,
             IngestNodes nodes)
             throws CommandException {
         this.wiring = wiring;
@@ -80,18 +80,18 @@ final class GatewayComponent {
                 wiring.telemetry(),
                 wiring.virtualThreads(),
                 wiring.random());
-        ZeroSeries.ofGateway(
+        InitialMetricSeries.ofGateway(
                 wiring.telemetry().metrics(), Arrays.stream(RejectReason.values()).map(RejectReason::label).toList());
         List<Stepper> workers = gateway.workers();
         for (int i = 0; i < workers.size(); i++) {
             working.start("gateway-" + (i + 1), workers.get(i));
         }
-        grpc = wiring.get(DoorSettings.GRPC_ENABLED)
-                ? new OtlpGrpcServer(wiring.config(), wiring.tls().door(GrpcSettings.GRPC_TLS), gateway,
+        grpc = wiring.get(SourceSettings.GRPC_ENABLED)
+                ? new OtlpGrpcServer(wiring.config(), wiring.tls().server(GrpcSettings.GRPC_TLS), gateway,
                         wiring.telemetry(), wiring.virtualThreads())
                 : null;
-        http = wiring.get(DoorSettings.HTTP_ENABLED)
-                ? new OtlpHttpServer(wiring.config(), wiring.tls().door(HttpSettings.HTTP_TLS), gateway,
+        http = wiring.get(SourceSettings.HTTP_ENABLED)
+                ? new OtlpHttpServer(wiring.config(), wiring.tls().server(HttpSettings.HTTP_TLS), gateway,
                         wiring.telemetry(), wiring.clocks(), wiring.virtualThreads())
                 : null;
     }
@@ -104,34 +104,34 @@ final class GatewayComponent {
         Config config = wiring.config();
         Optional<Path> file = config.file().filter(Files::isRegularFile);
         if (file.isEmpty()) {
-            return RuleSections.book(config);
+            return RowRulesReader.book(config);
         }
         try {
-            ReloadedFiles<RuleBook> rules = reloaded.open(file.get(), wiring.clocks(), wiring.telemetry());
+            ReloadedFiles<RowRuleSet> rules = reloaded.open(file.get(), wiring.clocks(), wiring.telemetry());
             wiring.loops().start("config-file", rules);
             return (tenant, signal) -> rules.current().of(tenant, signal);
-        } catch (MistakenFileException e) {
+        } catch (InvalidFileException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);
         }
     }
 
-    /// Opens the doors for clients.
-    void openDoors() throws CommandException {
+    /// Opens the sources for clients.
+    void openSources() throws CommandException {
         if (grpc != null) {
             open("grpc", GrpcSettings.GRPC_BIND, GrpcSettings.GRPC_PORT, grpc);
-            accessCheck.start("grpc-access", Job.every(Doors.ACCESS_CHECK, wiring.clocks(), grpc::checkStreams));
+            accessCheck.start("grpc-access", Job.every(ListenAddresses.ACCESS_CHECK, wiring.clocks(), grpc::checkStreams));
         }
         if (http != null) {
             open("http", HttpSettings.HTTP_BIND, HttpSettings.HTTP_PORT, http);
         }
     }
 
-    private void open(String name, ConfigKey<String> bind, ConfigKey<Integer> port, OtlpDoor door)
+    private void open(String name, ConfigKey<String> bind, ConfigKey<Integer> port, OtlpSource source)
             throws CommandException {
         Libdeflate.prepare();
-        wiring.doors().open(name, port, wiring.get(bind), wiring.get(port), () -> {
-            door.start();
-            return door.port();
+        wiring.ports().open(name, port, wiring.get(bind), wiring.get(port), () -> {
+            source.start();
+            return source.port();
         });
     }
 
@@ -176,9 +176,9 @@ final class GatewayComponent {
         working.stop();
     }
 
-    private static void close(OtlpDoor door, Duration drain) {
+    private static void close(OtlpSource source, Duration drain) {
         try {
-            door.close(drain);
+            source.close(drain);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -7,12 +7,12 @@ import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.Member;
 import io.openwit.base.process.CommandException;
-import io.openwit.base.process.Loops;
+import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import io.openwit.base.telemetry.Alarm;
+import io.openwit.cluster.LocalMember;
 import io.openwit.cluster.MemberFile;
-import io.openwit.cluster.OwnMember;
 import io.openwit.cluster.gossip.HostAddresses;
 import io.openwit.cluster.gossip.Membership;
 import io.openwit.cluster.gossip.SharedSecret;
@@ -40,17 +40,17 @@ final class GossipComponent {
     private static final Duration FIRST_VIEW = Duration.ofSeconds(5);
 
     private final Wiring wiring;
-    private final OwnMember own;
+    private final LocalMember own;
     private final Membership membership;
     private final MemberFile file;
-    private final Loops.Group receiving;
-    private final Loops.Group announcing;
-    private final Loops.Group saving;
+    private final StepperThreads.Group receiving;
+    private final StepperThreads.Group announcing;
+    private final StepperThreads.Group saving;
 
     /// Joins the cluster, if the configuration names one.
     ///
     /// @throws CommandException the port cannot be opened, or the secret cannot be read
-    static Optional<GossipComponent> start(Wiring wiring, OwnMember own) throws CommandException {
+    static Optional<GossipComponent> start(Wiring wiring, LocalMember own) throws CommandException {
         Optional<HostPort> listen = GossipRules.listen(wiring.config());
         if (listen.isEmpty()) {
             // A node without a cluster sees itself.
@@ -71,12 +71,12 @@ final class GossipComponent {
         }
     }
 
-    private GossipComponent(Wiring wiring, HostPort listen, OwnMember own) throws CommandException {
+    private GossipComponent(Wiring wiring, HostPort listen, LocalMember own) throws CommandException {
         HostPort advertised = GossipRules.advertised(wiring.config(), listen);
         List<String> seeds = wiring.get(ClusterSettings.GOSSIP_SEEDS).stream().map(HostPort::toString).toList();
         Supplier<SharedSecret> secret = secret(wiring);
         AtomicReference<Membership> opened = new AtomicReference<>();
-        wiring.doors().open("gossip", ClusterSettings.GOSSIP_LISTEN, listen.host(), listen.port(), () -> {
+        wiring.ports().open("gossip", ClusterSettings.GOSSIP_LISTEN, listen.host(), listen.port(), () -> {
             Membership bound = new Membership(
                     listen, advertised, seeds, own.joining(), secret, wiring.clocks(), wiring.random(),
                     wiring.telemetry(),
@@ -115,13 +115,13 @@ final class GossipComponent {
             return wiring.watch("gossip-secret", Alarm.GOSSIP_SECRET_FILE, file.get(), (contents, before) -> {
                 byte[] text = new String(contents.getFirst(), UTF_8).strip().getBytes(UTF_8);
                 if (text.length < SharedSecret.MIN_BYTES) {
-                    throw new MistakenFileException(file.get() + ":1: the secret must have at least "
+                    throw new InvalidFileException(file.get() + ":1: the secret must have at least "
                             + SharedSecret.MIN_BYTES + " characters, such as the output of openssl rand -hex 32");
                 }
                 return before.map(old -> old.replacedBy(text, wiring.clocks().monotonicNanos()))
                         .orElseGet(() -> new SharedSecret(text));
             });
-        } catch (MistakenFileException e) {
+        } catch (InvalidFileException e) {
             throw CommandException.usage(ClusterSettings.GOSSIP_SECRET.name() + ": " + e.getMessage(), e);
         }
     }

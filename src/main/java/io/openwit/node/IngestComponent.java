@@ -2,29 +2,29 @@ package io.openwit.node;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileDisk;
-import io.openwit.base.erase.Erasures;
+import io.openwit.base.erase.ErasureRunner;
 import io.openwit.base.job.Job;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.Errands;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.base.process.CommandException;
-import io.openwit.base.process.Doors;
-import io.openwit.base.process.Loops;
-import io.openwit.base.process.StopWatch;
+import io.openwit.base.process.ListenAddresses;
+import io.openwit.base.process.ShutdownDeadline;
+import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
-import io.openwit.cluster.Replacement;
+import io.openwit.base.stepper.Stepper;
+import io.openwit.base.stepper.TaskMailbox;
+import io.openwit.cluster.ReplacedNodeCheck;
 import io.openwit.cluster.SuccessorWatch;
 import io.openwit.config.rules.MemoryPlan;
-import io.openwit.follower.Followings;
-import io.openwit.follower.letters.RecipientLetters;
+import io.openwit.follower.FollowerLifecycle;
+import io.openwit.follower.deadletter.RecipientDeadLetters;
 import io.openwit.wal.Wal;
 import io.openwit.wal.backlog.FollowerBacklogs;
 import io.openwit.wal.ingest.IngestConfig;
 import io.openwit.wal.ingest.IngestNode;
 import io.openwit.wal.ingest.IngestSettings;
-import io.openwit.wal.ingest.WalOpening;
+import io.openwit.wal.ingest.WalOpener;
 import io.openwit.wire.bulk.BulkServer;
 import io.openwit.wire.bulk.BulkSettings;
 import java.io.IOException;
@@ -34,31 +34,31 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.logging.Logger;
 
-/// The ingest node of this process: its WAL, the followers of the WAL, and the door for gateways.
+/// The ingest node of this process: its WAL, the followers of the WAL, and the source for gateways.
 final class IngestComponent {
     private static final Logger LOG = Logger.getLogger(IngestComponent.class.getName());
 
     private final Wiring wiring;
     private final MetadataComponent metadata;
-    private final FollowerList list;
+    private final FollowerWiring list;
     private final IngestNode node;
-    private final FollowerList.Open followers;
+    private final FollowerWiring.Open followers;
     private final BulkServer bulk;
-    private final Loops.Group ofWal;
-    private final Loops.Group ofDoor;
+    private final StepperThreads.Group ofWal;
+    private final StepperThreads.Group ofSource;
 
-    /// Opens the WAL, and starts its threads. Opens no door yet.
+    /// Opens the WAL, and starts its threads. Opens no source yet.
     ///
     /// @param metadata the caller stops it, after this component
     IngestComponent(
-            Wiring wiring, MemoryPlan memory, MetadataComponent metadata, FollowerList list, Predicate<String> gateways,
+            Wiring wiring, MemoryPlan memory, MetadataComponent metadata, FollowerWiring list, Predicate<String> gateways,
             ErasureComponent erasure)
             throws IOException, CommandException, InterruptedException {
         this.wiring = wiring;
         this.metadata = metadata;
         this.list = list;
         Disk disk = new FileDisk();
-        Erasures erasures = erasure.erasures();
+        ErasureRunner erasures = erasure.erasures();
         IngestConfig config = IngestSettings.read(
                 wiring.config(), wiring.directory().path(), memory.dedupRows(), memory.dedupRequests(),
                 memory.tailBytes());
@@ -68,12 +68,12 @@ final class IngestComponent {
         if (!hadWal) {
             IngestNode.adoptKey(config, disk, metadata.sharedKey());
         }
-        node = WalOpening.open(wiring, config, disk, epochFloor, erasures);
-        Errands writer = new Errands("the writer of the WAL", node.writeLoop());
+        node = WalOpener.open(wiring, config, disk, epochFloor, erasures);
+        TaskMailbox writer = new TaskMailbox("the writer of the WAL", node.writeLoop());
         followers = list.open(node, config, hadWal, writer, erasure);
         bulk = new BulkServer(
                 new HostPort(wiring.get(BulkSettings.INGEST_BIND), wiring.get(BulkSettings.INGEST_PORT)),
-                wiring.tls().door(BulkSettings.INGEST_TLS),
+                wiring.tls().server(BulkSettings.INGEST_TLS),
                 BulkServer.MAX_QUEUED_BYTES,
                 node.node(),
                 node.fingerprintKey(),
@@ -82,7 +82,7 @@ final class IngestComponent {
                 gateways,
                 wiring.telemetry(),
                 wiring.virtualThreads());
-        ofDoor = wiring.threads();
+        ofSource = wiring.threads();
         ofWal = wiring.threads();
         Stepper backlogs = FollowerBacklogs.of(node.wal(), wiring.telemetry().metrics());
         ofWal.startCritical("wal-writer", writer);
@@ -96,11 +96,11 @@ final class IngestComponent {
         return node;
     }
 
-    Followings followers() {
+    FollowerLifecycle followers() {
         return followers.all();
     }
 
-    List<RecipientLetters> letters() {
+    List<RecipientDeadLetters> letters() {
         return followers.letters();
     }
 
@@ -113,17 +113,17 @@ final class IngestComponent {
     /// @param members empty if this node belongs to no cluster
     /// @param leave called when a later start has replaced this one
     /// @return the thread of the watch
-    Loops.Group watchForSuccessor(Optional<Supplier<ClusterView>> members, Runnable leave) {
-        Replacement replacement = new Replacement(
+    StepperThreads.Group watchForSuccessor(Optional<Supplier<ClusterView>> members, Runnable leave) {
+        ReplacedNodeCheck replacement = new ReplacedNodeCheck(
                 node.node(),
                 node.epoch(),
-                new Replacement.Sources(
+                new ReplacedNodeCheck.Sources(
                         members, followers.replacedBy(), () -> list.epochsInStorage(node.node())),
                 wiring.directory().resolve("wal"),
                 leave,
                 wiring.clocks(),
                 wiring.telemetry().alarms());
-        Loops.Group thread = wiring.threads();
+        StepperThreads.Group thread = wiring.threads();
         boolean isAlone = members.isEmpty() && wiring.get(PostgresSettings.POSTGRES).isEmpty();
         thread.start("successor", new SuccessorWatch(
                 node.fencing(), isAlone, replacement::findSuccessor, followers.askedNanos(), replacement::yieldTo,
@@ -131,20 +131,20 @@ final class IngestComponent {
         return thread;
     }
 
-    /// Opens the door for gateways.
-    void openDoor() throws CommandException {
+    /// Opens the source for gateways.
+    void openSource() throws CommandException {
         String host = wiring.get(BulkSettings.INGEST_BIND);
-        wiring.doors().open("bulk", BulkSettings.INGEST_PORT, host, wiring.get(BulkSettings.INGEST_PORT), () -> {
+        wiring.ports().open("bulk", BulkSettings.INGEST_PORT, host, wiring.get(BulkSettings.INGEST_PORT), () -> {
             bulk.start();
             return bulk.port();
         });
-        ofDoor.start("bulk-access", Job.every(Doors.ACCESS_CHECK, wiring.clocks(), bulk::checkAccess));
+        ofSource.start("bulk-access", Job.every(ListenAddresses.ACCESS_CHECK, wiring.clocks(), bulk::checkAccess));
     }
 
-    void closeDoor() {
-        ofDoor.stop();
+    void closeSource() {
+        ofSource.stop();
         // A gateway that hangs never confirms the end of its connection.
-        StopWatch.Peer gateways = wiring.stopWatch()
+        ShutdownDeadline.Peer gateways = wiring.stopWatch()
                 .watch("gateways", () -> node.waiting() == 0, () -> node.wal().durable().bytes(), bulk::close);
         bulk.close(wiring.stopWatch().timeToFlush());
         gateways.forget();

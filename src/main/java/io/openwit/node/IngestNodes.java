@@ -10,7 +10,7 @@ import io.openwit.base.process.Wiring;
 import io.openwit.cluster.ClusterRoutes;
 import io.openwit.cluster.DirectConnection;
 import io.openwit.cluster.StandaloneRoutes;
-import io.openwit.cluster.control.Routing;
+import io.openwit.cluster.control.RoutingPlanner;
 import io.openwit.config.rules.StandaloneRules;
 import io.openwit.gateway.Routes;
 import io.openwit.wal.ingest.IngestNode;
@@ -48,7 +48,7 @@ record IngestNodes(
     /// connection is open stay here, and not on the node that gets their retries.
     private static final Duration FIRST_CONNECTIONS = Duration.ofSeconds(2);
 
-    /// The ingest nodes of a standalone node. Call this when the door for gateways is open.
+    /// The ingest nodes of a standalone node. Call this when the source for gateways is open.
     ///
     /// @param cluster the members that gossip knows; empty if this node belongs to no cluster
     static IngestNodes ofStandalone(Wiring wiring, IngestNode own, Optional<Supplier<ClusterView>> cluster)
@@ -62,10 +62,10 @@ record IngestNodes(
             return new IngestNodes(
                     () -> routes, own.fingerprintKey(), clockSuspect, node -> !node.equals(own.node()), () -> {});
         }
-        IngestLinks links = new IngestLinks(wiring);
-        HostPort door = HostPort.parse(Objects.requireNonNull(wiring.doors().addresses().get(Routing.DOOR)));
+        IngestConnections links = new IngestConnections(wiring);
+        HostPort source = HostPort.parse(Objects.requireNonNull(wiring.ports().addresses().get(RoutingPlanner.PORT_NAME)));
         StandaloneRoutes routes = new StandaloneRoutes(
-                new StandaloneRoutes.Own(own.node(), door, new DirectConnection(own), own.fencing()::hasEnded),
+                new StandaloneRoutes.Own(own.node(), source, new DirectConnection(own), own.fencing()::hasEnded),
                 links, cluster.get(), wiring.clocks(), wiring.telemetry());
         links.follow(routes);
         links.await(routes::hasTriedAll, FIRST_CONNECTIONS.toMillis());
@@ -81,7 +81,7 @@ record IngestNodes(
         if (listed.isEmpty() && cluster.isEmpty()) {
             throw CommandException.usage("gateway.ingest_nodes is required, because this node belongs to no cluster");
         }
-        IngestLinks links = new IngestLinks(wiring);
+        IngestConnections links = new IngestConnections(wiring);
         links.checkToken();
         if (listed.isEmpty()) {
             ClusterRoutes routes = new ClusterRoutes(links, cluster.get(), wiring.clocks(), wiring.telemetry());
@@ -103,7 +103,7 @@ record IngestNodes(
 
     /// Waits as long as it takes for routes and for the key.
     private static IngestNodes await(
-            IngestLinks links, Supplier<@Nullable Routes> routes, Supplier<Optional<FingerprintKey>> key, String which)
+            IngestConnections links, Supplier<@Nullable Routes> routes, Supplier<Optional<FingerprintKey>> key, String which)
             throws InterruptedException {
         BooleanSupplier isKnown = () -> routes.get() != null && key.get().isPresent();
         if (!links.await(isKnown, SILENT_WAIT.toMillis())) {

@@ -11,7 +11,7 @@ import io.openwit.base.process.Wiring;
 import io.openwit.config.rules.PostgresRules;
 import io.openwit.follower.metastore.BatchTables;
 import io.openwit.follower.metastore.NodeBacklogs;
-import io.openwit.follower.metastore.StartQueries;
+import io.openwit.follower.metastore.StartupQueries;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,7 +28,7 @@ public final class MetadataComponent {
     private final @Nullable MetadataStart embedded;
     private final MetadataDatabase database;
     private final BatchTables batches;
-    private final StartQueries queries;
+    private final StartupQueries queries;
 
     /// Does not connect yet. An embedded Postgres starts at its first use, or at [MetadataStart#begin].
     MetadataComponent(Wiring wiring) throws CommandException {
@@ -39,7 +39,7 @@ public final class MetadataComponent {
         embedded = isExternal ? null : new MetadataStart(wiring);
         database = embedded == null ? external(wiring) : embedded.database();
         batches = new BatchTables(database, wiring.get(PostgresSettings.METADATA_DAYS), maxBytes);
-        queries = new StartQueries(database, wiring.telemetry().alarms());
+        queries = new StartupQueries(database, wiring.telemetry().alarms());
         wiring.stopWatch().watch(
                 "Postgres", () -> database.calls().isWaiting(), () -> database.calls().answers(),
                 () -> database.calls().abort());
@@ -124,7 +124,7 @@ public final class MetadataComponent {
         return Optional.ofNullable(embedded);
     }
 
-    /// The last epoch of the node that Postgres knows, or a higher one; see [StartQueries#lastEpoch].
+    /// The last epoch of the node that Postgres knows, or a higher one; see [StartupQueries#lastEpoch].
     OptionalLong lastEpoch(NodeId node, boolean hasWal) throws CommandException, InterruptedException {
         if (embedded == null && !hasWal && wiring.config().isIsolated()) {
             throw CommandException.usage("--isolated: node.data_dir has no WAL, and a new one needs Postgres");

@@ -12,7 +12,7 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Release;
 import io.openwit.base.process.Wiring;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.follower.metastore.EpochNote;
+import io.openwit.follower.metastore.EpochFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.OptionalLong;
@@ -24,13 +24,13 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// Starts the embedded Postgres and migrates its tables in the background, because that takes seconds. The node opens
-/// its doors first, if it can tell without Postgres which epochs Postgres knows.
+/// its sources first, if it can tell without Postgres which epochs Postgres knows.
 final class MetadataStart {
     private static final Logger LOG = Logger.getLogger(MetadataStart.class.getName());
 
     private final Wiring wiring;
     private final Path directory;
-    private final EpochNote note;
+    private final EpochFile note;
     private final boolean isNew;
     private final AtomicBoolean hasBegun = new AtomicBoolean();
 
@@ -50,11 +50,11 @@ final class MetadataStart {
     MetadataStart(Wiring wiring) {
         this.wiring = wiring;
         directory = wiring.directory().resolve("postgres");
-        note = new EpochNote(new FileDisk(), directory, Release.version(), wiring.get(NodeSettings.NODE_ID_KEY));
+        note = new EpochFile(new FileDisk(), directory, Release.version(), wiring.get(NodeSettings.NODE_ID_KEY));
         isNew = !EmbeddedPostgresServer.hasData(directory);
     }
 
-    /// Called when the doors are open, because Postgres competes with them for the processor. May be called again.
+    /// Called when the sources are open, because Postgres competes with them for the processor. May be called again.
     void begin() {
         if (hasBegun.compareAndSet(false, true)) {
             var _ = database.completeAsync(

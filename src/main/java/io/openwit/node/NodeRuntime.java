@@ -2,7 +2,7 @@ package io.openwit.node;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.admin.api.AuditFile;
-import io.openwit.admin.backup.Restore;
+import io.openwit.admin.backup.BackupRestore;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.job.Job;
 import io.openwit.base.keys.Config;
@@ -10,21 +10,21 @@ import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.DataDirectory;
-import io.openwit.base.process.Doors;
-import io.openwit.base.process.HeapReturn;
-import io.openwit.base.process.Loops;
+import io.openwit.base.process.HeapShrinker;
+import io.openwit.base.process.ListenAddresses;
 import io.openwit.base.process.ProcessSettings;
 import io.openwit.base.process.Release;
-import io.openwit.base.process.StopSteps;
-import io.openwit.base.process.StopWatch;
+import io.openwit.base.process.ShutdownDeadline;
+import io.openwit.base.process.ShutdownSteps;
+import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.base.process.Wiring;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.NodeTls;
+import io.openwit.config.rules.CertificateLoader;
 import io.openwit.config.rules.MemoryPlan;
 import io.openwit.config.rules.StoredNodeId;
-import io.openwit.config.rules.TlsOpening;
 import io.openwit.wire.columnar.codec.CompressionCodecs;
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
@@ -44,9 +44,9 @@ import org.jspecify.annotations.Nullable;
 
 /// One node in this process: starts the components of its role in order ([Startup]), and stops them in reverse order.
 ///
-/// Start: probes, directory, admin address, storage, metadata and WAL with its followers, gateway, doors. Stop: doors
-/// (requests in flight are answered), gateway, WAL (its followers may catch up), storage, Postgres, directory, probes.
-/// The embedded Postgres, and the SQL engine of a standalone node, start in the background.
+/// Start: probes, directory, admin address, storage, metadata and WAL with its followers, gateway, sources. Stop:
+/// sources (requests in flight are answered), gateway, WAL (its followers may catch up), storage, Postgres, directory,
+/// probes. The embedded Postgres, and the SQL engine of a standalone node, start in the background.
 public final class NodeRuntime {
     private static final Logger LOG = Logger.getLogger(NodeRuntime.class.getName());
     private static final Duration LOOP_PAUSE = Duration.ofSeconds(1);
@@ -54,9 +54,9 @@ public final class NodeRuntime {
 
     private final Config config;
     private final Consumer<String> fatal;
-    private final Doors doors = new Doors();
-    private final StopSteps goodbyes = new StopSteps();
-    private final StopSteps stops = new StopSteps();
+    private final ListenAddresses ports = new ListenAddresses();
+    private final ShutdownSteps goodbyes = new ShutdownSteps();
+    private final ShutdownSteps stops = new ShutdownSteps();
 
     private @Nullable Telemetry telemetry;
     private volatile BooleanSupplier isReady = () -> false;
@@ -69,19 +69,19 @@ public final class NodeRuntime {
         this.fatal = fatal;
     }
 
-    /// Opens everything up to the doors. The caller has to call [#stop] in any case. It closes what was opened before a
-    /// failure.
+    /// Opens everything up to the sources. The caller has to call [#stop] in any case. It closes what was opened before
+    /// a failure.
     ///
     /// @throws CommandException the configuration does not fit the machine; the message says what to change
     /// @throws IOException a disk or another node failed
     /// @throws InterruptedException the node was asked to stop while it waited for another node
     public void start() throws CommandException, IOException, InterruptedException {
         SystemClocks clocks = new SystemClocks();
-        ProbeComponent.open(config, () -> isReady.getAsBoolean(), clocks, doors, stops);
+        ProbeComponent.open(config, () -> isReady.getAsBoolean(), clocks, ports, stops);
         CompressionCodecs.checkInstalled();
         DataDirectory directory = DataDirectory.open(config.get(NodeSettings.DATA_DIR));
         stops.add("directory", directory::close);
-        Restore.prepare(new FileDisk(), directory.path());
+        BackupRestore.prepare(new FileDisk(), directory.path());
         StoredNodeId.write(directory.path(), config.get(NodeSettings.NODE_ID_KEY));
         Telemetry counting = new Telemetry(clocks, OpenTelemetry.noop());
         telemetry = counting;
@@ -93,10 +93,10 @@ public final class NodeRuntime {
                 new Object[] {memory, memory.fits() ? "" : "; the sum exceeds the ceiling (memory.max_memory_gb)"});
         ExecutorService virtualThreads = Executors.newVirtualThreadPerTaskExecutor();
         stops.add("tasks", virtualThreads::shutdownNow);
-        Loops loops = new Loops(counting, LOOP_PAUSE, fatal);
+        StepperThreads loops = new StepperThreads(counting, LOOP_PAUSE, fatal);
         stops.add("remaining loops", loops::endRemaining);
-        StopWatch stopWatch = watchStop(clocks, loops);
-        NodeTls tls = TlsOpening.open(config, clocks, counting);
+        ShutdownDeadline stopWatch = watchStop(clocks, loops);
+        NodeTls tls = CertificateLoader.open(config, clocks, counting);
         Wiring wiring = new Wiring(
                 config,
                 directory,
@@ -105,14 +105,14 @@ public final class NodeRuntime {
                 virtualThreads,
                 new SecureRandom(),
                 loops,
-                doors,
+                ports,
                 tls,
                 stopWatch,
                 fatal);
-        Tracing.open(wiring).ifPresent(export -> stops.add("tracing", export::close));
+        TracingComponent.open(wiring).ifPresent(export -> stops.add("tracing", export::close));
         wiring.loops().start("certificates", tls.certificates());
-        HeapReturn.ofThisJvm().ifPresent(
-                heap -> wiring.loops().start("heap-return", Job.every(HeapReturn.PERIOD, clocks, heap::check)));
+        HeapShrinker.ofThisJvm().ifPresent(
+                heap -> wiring.loops().start("heap-return", Job.every(HeapShrinker.PERIOD, clocks, heap::check)));
         // It has its own thread, so that a volume that hangs delays no scrape.
         wiring.loops().start("disk-watch", Job.every(DISK_LOOK, clocks,
                 () -> counting.metrics().diskFreeBytes.set(new FileDisk().usableBytes(directory.path()))));
@@ -124,11 +124,11 @@ public final class NodeRuntime {
         followerLag = startup.followerLag();
         postgres = startup.postgres();
         LOG.log(Level.INFO, "node ready: node={0} role={1} directory={2} doors={3}", new Object[] {
-            config.get(NodeSettings.NODE_ID_KEY), wiring.role().label(), directory.path(), doors.addresses()
+            config.get(NodeSettings.NODE_ID_KEY), wiring.role().label(), directory.path(), ports.addresses()
         });
     }
 
-    /// Waits until the embedded Postgres runs, which may be later than the doors open. Call this after [#start].
+    /// Waits until the embedded Postgres runs, which may be later than the sources open. Call this after [#start].
     ///
     /// @throws CommandException Postgres does not start; the message says why
     public void awaitEmbeddedPostgres() throws CommandException, InterruptedException {
@@ -139,8 +139,8 @@ public final class NodeRuntime {
     }
 
     /// The time of the stop begins after the goodbyes, and so after `shutdown.delay_ms`.
-    private StopWatch watchStop(SystemClocks clocks, Loops loops) {
-        StopWatch watch = new StopWatch(
+    private ShutdownDeadline watchStop(SystemClocks clocks, StepperThreads loops) {
+        ShutdownDeadline watch = new ShutdownDeadline(
                 Duration.ofMillis(config.get(ProcessSettings.SHUTDOWN_MS)),
                 Duration.ofMillis(config.get(ProcessSettings.SHUTDOWN_STALL_MS)),
                 clocks);
@@ -154,7 +154,7 @@ public final class NodeRuntime {
     /// Stopped last, so that the file has the events of the other components.
     private void startAudit(Wiring wiring) {
         AuditFile audit = new AuditFile(wiring.directory().path(), wiring.telemetry(), AuditFile.MAX_BYTES);
-        Loops.Group thread = wiring.threads();
+        StepperThreads.Group thread = wiring.threads();
         thread.start("audit", audit);
         stops.add("audit", () -> {
             if (thread.stop()) {
@@ -164,14 +164,14 @@ public final class NodeRuntime {
         });
     }
 
-    /// `ready grpc=HOST:PORT …`, with the doors that this role has.
+    /// `ready grpc=HOST:PORT …`, with the sources that this role has.
     public String readyLine() {
-        return doors.readyLine();
+        return ports.readyLine();
     }
 
-    /// Maps the name of each open door to its HOST:PORT.
-    public Map<String, String> doors() {
-        return doors.addresses();
+    /// Maps the name of each open source to its HOST:PORT.
+    public Map<String, String> ports() {
+        return ports.addresses();
     }
 
     /// Rows of one signal that were acknowledged since the start.

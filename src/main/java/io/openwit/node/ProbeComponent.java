@@ -4,8 +4,8 @@ import io.openwit.admin.ProbeServer;
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.process.CommandException;
-import io.openwit.base.process.Doors;
-import io.openwit.base.process.StopSteps;
+import io.openwit.base.process.ListenAddresses;
+import io.openwit.base.process.ShutdownSteps;
 import io.openwit.config.AdminSettings;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -19,14 +19,14 @@ final class ProbeComponent {
     private ProbeComponent() {}
 
     /// Does nothing unless `admin.probes.enabled` is true.
-    static void open(Config config, BooleanSupplier isReady, Clocks clocks, Doors doors, StopSteps stops)
+    static void open(Config config, BooleanSupplier isReady, Clocks clocks, ListenAddresses ports, ShutdownSteps stops)
             throws CommandException {
         if (!config.get(AdminSettings.PROBES_ENABLED)) {
             return;
         }
         String host = config.get(AdminSettings.PROBES_BIND);
         int port = config.get(AdminSettings.PROBES_PORT);
-        doors.open("probes", AdminSettings.PROBES_PORT, host, port, () -> {
+        ports.open("probes", AdminSettings.PROBES_PORT, host, port, () -> {
             ProbeServer server = new ProbeServer(host, port, isReady, clocks);
             Thread thread = Thread.ofPlatform().name("probes").daemon().start(server);
             stops.add("probes", () -> stop(server, thread));

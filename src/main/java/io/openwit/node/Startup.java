@@ -1,25 +1,25 @@
 package io.openwit.node;
 
-import io.openwit.admin.api.Credentials;
-import io.openwit.admin.api.RefusedInput;
-import io.openwit.admin.erase.NodeBuckets;
-import io.openwit.base.erase.Bucket;
+import io.openwit.admin.api.RejectedInputRecorder;
+import io.openwit.admin.api.TokenFileWatch;
+import io.openwit.admin.erase.ErasureBuckets;
+import io.openwit.base.erase.ErasureBucket;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
-import io.openwit.base.process.Loops;
 import io.openwit.base.process.ProcessSettings;
-import io.openwit.base.process.StopSteps;
+import io.openwit.base.process.ShutdownSteps;
+import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
-import io.openwit.cluster.Drain;
+import io.openwit.cluster.DrainState;
 import io.openwit.cluster.StartEpoch;
 import io.openwit.config.rules.FlightEndpoints;
 import io.openwit.config.rules.LakeRules;
 import io.openwit.config.rules.MemoryPlan;
-import io.openwit.door.DoorSettings;
-import io.openwit.follower.Following;
+import io.openwit.follower.FollowerService;
 import io.openwit.gateway.access.Tokens;
 import io.openwit.gateway.limits.Quota;
+import io.openwit.source.SourceSettings;
 import io.openwit.storage.LakeThreads;
 import io.openwit.storage.lake.Lake;
 import java.io.IOException;
@@ -34,16 +34,16 @@ import java.util.function.Supplier;
 final class Startup {
     private final Wiring wiring;
     private final MemoryPlan memory;
-    private final StopSteps goodbyes;
-    private final StopSteps stops;
-    private final Credentials credentials;
+    private final ShutdownSteps goodbyes;
+    private final ShutdownSteps stops;
+    private final TokenFileWatch credentials;
     private final Optional<Tokens> clients;
     private final Supplier<Map<TenantId, Quota>> quotas;
     private final Predicate<String> gateways;
     private final AdminComponent admin;
     private final ErasureComponent erasure;
-    private final NodeBuckets buckets;
-    private final ObjectsComponent objects;
+    private final ErasureBuckets buckets;
+    private final ObjectStoreComponent objects;
     private volatile Supplier<MemberState> state = () -> MemberState.JOINING;
     private LongSupplier followerLag = () -> 0;
     private Optional<MetadataComponent> postgres = Optional.empty();
@@ -51,20 +51,20 @@ final class Startup {
     /// Reads the tokens files, and the erasures of earlier starts.
     ///
     /// @param goodbyes run before all of `stops`, and announce the stop
-    Startup(Wiring wiring, MemoryPlan memory, StopSteps goodbyes, StopSteps stops)
+    Startup(Wiring wiring, MemoryPlan memory, ShutdownSteps goodbyes, ShutdownSteps stops)
             throws CommandException, IOException {
         this.wiring = wiring;
         this.memory = memory;
         this.goodbyes = goodbyes;
         this.stops = stops;
-        credentials = new Credentials(wiring);
+        credentials = new TokenFileWatch(wiring);
         clients = credentials.ofClients();
         quotas = credentials.quotas();
         gateways = credentials.ofGateways();
         erasure = new ErasureComponent(wiring);
-        buckets = new NodeBuckets(wiring, erasure.erasures());
+        buckets = new ErasureBuckets(wiring, erasure.erasures());
         admin = new AdminComponent(wiring);
-        objects = new ObjectsComponent(wiring);
+        objects = new ObjectStoreComponent(wiring);
         stops.add("objects", objects::stop);
     }
 
@@ -87,7 +87,7 @@ final class Startup {
         return state.get() == MemberState.READY;
     }
 
-    /// Says that the node is not ready, and keeps its doors open for `shutdown.delay_ms`.
+    /// Says that the node is not ready, and keeps its sources open for `shutdown.delay_ms`.
     private void leave(ClusterComponent cluster) {
         cluster.announceStop();
         try {
@@ -119,15 +119,15 @@ final class Startup {
             }
         }
         IngestComponent ingest = startIngest(cluster, metadata, storage);
-        RefusedInput refused = openRefusedInput();
+        RejectedInputRecorder refused = openRefusedInput();
         showAdminPages(cluster);
         stops.add("refused input", refused::stop);
-        // This door closes after the gateway, so the other members have time to learn of the stop.
-        openBulkDoor(ingest);
+        // This source closes after the gateway, so the other members have time to learn of the stop.
+        openBulkSource(ingest);
         GatewayComponent gateway =
                 startGateway(IngestNodes.ofStandalone(wiring, ingest.node(), cluster.members()), cluster, refused);
         storage.ifPresent(own -> own.receiveFrom(gateway.gateway()));
-        Optional<KafkaDoor> kafka = openClientDoors(cluster, gateway, refused);
+        Optional<KafkaComponent> kafka = openClientSources(cluster, gateway, refused);
         metadata.embedded().ifPresent(MetadataStart::begin);
         replacePredecessor(cluster, ingest);
         startControl(cluster);
@@ -139,12 +139,12 @@ final class Startup {
         ClusterComponent cluster = joinCluster();
         cluster.refuseSecondNode();
         stops.add("drain", cluster.follow(Optional.empty())::stop);
-        RefusedInput refused = openRefusedInput();
+        RejectedInputRecorder refused = openRefusedInput();
         showAdminPages(cluster);
         stops.add("refused input", refused::stop);
         GatewayComponent gateway = startGateway(IngestNodes.open(wiring, cluster.members()), cluster, refused);
         cluster.drain().waitFor(() -> gateway.gateway().waiting() == 0);
-        openClientDoors(cluster, gateway, refused);
+        openClientSources(cluster, gateway, refused);
         replacePredecessor(cluster);
         return cluster;
     }
@@ -154,7 +154,7 @@ final class Startup {
         ClusterComponent cluster = joinCluster();
         IngestComponent ingest = startIngest(cluster, metadata, Optional.empty());
         showAdminPages(cluster);
-        openBulkDoor(ingest);
+        openBulkSource(ingest);
         replacePredecessor(cluster, ingest);
         watchForSuccessor(cluster, ingest, Optional.empty());
         return cluster;
@@ -221,10 +221,10 @@ final class Startup {
         if (!LakeRules.isOn(wiring.config())) {
             return openStorage(cluster, ownToken, Optional.empty());
         }
-        Lake lake = LakeOpening.open(wiring, objects, postgres.orElseThrow());
+        Lake lake = LakeOpener.open(wiring, objects, postgres.orElseThrow());
         LakeThreads threads = new LakeThreads(wiring, lake);
         stops.add("lake", threads::stop);
-        buckets.turnOn(Bucket.Kind.LAKE, lake.objects());
+        buckets.turnOn(ErasureBucket.Kind.LAKE, lake.objects());
         threads.start();
         StorageComponent storage = openStorage(cluster, ownToken, Optional.of(lake));
         stops.add("lake-maintenance", threads.maintainWith(storage.store(), erasure::add)::run);
@@ -245,7 +245,7 @@ final class Startup {
             Optional<StorageComponent> storage)
             throws CommandException, IOException, InterruptedException {
         cluster.refuseSecondNode();
-        FollowerList followers = new FollowerList(wiring, metadata, storage, buckets, objects);
+        FollowerWiring followers = new FollowerWiring(wiring, metadata, storage, buckets, objects);
         buckets.obeyNotes();
         IngestComponent ingest = new IngestComponent(wiring, memory, metadata, followers, gateways, erasure);
         stops.add("ingest node", ingest::stop);
@@ -256,13 +256,13 @@ final class Startup {
         cluster.state().countUse(ingest.node()::usedShare);
         cluster.drain().onChange(ingest.node()::drain);
         cluster.drain().waitFor(() -> ingest.node().waiting() == 0 && ingest.followers().areDrained());
-        cluster.drain().nameLaggards(() -> ingest.followers().collect(Following::laggards));
+        cluster.drain().nameLaggards(() -> ingest.followers().collect(FollowerService::laggards));
         stops.add("drain", cluster.follow(Optional.of(metadata))::stop);
         return ingest;
     }
 
-    private RefusedInput openRefusedInput() throws IOException {
-        RefusedInput refused = new RefusedInput(
+    private RejectedInputRecorder openRefusedInput() throws IOException {
+        RejectedInputRecorder refused = new RejectedInputRecorder(
                 wiring.config(), wiring.deadLetters(), wiring.clocks(), wiring.telemetry(), wiring.threads());
         admin.show(refused);
         erasure.add(refused);
@@ -287,7 +287,7 @@ final class Startup {
         stops.add("admin pages", admin::close);
     }
 
-    private GatewayComponent startGateway(IngestNodes nodes, ClusterComponent cluster, RefusedInput refused)
+    private GatewayComponent startGateway(IngestNodes nodes, ClusterComponent cluster, RejectedInputRecorder refused)
             throws CommandException {
         // Steps run in reverse order, so the connections close after the gateway, and also if its start fails.
         stops.add("gateway", nodes.closing()::run);
@@ -302,27 +302,27 @@ final class Startup {
         return gateway;
     }
 
-    private void openBulkDoor(IngestComponent ingest) throws CommandException {
-        ingest.openDoor();
-        stops.add("bulk door", ingest::closeDoor);
+    private void openBulkSource(IngestComponent ingest) throws CommandException {
+        ingest.openSource();
+        stops.add("bulk door", ingest::closeSource);
     }
 
     /// @return empty if this node reads no Kafka
-    private Optional<KafkaDoor> openClientDoors(ClusterComponent cluster, GatewayComponent gateway,
-            RefusedInput refused)
+    private Optional<KafkaComponent> openClientSources(ClusterComponent cluster, GatewayComponent gateway,
+            RejectedInputRecorder refused)
             throws CommandException {
-        gateway.openDoors();
-        if (!wiring.get(DoorSettings.KAFKA_ENABLED)) {
+        gateway.openSources();
+        if (!wiring.get(SourceSettings.KAFKA_ENABLED)) {
             return Optional.empty();
         }
-        Drain drain = cluster.drain();
-        KafkaDoor door = new KafkaDoor(wiring, gateway.gateway(), refused.records(), drain.drains());
-        stops.add("kafka", door::stop);
-        admin.show(door);
-        drain.onChange(door::drain);
+        DrainState drain = cluster.drain();
+        KafkaComponent source = new KafkaComponent(wiring, gateway.gateway(), refused.records(), drain.drains());
+        stops.add("kafka", source::stop);
+        admin.show(source);
+        drain.onChange(source::drain);
         // An operator may have changed the drain meanwhile.
-        door.drain(drain.drains());
-        return Optional.of(door);
+        source.drain(drain.drains());
+        return Optional.of(source);
     }
 
     private void startControl(ClusterComponent cluster) {
@@ -331,11 +331,11 @@ final class Startup {
         }
     }
 
-    private void watchForSuccessor(ClusterComponent cluster, IngestComponent ingest, Optional<KafkaDoor> kafka) {
-        Loops.Group watch = ingest.watchForSuccessor(cluster.members(), () -> {
+    private void watchForSuccessor(ClusterComponent cluster, IngestComponent ingest, Optional<KafkaComponent> kafka) {
+        StepperThreads.Group watch = ingest.watchForSuccessor(cluster.members(), () -> {
             cluster.state().leave();
             // The partitions go to other members of the group. Here their records would wait for ever.
-            kafka.ifPresent(door -> wiring.virtualThreads().execute(door::stop));
+            kafka.ifPresent(source -> wiring.virtualThreads().execute(source::stop));
         });
         stops.add("successor", watch::stop);
     }

@@ -10,13 +10,13 @@ import io.openwit.config.rules.LakeRules;
 import io.openwit.config.rules.MemoryPlan;
 import io.openwit.config.rules.RetentionRules;
 import io.openwit.follower.handoff.FlightEndpoint;
-import io.openwit.follower.handoff.StorageInside;
+import io.openwit.follower.handoff.LocalStorageConnection;
 import io.openwit.gateway.Gateway;
 import io.openwit.storage.StorageNode;
 import io.openwit.storage.config.PeerConfig;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.config.StorageSettings;
-import io.openwit.storage.files.Store;
+import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.lake.Lake;
 import java.io.Closeable;
 import java.io.IOException;
@@ -28,7 +28,7 @@ import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.function.Predicate;
 import java.util.logging.Logger;
 
-/// The storage of this process: its threads, its Flight door and its SQL.
+/// The storage of this process: its threads, its Flight source and its SQL.
 final class StorageComponent {
     private static final Logger LOG = Logger.getLogger(StorageComponent.class.getName());
 
@@ -43,7 +43,7 @@ final class StorageComponent {
     /// Whether the gateway of this process has given the name to a batch since it started.
     private volatile Predicate<BatchId> isOwnOrigin = _ -> false;
 
-    /// Recovers the data of earlier runs, and opens the Flight door.
+    /// Recovers the data of earlier runs, and opens the Flight source.
     ///
     /// @param tokens accepts the tokens of senders; empty if every sender may send
     StorageComponent(
@@ -58,7 +58,7 @@ final class StorageComponent {
         StorageConfig config = new StorageConfig(
                 wiring.config(), wiring.directory().resolve("storage"), memory.sqlBytes(),
                 RetentionRules.ofStorage(wiring.config()), StorageConfig.Limits.of(wiring.config()),
-                wiring.tls().door(StorageSettings.STORAGE_TLS),
+                wiring.tls().server(StorageSettings.STORAGE_TLS),
                 new PeerConfig(at.host(), at.port(), wiring.tls().toStorage(), PeerConfig.SILENCE));
         storage = new StorageNode(
                 new FileDisk(), config, lake, tokens, wiring.clocks(), wiring.random(), wiring.telemetry(),
@@ -66,7 +66,7 @@ final class StorageComponent {
         erasure.add(storage);
         ForkJoinPool streams = new ForkJoinPool(MAX_STREAMS_INSIDE, StorageComponent::newStreamThread, null, true);
         running = storage.run(wiring, streams);
-        wiring.doors().open("flight", StorageSettings.STORAGE_BIND, bind.host(), bind.port(), () -> {
+        wiring.ports().open("flight", StorageSettings.STORAGE_BIND, bind.host(), bind.port(), () -> {
             storage.start();
             return storage.port();
         });
@@ -93,8 +93,8 @@ final class StorageComponent {
     }
 
     /// The connection of this process's own handoff to the storage.
-    StorageInside inside() {
-        return new StorageInside(storage::connectInside, origin -> isOwnOrigin.test(origin));
+    LocalStorageConnection inside() {
+        return new LocalStorageConnection(storage::connectInside, origin -> isOwnOrigin.test(origin));
     }
 
     /// Tells the storage which batches come from the gateway of this process, which starts later.
@@ -106,7 +106,7 @@ final class StorageComponent {
         return storage;
     }
 
-    Store store() {
+    DiskStore store() {
         return storage.store();
     }
 
@@ -115,7 +115,7 @@ final class StorageComponent {
         String host = wiring.get(StorageSettings.STORAGE_BIND).host();
         return new FlightEndpoint(
                 GossipRules.isAnyAddress(host) ? "127.0.0.1" : host, storage.port(),
-                wiring.tls().door(StorageSettings.STORAGE_TLS).isPresent());
+                wiring.tls().server(StorageSettings.STORAGE_TLS).isPresent());
     }
 
     void stop() throws IOException {

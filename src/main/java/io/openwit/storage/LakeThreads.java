@@ -1,17 +1,17 @@
 package io.openwit.storage;
 
-import io.openwit.base.process.Loops;
+import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
+import io.openwit.storage.config.LakeMaintainer;
 import io.openwit.storage.config.LakeSettings;
-import io.openwit.storage.config.MaintainedBy;
-import io.openwit.storage.files.Store;
-import io.openwit.storage.lake.Committer;
+import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.lake.Lake;
+import io.openwit.storage.lake.LakeCommitter;
+import io.openwit.storage.lake.erase.DataFileRewriter;
+import io.openwit.storage.lake.erase.ErasureAwareStepper;
 import io.openwit.storage.lake.erase.LakeErasure;
-import io.openwit.storage.lake.erase.Rewriter;
-import io.openwit.storage.lake.erase.TenantDays;
-import io.openwit.storage.lake.erase.WatchedSteps;
-import io.openwit.storage.lake.maintenance.Maintenance;
+import io.openwit.storage.lake.erase.TenantRetention;
+import io.openwit.storage.lake.maintenance.LakeMaintenance;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
@@ -20,13 +20,13 @@ import java.util.function.Consumer;
 public final class LakeThreads {
     private final Wiring wiring;
     private final Lake lake;
-    private final Committer committer;
-    private final Loops.Group commits;
+    private final LakeCommitter committer;
+    private final StepperThreads.Group commits;
 
     public LakeThreads(Wiring wiring, Lake lake) {
         this.wiring = wiring;
         this.lake = lake;
-        committer = new Committer(lake, wiring.clocks(), wiring.random(), wiring.telemetry());
+        committer = new LakeCommitter(lake, wiring.clocks(), wiring.random(), wiring.telemetry());
         commits = wiring.threads();
     }
 
@@ -38,14 +38,14 @@ public final class LakeThreads {
     ///
     /// @param erasure gets its parts before the threads start
     /// @return ends the maintenance; the caller runs it before the store is closed
-    public Runnable maintainWith(Store store, Consumer<LakeErasure.Parts> erasure) {
-        boolean isExternal = wiring.get(LakeSettings.LAKE_MAINTENANCE) == MaintainedBy.EXTERNAL;
-        Maintenance maintenance = new Maintenance(lake, store, isExternal, committer::holdsLease, wiring.random());
-        Rewriter rewriter = new Rewriter(lake, committer, store, wiring.random());
-        WatchedSteps tasks = new WatchedSteps(maintenance);
-        WatchedSteps days = new WatchedSteps(new TenantDays(rewriter, committer::holdsLease, store.retention::dropped));
+    public Runnable maintainWith(DiskStore store, Consumer<LakeErasure.Parts> erasure) {
+        boolean isExternal = wiring.get(LakeSettings.LAKE_MAINTENANCE) == LakeMaintainer.EXTERNAL;
+        LakeMaintenance maintenance = new LakeMaintenance(lake, store, isExternal, committer::holdsLease, wiring.random());
+        DataFileRewriter rewriter = new DataFileRewriter(lake, committer, store, wiring.random());
+        ErasureAwareStepper tasks = new ErasureAwareStepper(maintenance);
+        ErasureAwareStepper days = new ErasureAwareStepper(new TenantRetention(rewriter, committer::holdsLease, store.retention::dropped));
         erasure.accept(new LakeErasure.Parts(rewriter, store, List.of(tasks, days)));
-        Loops.Group threads = wiring.threads();
+        StepperThreads.Group threads = wiring.threads();
         threads.start("lake-maintenance", tasks);
         threads.start("lake-tenant-days", days);
         return () -> {

@@ -1,7 +1,7 @@
 package io.openwit.storage;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.model.Errands;
+import io.openwit.base.stepper.TaskMailbox;
 import io.openwit.storage.files.StoredTenant;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -9,24 +9,24 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// One erasure of a tenant in storage. The lander must refuse the tenant's batches from before the first call until
-/// the erasure is complete. After a crash a new object begins again.
+/// One erasure of a tenant in storage. The staging writer must refuse the tenant's batches from before the first call
+/// until the erasure is complete. After a crash a new object begins again.
 ///
 /// Owned by one thread, which is none of those of storage.
 public final class StorageErasure {
     private final StoredTenant files;
-    private final Errands lander;
-    private final Errands keeper;
+    private final TaskMailbox stagingWriter;
+    private final TaskMailbox keeper;
 
-    /// Landing files from this number on have no rows of the tenant; 0 before the first call.
+    /// Staging files from this number on have no rows of the tenant; 0 before the first call.
     private long firstWithout;
 
     /// The temporary files at the first call of [#awaitCopies]; null before it.
     private @Nullable List<Path> copies;
 
-    public StorageErasure(StoredTenant files, Errands lander, Errands keeper) {
+    public StorageErasure(StoredTenant files, TaskMailbox stagingWriter, TaskMailbox keeper) {
         this.files = files;
-        this.lander = lander;
+        this.stagingWriter = stagingWriter;
         this.keeper = keeper;
     }
 
@@ -35,14 +35,14 @@ public final class StorageErasure {
     /// @return what the erasure waits for; empty when it is complete
     public Optional<String> advance() throws IOException {
         if (firstWithout == 0) {
-            // The lander may be writing a group that it has judged before the erasure.
-            firstWithout = lander.call(files.store().catalogue::nextNumber);
+            // The staging writer may be writing a group that it has judged before the erasure.
+            firstWithout = stagingWriter.call(files.store().catalogue::nextNumber);
         }
-        Optional<Path> landing = files.convertLandingsBefore(firstWithout);
-        if (landing.isPresent()) {
+        Optional<Path> staging = files.convertStagingFilesBefore(firstWithout);
+        if (staging.isPresent()) {
             // On a full disk the conversion needs the room that this makes.
             keeper.call(files::dropParquet);
-            return Optional.of("the staging files up to " + landing.get().getFileName() + " are being converted");
+            return Optional.of("the staging files up to " + staging.get().getFileName() + " are being converted");
         }
         if (!keeper.call(files::remove) || files.hasCopiesBefore(firstWithout)) {
             return Optional.of("its files are deleted as soon as no query reads them");

@@ -4,41 +4,41 @@ import io.grpc.ManagedChannel;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Erased;
-import io.openwit.base.model.Errands;
+import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.process.Doors;
-import io.openwit.base.process.Loops;
+import io.openwit.base.process.ListenAddresses;
+import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
+import io.openwit.base.stepper.Stepper;
+import io.openwit.base.stepper.TaskMailbox;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.config.StorageSettings;
-import io.openwit.storage.files.Store;
+import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.StoredTenant;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.scan.LakeCache;
-import io.openwit.storage.maintenance.Conversion;
-import io.openwit.storage.maintenance.Converter;
+import io.openwit.storage.maintenance.ConversionTarget;
 import io.openwit.storage.maintenance.LocalConversion;
-import io.openwit.storage.maintenance.ParquetKeeper;
-import io.openwit.storage.maintenance.Scrub;
-import io.openwit.storage.peers.Announcer;
+import io.openwit.storage.maintenance.ParquetConverter;
+import io.openwit.storage.maintenance.ParquetHousekeeper;
+import io.openwit.storage.maintenance.ParquetScrubber;
 import io.openwit.storage.peers.LakeReader;
-import io.openwit.storage.peers.LandedService;
+import io.openwit.storage.peers.PeerAnnouncer;
+import io.openwit.storage.peers.StagedRowService;
 import io.openwit.storage.publish.LakeConversion;
 import io.openwit.storage.publish.LakeWatch;
 import io.openwit.storage.publish.move.ImportLimits;
 import io.openwit.storage.publish.move.LakeImport;
 import io.openwit.storage.receive.BatchCheck;
 import io.openwit.storage.receive.FlightServers;
-import io.openwit.storage.receive.Lander;
-import io.openwit.storage.receive.SharedSenders;
+import io.openwit.storage.receive.SharedSenderEndpoints;
+import io.openwit.storage.receive.StagingWriter;
 import io.openwit.storage.sql.ForeignBatches;
-import io.openwit.storage.sql.LandedCopies;
 import io.openwit.storage.sql.SqlQuery;
 import io.openwit.storage.sql.SqlStore;
+import io.openwit.storage.sql.StagedRowCopies;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -57,34 +57,34 @@ import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.util.AutoCloseables;
 
 /// The storage endpoint. It receives batches over Arrow Flight, acknowledges them when they are on its disk, and
-/// answers SQL queries. [io.openwit.storage.files.Layout] shows its files.
+/// answers SQL queries. [io.openwit.storage.files.StorageLayout] shows its files.
 public final class StorageNode implements AutoCloseable {
     private static final Duration ROOM_CHECK = Duration.ofSeconds(5);
 
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
-    private final Lander lander;
+    private final StagingWriter stagingWriter;
     private final SqlStore sql;
-    private final Converter converter;
-    private final Errands landerErrands;
-    private final Errands keeper;
-    private final Store store;
+    private final ParquetConverter converter;
+    private final TaskMailbox stagingWriterMailbox;
+    private final TaskMailbox keeper;
+    private final DiskStore store;
     private final Optional<LakeParts> inLake;
-    private final SharedSenders shared;
+    private final SharedSenderEndpoints shared;
     private final FlightServers servers;
     private final Executor executor;
 
     /// The parts that only a storage with a lake has.
     private record LakeParts(
-            LakeReader reader, LakeConversion publisher, LakeWatch watch, Announcer announcer, LakeImport importer) {
+            LakeReader reader, LakeConversion publisher, LakeWatch watch, PeerAnnouncer announcer, LakeImport importer) {
         static LakeParts open(
-                Store store, Lake lake, LandedCopies copies, Stepper keeper, RandomGenerator random, Executor threads)
+                DiskStore store, Lake lake, StagedRowCopies copies, Stepper keeper, RandomGenerator random, Executor threads)
                 throws IOException {
             LakeReader reader = new LakeReader(store, copies, lake, random, threads);
             LakeConversion publisher = new LakeConversion(store, lake, random, threads);
             LakeWatch watch = new LakeWatch(store, lake, publisher);
             store.known.publishTo(watch);
             ImportLimits limits = ImportLimits.ofHeap(Runtime.getRuntime().maxMemory());
-            return new LakeParts(reader, publisher, watch, new Announcer(store, lake, random, threads),
+            return new LakeParts(reader, publisher, watch, new PeerAnnouncer(store, lake, random, threads),
                     new LakeImport(store, lake, publisher, limits, random, keeper));
         }
     }
@@ -105,13 +105,13 @@ public final class StorageNode implements AutoCloseable {
             throws IOException {
         this.executor = executor;
         try {
-            store = Store.open(disk, config, clocks, telemetry);
+            store = DiskStore.open(disk, config, clocks, telemetry);
             opened.push(store);
-            LandedCopies copies = new LandedCopies(store);
+            StagedRowCopies copies = new StagedRowCopies(store);
             opened.push(copies);
             BufferAllocator allocator = new RootAllocator();
             opened.push(allocator);
-            Stepper keeping = new ParquetKeeper(store);
+            Stepper keeping = new ParquetHousekeeper(store);
             if (lake.isPresent()) {
                 inLake = Optional.of(LakeParts.open(store, lake.get(), copies, keeping, random, executor));
                 opened.push(inLake.get().announcer::close);
@@ -121,19 +121,19 @@ public final class StorageNode implements AutoCloseable {
             }
             sql = new SqlStore(store, copies, inLake.map(LakeParts::reader), allocator, queryThreads);
             opened.push(sql);
-            lander = new Lander(store, random);
-            opened.push(lander);
-            inLake.ifPresent(its -> its.watch.afterEachReport(lander::checkSettledInLake));
-            shared = new SharedSenders(store);
+            stagingWriter = new StagingWriter(store, random);
+            opened.push(stagingWriter);
+            inLake.ifPresent(its -> its.watch.afterEachReport(stagingWriter::checkSettledInLake));
+            shared = new SharedSenderEndpoints(store);
             BatchCheck check = new BatchCheck(allocator, config.limits().batchBytes());
-            servers = new FlightServers(store, tokens, check, lander, shared);
-            Conversion conversion = inLake.isPresent() ? inLake.get().publisher : new LocalConversion(store);
-            converter = new Converter(store, conversion, converted -> {
+            servers = new FlightServers(store, tokens, check, stagingWriter, shared);
+            ConversionTarget conversion = inLake.isPresent() ? inLake.get().publisher : new LocalConversion(store);
+            converter = new ParquetConverter(store, conversion, converted -> {
                 copies.converted(converted);
-                lander.roomMade();
+                stagingWriter.roomMade();
             });
-            landerErrands = new Errands("the writer of storage", lander);
-            keeper = new Errands("the merge of Parquet files", inLake.isPresent() ? inLake.get().importer : keeping);
+            stagingWriterMailbox = new TaskMailbox("the writer of storage", stagingWriter);
+            keeper = new TaskMailbox("the merge of Parquet files", inLake.isPresent() ? inLake.get().importer : keeping);
         } catch (IOException | RuntimeException e) {
             closeAll(e);
             throw e;
@@ -154,18 +154,18 @@ public final class StorageNode implements AutoCloseable {
     /// Starts the threads of storage, and its server for the senders of this process.
     ///
     /// @param streams see [#startInside]; storage shuts them down
-    /// @return closes the doors, ends the threads, and closes the files
+    /// @return closes the ports, ends the threads, and closes the files
     public Closeable run(Wiring wiring, ExecutorService streams) throws IOException {
-        Loops.Group withFiles = wiring.threads();
-        withFiles.start("storage-scrub", new Scrub(store));
+        StepperThreads.Group withFiles = wiring.threads();
+        withFiles.start("storage-scrub", new ParquetScrubber(store));
         inLake.ifPresent(its -> withFiles.start("lake-watch", its.watch.job()));
         withFiles.start("storage-keeper", keeper());
         withFiles.start("storage-parquet", converter());
-        withFiles.start("storage-lander", lander());
-        Loops.Group others = wiring.threads();
+        withFiles.start("storage-lander", stagingWriter());
+        StepperThreads.Group others = wiring.threads();
         inLake.ifPresent(its -> others.start("lake-announce", its.announcer));
         lakeCache().ifPresent(cache -> others.start("lake-cache", cache));
-        others.start("storage-watch", Job.every(Doors.ACCESS_CHECK, store.clocks, () -> {
+        others.start("storage-watch", Job.every(ListenAddresses.ACCESS_CHECK, store.clocks, () -> {
             // Only a new start can tell which data is safe.
             if (poisoned()) {
                 wiring.fatal().accept("storage's disk failed, so nothing is stored: see the log, repair the disk and"
@@ -189,9 +189,9 @@ public final class StorageNode implements AutoCloseable {
     ///
     /// @throws IOException the server cannot bind its address
     public void start() throws IOException {
-        Optional<Announcer> announcer = inLake.map(LakeParts::announcer);
+        Optional<PeerAnnouncer> announcer = inLake.map(LakeParts::announcer);
         announcer.ifPresent(its -> its.open(store.config.get(StorageSettings.STORAGE_BIND).port()));
-        servers.start(executor, announcer.map(its -> new LandedService(store, sql, its, executor)));
+        servers.start(executor, announcer.map(its -> new StagedRowService(store, sql, its, executor)));
         announcer.ifPresent(its -> its.open(servers.port()));
     }
 
@@ -219,11 +219,11 @@ public final class StorageNode implements AutoCloseable {
     }
 
     /// Writes and acknowledges batches. Runs on the thread `storage-lander`.
-    public Stepper lander() {
-        return landerErrands;
+    public Stepper stagingWriter() {
+        return stagingWriterMailbox;
     }
 
-    /// Converts landing files to Parquet. Runs on the thread `storage-parquet`.
+    /// Converts staging files to Parquet. Runs on the thread `storage-parquet`.
     public Stepper converter() {
         return converter;
     }
@@ -267,8 +267,8 @@ public final class StorageNode implements AutoCloseable {
     }
 
     /// Call this before the steppers and the Flight servers start.
-    public void obey(Erased erased) {
-        lander.obey(erased);
+    public void obey(ErasedTenants erased) {
+        stagingWriter.obey(erased);
         lakeImport().ifPresent(importer -> importer.obey(erased));
     }
 
@@ -277,7 +277,7 @@ public final class StorageNode implements AutoCloseable {
     }
 
     public StorageErasure erasureOf(TenantId tenant) {
-        return new StorageErasure(new StoredTenant(store, tenant), landerErrands, keeper);
+        return new StorageErasure(new StoredTenant(store, tenant), stagingWriterMailbox, keeper);
     }
 
     /// The files in quarantine that may have rows of any tenant.
@@ -287,7 +287,7 @@ public final class StorageNode implements AutoCloseable {
 
     /// The nodes that have ever sent batches to this storage.
     public Set<NodeId> senders() throws IOException {
-        return landerErrands.call(lander::senders);
+        return stagingWriterMailbox.call(stagingWriter::senders);
     }
 
     /// The name by which senders tell this start of this storage from all others.
@@ -296,7 +296,7 @@ public final class StorageNode implements AutoCloseable {
     }
 
     /// For the threads that keep the lake.
-    public Store store() {
+    public DiskStore store() {
         return store;
     }
 
@@ -307,7 +307,7 @@ public final class StorageNode implements AutoCloseable {
 
     /// Whether a force has failed. Storage then accepts no batches until it is restarted.
     public boolean poisoned() {
-        return lander.poisoned();
+        return stagingWriter.poisoned();
     }
 
     /// Stops the Flight servers. Open streams end with UNAVAILABLE, and senders send unacknowledged batches again.

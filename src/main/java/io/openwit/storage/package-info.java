@@ -2,13 +2,13 @@
 ///
 /// ```
 ///  receive      DoPut ─► FlightService ─► BatchCheck ─► Lander ──force──► PutResult
-///                                                         │ landing/NNNN.land
+///                                                         │ staging/NNNN.land
 ///                                                         ▼
 ///  maintenance  Converter ─► parquet/tenant=T/signal=S/day=D/NNNN.parquet
-///                              │ ParquetKeeper: merges small files, drops old days
+///                              │ ParquetHousekeeper: merges small files, drops old days
 ///                              │ Scrub: reads all files, to find damage
 ///                              ▼
-///  sql          SqlQuery ─► Snapshot ─► views over Parquet files and copies of landed rows
+///  sql          SqlQuery ─► Snapshot ─► views over Parquet files and copies of staged rows
 /// ```
 ///
 /// [StorageNode] opens the parts and runs their threads. [LakeThreads] runs those that keep the tables of a lake.
@@ -17,13 +17,13 @@
 /// |---|---|
 /// | `config` | the keys and the limits |
 /// | `files` | the data directory, and the state that the parts share |
-/// | `receive` | the Flight door, and the lander that acknowledges batches |
+/// | `receive` | the Flight port, and the staging writer that acknowledges batches |
 /// | `maintenance` | conversion, merges, retention and the scrub of local files |
 /// | `parquet` | the writer of Parquet files, and their merge and checks |
 /// | `sql` | queries |
 /// | `lake` | Iceberg tables, with their ledger, maintenance, scans, erasure and repair |
-/// | `publish` | the way of landed rows and local files into the lake |
-/// | `peers` | the sources of a query with a lake: its files, and the landed rows of all its storage nodes |
+/// | `publish` | the way of staged rows and local files into the lake |
+/// | `peers` | the sources of a query with a lake: its files, and the staged rows of all its storage nodes |
 @NullMarked
 package io.openwit.storage;
 

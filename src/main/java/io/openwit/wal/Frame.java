@@ -2,7 +2,7 @@ package io.openwit.wal;
 
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.Origin;
+import io.openwit.base.model.BatchOrigin;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
@@ -34,9 +34,9 @@ public final class Frame {
         return new WalPosition(head.position());
     }
 
-    /// The place of this frame, to which [Follower#rewind(Bookmark)] returns.
-    public Bookmark bookmark() {
-        return new Bookmark(position(), new WalPosition(group.first()), framesLeft);
+    /// The place of this frame, to which [FollowerCursor#rewind(Bookmark)] returns.
+    public FrameBookmark bookmark() {
+        return new FrameBookmark(position(), new WalPosition(group.first()), framesLeft);
     }
 
     /// Position behind the frame. A follower advances to it when it has handled the frame.
@@ -64,8 +64,8 @@ public final class Frame {
     }
 
     /// The name that the gateway gave to the batch, with the number of its duplicates here.
-    public Optional<Origin> origin() {
-        return head.header().origin().map(name -> new Origin(name, head.duplicates()));
+    public Optional<BatchOrigin> origin() {
+        return head.header().origin().map(name -> new BatchOrigin(name, head.duplicates()));
     }
 
     /// The header is lent: its data about single rows, parts and times is valid until the follower is called again.
@@ -123,7 +123,7 @@ public final class Frame {
 
     /// The sealed rows, duplicates included, in a buffer that the caller owns; empty in a header-only frame.
     ///
-    /// Cheap directly after [Follower#next]. Later calls read the rows from the disk again.
+    /// Cheap directly after [FollowerCursor#next]. Later calls read the rows from the disk again.
     ///
     /// @throws IOException the rows cannot be read, or the segment was recycled in the meantime
     /// @throws IllegalStateException the follower was opened without rows
@@ -132,7 +132,8 @@ public final class Frame {
     }
 
     /// Like [#rows], but in the follower's read buffer or in the [TailCache]: valid until the follower is used again,
-    /// or longer after [Follower#leaveRows]. Other followers may share the bytes, so the caller must not change them.
+    /// or longer after [FollowerCursor#leaveRows]. Other followers may share the bytes, so the caller must not change
+    /// them.
     public ByteBuffer lentRows() throws IOException {
         return cursor.rows(segment, head);
     }

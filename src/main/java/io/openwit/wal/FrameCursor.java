@@ -1,6 +1,6 @@
 package io.openwit.wal;
 
-import io.openwit.base.model.Erased;
+import io.openwit.base.model.ErasedTenants;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads the durable frames of an open WAL in order, over segments and heads files. Owned by one thread.
 ///
-/// The cursor skips damage and reports it to [Quarantine]. It skips the copy of a batch too, unless the original is
-/// damaged or stands before the place where this cursor began; see [Copies].
+/// The cursor skips damage and reports it to [WalQuarantine]. It skips the copy of a batch too, unless the original is
+/// damaged or stands before the place where this cursor began; see [DuplicateBatchCopies].
 final class FrameCursor implements Closeable {
     private static final ByteBuffer NO_ROWS = ByteBuffer.allocate(0).asReadOnlyBuffer();
     private static final ByteBuffer NO_BUFFER = ByteBuffer.allocate(0);
@@ -22,7 +22,7 @@ final class FrameCursor implements Closeable {
     private final Segments segments;
     private final boolean withRows;
     private final long bornAt;
-    private final Copies copies;
+    private final DuplicateBatchCopies copies;
     private final TailCache.Loan loan;
 
     /// All frames before this position have been delivered or skipped.
@@ -34,8 +34,8 @@ final class FrameCursor implements Closeable {
     /// The segment and the file that are being read. Both are null between two segments.
     private @Nullable Segment segment;
 
-    private @Nullable FrameWalk walk;
-    private Follower.LossListener onLoss = (_, _) -> {};
+    private @Nullable FrameIterator walk;
+    private FollowerCursor.LossListener onLoss = (_, _) -> {};
     private @Nullable GroupHeader group;
 
     /// The read buffer, handed from one file's reader to the next.
@@ -51,7 +51,7 @@ final class FrameCursor implements Closeable {
         this.segments = segments;
         this.withRows = withRows;
         this.bornAt = bornAt;
-        copies = new Copies(segments, bornAt);
+        copies = new DuplicateBatchCopies(segments, bornAt);
         loan = segments.tail().new Loan();
         given = start;
         position = start;
@@ -67,7 +67,7 @@ final class FrameCursor implements Closeable {
         return given;
     }
 
-    void listen(Follower.LossListener listener) {
+    void listen(FollowerCursor.LossListener listener) {
         onLoss = listener;
     }
 
@@ -75,12 +75,12 @@ final class FrameCursor implements Closeable {
         move(newPosition, null);
     }
 
-    void move(Bookmark mark) throws IOException {
+    void move(FrameBookmark mark) throws IOException {
         move(mark.position().bytes(), mark);
     }
 
-    private void move(long newPosition, @Nullable Bookmark mark) throws IOException {
-        FrameWalk in = walk;
+    private void move(long newPosition, @Nullable FrameBookmark mark) throws IOException {
+        FrameIterator in = walk;
         Segment at = segment;
         long before = position;
         position = newPosition;
@@ -110,7 +110,7 @@ final class FrameCursor implements Closeable {
     }
 
     /// Moves the walk to the group that holds the position.
-    private void find(FrameWalk in, Segment at) throws IOException {
+    private void find(FrameIterator in, Segment at) throws IOException {
         in.moveTo(in.reader().groupBefore(position - at.first(), at.end() - at.first()));
     }
 
@@ -124,7 +124,7 @@ final class FrameCursor implements Closeable {
     Frame next(Predicate<Frame> wanted) throws IOException {
         try {
             while (true) {
-                FrameWalk in = walk;
+                FrameIterator in = walk;
                 Segment at = segment;
                 if (in == null || at == null) {
                     if (!enter()) {
@@ -238,7 +238,7 @@ final class FrameCursor implements Closeable {
                 return "the file belongs to another segment";
             }
             segment = candidate;
-            walk = new FrameWalk(in);
+            walk = new FrameIterator(in);
             if (!in.header().heads()) {
                 in.prefer(loan);
                 find(walk, candidate);
@@ -252,7 +252,7 @@ final class FrameCursor implements Closeable {
     }
 
     private void leave() throws IOException {
-        FrameWalk in = walk;
+        FrameIterator in = walk;
         walk = null;
         segment = null;
         group = null;
@@ -265,7 +265,7 @@ final class FrameCursor implements Closeable {
     // --- through a segment
 
     /// Offset behind the last group in the file that is being read.
-    private static long groupsEnd(FrameWalk in, Segment at) {
+    private static long groupsEnd(FrameIterator in, Segment at) {
         SegmentHeader header = in.reader().header();
         return header.heads() ? header.summary().fileBytes() : at.end() - at.first();
     }
@@ -273,7 +273,7 @@ final class FrameCursor implements Closeable {
     /// Enters the next group, or leaves the segment at its end.
     ///
     /// @return false if nothing more is durable
-    private boolean nextGroup(FrameWalk in, Segment at) throws IOException {
+    private boolean nextGroup(FrameIterator in, Segment at) throws IOException {
         // Read `closed` first: the end of a closed segment does not move any more.
         boolean closed = at.closed();
         long limit = groupsEnd(in, at);
@@ -305,7 +305,7 @@ final class FrameCursor implements Closeable {
     /// exists.
     ///
     /// @return whether the cursor has left the file
-    private boolean readsElsewhere(FrameWalk in, Segment at) throws IOException {
+    private boolean readsElsewhere(FrameIterator in, Segment at) throws IOException {
         boolean heads = in.reader().header().heads();
         if (withRows || heads != at.hasRows()) {
             return false;
@@ -317,7 +317,7 @@ final class FrameCursor implements Closeable {
         return true;
     }
 
-    private void passOverGroup(FrameWalk in, Segment at, long limit) throws IOException {
+    private void passOverGroup(FrameIterator in, Segment at, long limit) throws IOException {
         long from = in.nextGroupAt();
         long until = in.passOver(from, limit);
         boolean heads = in.reader().header().heads();
@@ -328,7 +328,7 @@ final class FrameCursor implements Closeable {
     }
 
     /// The next frame of the group, or null if it was skipped.
-    private @Nullable Frame nextFrame(FrameWalk in, Segment at, Predicate<Frame> wanted) throws IOException {
+    private @Nullable Frame nextFrame(FrameIterator in, Segment at, Predicate<Frame> wanted) throws IOException {
         GroupHeader of = Objects.requireNonNull(group);
         long limit = groupsEnd(in, at);
         long offset = in.nextFrameAt();
@@ -359,7 +359,7 @@ final class FrameCursor implements Closeable {
         return lastHead.put(view).flip();
     }
 
-    private void passOverRows(FrameWalk in, Segment at, FrameHead head, long offset) throws IOException {
+    private void passOverRows(FrameIterator in, Segment at, FrameHead head, long offset) throws IOException {
         long behind = head.position() + head.logLength();
         if (copies.haveCopyOf(at, head)) {
             // Read the rest of the group from its copy too, so that no batch overtakes another.
@@ -377,7 +377,7 @@ final class FrameCursor implements Closeable {
         position = behind;
     }
 
-    private void passOverFrames(FrameWalk in, Segment at, long offset) {
+    private void passOverFrames(FrameIterator in, Segment at, long offset) {
         // A heads file does not tell how long the damaged frame is in the segment, so only its first byte is reported.
         boolean heads = in.reader().header().heads();
         long from = heads ? position : at.first() + offset;
@@ -397,7 +397,7 @@ final class FrameCursor implements Closeable {
         if (head.rowBytes() == 0) {
             return NO_ROWS;
         }
-        FrameWalk in = walk;
+        FrameIterator in = walk;
         if (in != null && of.equals(segment)) {
             return rows(in.reader(), of, head);
         }
@@ -419,7 +419,7 @@ final class FrameCursor implements Closeable {
     /// memory.
     void leaveRows() {
         loan.keep();
-        FrameWalk in = walk;
+        FrameIterator in = walk;
         if (in != null) {
             in.reader().leaveBuffer();
         } else {
@@ -437,7 +437,7 @@ final class FrameCursor implements Closeable {
         leave();
     }
 
-    Erased erased() {
+    ErasedTenants erased() {
         return segments.erased();
     }
 }

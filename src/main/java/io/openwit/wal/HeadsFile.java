@@ -19,11 +19,11 @@ final class HeadsFile {
     /// Damaged parts of the segment file are left out and reported.
     ///
     /// @return size of the heads file in bytes
-    static long write(Disk disk, Path directory, Segment segment, Quarantine quarantine) throws IOException {
+    static long write(Disk disk, Path directory, Segment segment, WalQuarantine quarantine) throws IOException {
         Path made = directory.resolve("heads.tmp");
         try (DiskFile out = disk.create(made)) {
             // The draft can be taken only once. If writing it fails, the next attempt reads the segment.
-            HeadsDraft draft = segment.takeDraft();
+            HeadsFileBuilder draft = segment.takeDraft();
             if (draft != null && !disk.exists(segment.path())) {
                 draft.giveUp(); // reading the segment reports what is lost
             }
@@ -40,16 +40,16 @@ final class HeadsFile {
     }
 
     /// Copies the heads out of a segment file.
-    private static SegmentHeader.Summary copy(Disk disk, Segment segment, DiskFile out, Quarantine quarantine)
+    private static SegmentHeader.Summary copy(Disk disk, Segment segment, DiskFile out, WalQuarantine quarantine)
             throws IOException {
         BlockAppender groups = new BlockAppender(out, SegmentHeader.BLOCK_BYTES);
         // The offset is not needed, because the groups come in order and without gaps.
         GroupWriter.Target target = (pieces, count, _) -> groups.append(pieces, count);
         HeadsWriter heads = new HeadsWriter(new GroupWriter(), target, segment.header().nonce());
-        FrameWalk.Skipped damage = (from, to, what) -> quarantine.add(
+        FrameIterator.Skipped damage = (from, to, what) -> quarantine.add(
                 segment.first() + from, segment.first() + to, segment.path() + ": " + what + " at offset " + from);
         long limit = segment.end() - segment.first();
-        try (FrameWalk in = FrameWalk.overHeads(disk, segment.path())) {
+        try (FrameIterator in = FrameIterator.overHeads(disk, segment.path())) {
             GroupHeader last = in.eachGroup(limit, damage, group -> {
                 if (group.count() > 0) {
                     heads.begin(group.first(), group.logAge());

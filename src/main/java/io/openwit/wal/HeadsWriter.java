@@ -12,7 +12,7 @@ final class HeadsWriter {
     private final GroupWriter writer;
     private final GroupWriter.Target out;
     private final long nonce;
-    private final HeadsParts matching = new HeadsParts();
+    private final RequestFingerprintSection matching = new RequestFingerprintSection();
     private long outAt = SegmentHeader.BLOCK_BYTES;
     private int previousCrc;
 

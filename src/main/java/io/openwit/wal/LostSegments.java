@@ -79,7 +79,7 @@ final class LostSegments {
     /// The lowest durable position of all followers for which segments are kept.
     private long leastPositionWithRows() throws IOException {
         return files.positions()
-                .filter(Followers::keepsRows)
+                .filter(FollowerCursors::keepsRows)
                 .mapToLong(PositionFile.Value::position)
                 .min()
                 .orElse(Long.MAX_VALUE);

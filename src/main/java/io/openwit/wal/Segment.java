@@ -17,7 +17,7 @@ final class Segment {
     private volatile long roomBytes;
 
     /// The heads file in the making. Owned by the writer while the segment is open, then by the keeper.
-    private @Nullable HeadsDraft draft;
+    private @Nullable HeadsFileBuilder draft;
 
     /// From the heads file, or counted in the segment file; [SegmentHeader.Summary#NONE] while neither has happened.
     private volatile SegmentHeader.Summary summary;
@@ -33,14 +33,14 @@ final class Segment {
         summary = header.summary();
     }
 
-    void begin(HeadsDraft newDraft) {
+    void begin(HeadsFileBuilder newDraft) {
         draft = newDraft;
     }
 
     /// Returns the draft once; null if there is none or it was taken before.
     @Nullable
-    HeadsDraft takeDraft() {
-        HeadsDraft taken = draft;
+    HeadsFileBuilder takeDraft() {
+        HeadsFileBuilder taken = draft;
         draft = null;
         return taken;
     }

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// If no segment follows, the last group may be one that was never finished: it is not whole, and no whole group
 /// follows. That is no damage.
 ///
-/// Design note: apart from [FrameWalk] on purpose, so that the verifier finds mistakes in the code that the node reads
-/// with.
+/// Design note: apart from [FrameIterator] on purpose, so that the verifier finds mistakes in the code that the node
+/// reads with.
 final class SegmentVerifier {
     private static final ByteBuffer NO_ROWS = ByteBuffer.allocate(0).asReadOnlyBuffer();
     private static final int CHUNK_BYTES = 1 << 20;
@@ -145,7 +145,7 @@ final class SegmentVerifier {
                     name, at, positionOf(at), "the last group is not the one that the next segment names"));
         }
         boolean partsFollow = header.heads() && everything && fileBytes > limit;
-        if (partsFollow && HeadsParts.read(file, limit, header.nonce()) == null) {
+        if (partsFollow && RequestFingerprintSection.read(file, limit, header.nonce()) == null) {
             damages.add(Damage.ofUnknownRows(
                     name, limit, -1, "the parts behind the groups do not match their checksum"));
         }

@@ -30,12 +30,12 @@ final class SegmentWriter {
     private final WalConfig config;
     private final Disk disk;
     private final Segments segments;
-    private final Spares spares;
-    private final Room room;
+    private final SpareSegments spares;
+    private final WalCapacity room;
     private final RandomGenerator random;
     private final Telemetry telemetry;
     private final Wal.StartName start;
-    private final NextGroup next;
+    private final PendingWriteGroup next;
 
     private long nextNumber;
 
@@ -60,8 +60,8 @@ final class SegmentWriter {
     /// @param random draws the nonce of each segment
     SegmentWriter(
             Segments segments,
-            Spares spares,
-            Room room,
+            SpareSegments spares,
+            WalCapacity room,
             RandomGenerator random,
             Telemetry telemetry,
             Wal.StartName start) {
@@ -73,7 +73,7 @@ final class SegmentWriter {
         this.random = random;
         this.telemetry = telemetry;
         this.start = start;
-        next = new NextGroup(start.incarnation(), start.epoch());
+        next = new PendingWriteGroup(start.incarnation(), start.epoch());
     }
 
     /// The longest frame that any group can hold.
@@ -85,7 +85,7 @@ final class SegmentWriter {
     /// Opens the first segment of this start, and writes and forces a copy of the last group before anything else.
     ///
     /// @param first position of the segment
-    void begin(Recovery found, long first) throws IOException {
+    void begin(WalRecovery found, long first) throws IOException {
         nextNumber = found.lastNumber + 1;
         nextFirst = first;
         forced = found.end;
@@ -156,7 +156,7 @@ final class SegmentWriter {
     }
 
     private void roll(WalClock.Stamp stamp, long groupBytes) throws IOException {
-        Spares.Spare spare = spares.take(segmentBytesFor(groupBytes));
+        SpareSegments.Spare spare = spares.take(segmentBytesFor(groupBytes));
         closeFile();
         Segment last = open;
         openSegment(spare, stamp);
@@ -167,7 +167,7 @@ final class SegmentWriter {
     }
 
     /// Makes the spare the open segment: writes and forces its first block, renames it, and forces the new name.
-    private void openSegment(Spares.Spare spare, WalClock.Stamp stamp) throws IOException {
+    private void openSegment(SpareSegments.Spare spare, WalClock.Stamp stamp) throws IOException {
         SegmentHeader header = new SegmentHeader(
                 false,
                 nextNumber,

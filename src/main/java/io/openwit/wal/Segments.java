@@ -1,9 +1,9 @@
 package io.openwit.wal;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.model.Erased;
+import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.Invariant;
-import io.openwit.base.model.Wakeup;
+import io.openwit.base.stepper.Wakeup;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.ConcurrentNavigableMap;
@@ -15,7 +15,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 final class Segments {
     private final WalConfig config;
     private final Disk disk;
-    private final Quarantine quarantine;
+    private final WalQuarantine quarantine;
     private final TailCache tail;
     private final WalClock clock;
 
@@ -23,15 +23,15 @@ final class Segments {
     final Wakeup keeperWakeup = new Wakeup();
 
     private final ConcurrentNavigableMap<Long, Segment> byNumber = new ConcurrentSkipListMap<>();
-    private final List<Follower> followers = new CopyOnWriteArrayList<>();
+    private final List<FollowerCursor> followers = new CopyOnWriteArrayList<>();
     private volatile long durable;
 
     /// Heads files before this position were deleted on purpose.
     private volatile long headsDroppedTo;
 
-    private volatile Erased erased = Erased.NOTHING;
+    private volatile ErasedTenants erased = ErasedTenants.NOTHING;
 
-    Segments(WalConfig config, Disk disk, Quarantine quarantine, TailCache tail, WalClock clock) {
+    Segments(WalConfig config, Disk disk, WalQuarantine quarantine, TailCache tail, WalClock clock) {
         this.config = config;
         this.disk = disk;
         this.quarantine = quarantine;
@@ -39,11 +39,11 @@ final class Segments {
         this.clock = clock;
     }
 
-    Erased erased() {
+    ErasedTenants erased() {
         return erased;
     }
 
-    void obey(Erased erasures) {
+    void obey(ErasedTenants erasures) {
         erased = erasures;
     }
 
@@ -55,12 +55,12 @@ final class Segments {
         return disk;
     }
 
-    Quarantine quarantine() {
+    WalQuarantine quarantine() {
         return quarantine;
     }
 
-    /// The open followers. Only [Followers] adds to them.
-    List<Follower> followers() {
+    /// The open followers. Only [FollowerCursors] adds to them.
+    List<FollowerCursor> followers() {
         return followers;
     }
 

@@ -2,7 +2,7 @@ package io.openwit.wal;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
-import io.openwit.base.disk.LargeMemory;
+import io.openwit.base.disk.OffHeapMemory;
 import io.openwit.base.telemetry.Metrics;
 import io.prometheus.metrics.core.datapoints.CounterDataPoint;
 import java.nio.ByteBuffer;
@@ -40,7 +40,7 @@ public final class TailCache {
     private final List<Chunk> chunks = new ArrayList<>();
 
     private final class Chunk {
-        private final ByteBuffer memory = LargeMemory.buffer(chunkBytes);
+        private final ByteBuffer memory = OffHeapMemory.buffer(chunkBytes);
 
         private long segment;
 

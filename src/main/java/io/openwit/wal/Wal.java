@@ -7,11 +7,11 @@ import io.openwit.base.disk.UnreadableSectorException;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Erased;
+import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.Invariant;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.model.WalStart;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.Closeable;
 import java.io.IOException;
@@ -33,7 +33,8 @@ import java.util.random.RandomGenerator;
 /// and copies the last group of the WAL into it, because that group may stand only in the page cache.
 ///
 /// Threads: [#stamp], [#append], [#force] and [#markEnd] belong to one platform thread, which must never be
-/// interrupted. Each [Follower] belongs to its own thread, and [#keeper] to another. All other methods are thread-safe.
+/// interrupted. Each [FollowerCursor] belongs to its own thread, and [#keeper] to another. All other methods are
+/// thread-safe.
 public final class Wal implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Wal.class.getName());
     static final String LOCK = "LOCK";
@@ -41,12 +42,12 @@ public final class Wal implements AutoCloseable {
     private final Closeable lock;
     private final StartName start;
     private final Segments segments;
-    private final Spares spares;
-    private final Room room;
+    private final SpareSegments spares;
+    private final WalCapacity room;
     private final WalClock clock;
     private final SegmentWriter writer;
-    private final Followers followers;
-    private final Keeper keeper;
+    private final FollowerCursors followers;
+    private final WalHousekeeper keeper;
     private volatile BatchSizes onAppend = (_, _, _, _) -> {};
 
     /// Is told where batches stand and how many rows they have, in the order of the WAL.
@@ -129,9 +130,9 @@ public final class Wal implements AutoCloseable {
             throws IOException {
         this.lock = lock;
         TailCache tail = new TailCache(config.tailBytes(), config.segmentBytes(), telemetry.metrics());
-        Quarantine quarantine = new Quarantine(disk, config.directory(), telemetry);
-        spares = new Spares(disk, config, telemetry);
-        Recovery found = new Recovery(disk, config, quarantine, telemetry);
+        WalQuarantine quarantine = new WalQuarantine(disk, config.directory(), telemetry);
+        spares = new SpareSegments(disk, config, telemetry);
+        WalRecovery found = new WalRecovery(disk, config, quarantine, telemetry);
         found.run();
         clock = new WalClock(clocks, telemetry.alarms(), found.lastStamp);
         segments = new Segments(config, disk, quarantine, tail, clock);
@@ -141,14 +142,14 @@ public final class Wal implements AutoCloseable {
                 spares.adopt(segment);
             }
         }
-        room = new Room(segments, spares, new FreeSpace(disk, config.directory(), clocks));
+        room = new WalCapacity(segments, spares, new FreeSpace(disk, config.directory(), clocks));
         int incarnation = random.nextInt();
         // The original of a backup may have been started again, and outputs may know its epochs. No start has had an
         // epoch above the seconds since 1970.
-        Path restored = config.directory().resolve(WalCut.RESTORED);
+        Path restored = config.directory().resolve(WalSnapshot.RESTORED);
         long ofOriginal = disk.exists(restored) ? clocks.wallNanos() / 1_000_000_000L : 0;
         long epoch = 1 + Math.max(Math.max(found.lastEpoch, ofOriginal), epochFloor.getAsLong());
-        followers = new Followers(segments, room, telemetry);
+        followers = new FollowerCursors(segments, room, telemetry);
         // Positions are never used twice, even if the WAL has lost its end and a follower had read further.
         long first = GroupHeader.aligned(Math.max(found.end, followers.farthest(found.end)));
         start = new StartName(epoch, incarnation);
@@ -157,7 +158,7 @@ public final class Wal implements AutoCloseable {
         if (ofOriginal > 0) {
             disk.delete(restored);
         }
-        keeper = new Keeper(segments, spares, room, clocks, telemetry);
+        keeper = new WalHousekeeper(segments, spares, room, clocks, telemetry);
         LOG.log(
                 Level.INFO,
                 "WAL opened: directory={0} epoch={1} segments={2} first={3} durable={4} copied={5}",
@@ -232,7 +233,7 @@ public final class Wal implements AutoCloseable {
 
     // --- room
 
-    public Room room() {
+    public WalCapacity room() {
         return room;
     }
 
@@ -311,11 +312,11 @@ public final class Wal implements AutoCloseable {
     // --- erasures
 
     /// Makes [Frame#isErased] follow these erasures. Call this before the WAL is read.
-    public void obey(Erased erased) {
+    public void obey(ErasedTenants erased) {
         segments.obey(erased);
     }
 
-    public Erased erased() {
+    public ErasedTenants erased() {
         return segments.erased();
     }
 
@@ -362,11 +363,11 @@ public final class Wal implements AutoCloseable {
     ///     label
     /// @param needsRows whether the follower calls [Frame#rows]; segments are kept until all such followers have passed
     ///     them
-    public Follower follower(String name, boolean needsRows) throws IOException {
+    public FollowerCursor follower(String name, boolean needsRows) throws IOException {
         return followers.open(name, needsRows);
     }
 
-    public Followers followers() {
+    public FollowerCursors followers() {
         return followers;
     }
 

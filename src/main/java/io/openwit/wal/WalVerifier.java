@@ -135,7 +135,7 @@ public final class WalVerifier {
     /// @param directory the data directory of a node, or the directory `wal` in it
     public WalVerifier(Disk disk, Path directory) {
         Path folder = directory.resolve("wal");
-        files = new WalFiles(new LostSectors(disk), disk.exists(folder) ? folder : directory);
+        files = new WalFiles(new BadSectorDisk(disk), disk.exists(folder) ? folder : directory);
         lost = new LostSegments(files);
     }
 
@@ -163,7 +163,7 @@ public final class WalVerifier {
     /// The position of the first batch with new rows, or of damage, from a position on; empty if there is none.
     public Optional<WalPosition> firstBatch(WalPosition from) throws IOException {
         FirstBatch first = new FirstBatch(from);
-        BatchWalk walk = new BatchWalk(from.bytes(), Long.MAX_VALUE, first);
+        WalBatchIterator walk = new WalBatchIterator(from.bytes(), Long.MAX_VALUE, first);
         visitSegments(segmentsFrom(from.bytes()), files.heads(), first::damaged, walk);
         return first.position;
     }
@@ -226,7 +226,7 @@ public final class WalVerifier {
     /// @return position of the oldest segment that still has its rows; empty if there is none
     /// @throws IOException as [#list], or from the reader
     public Optional<WalPosition> read(WalPosition from, WalPosition to, BatchReader reader) throws IOException {
-        BatchWalk walk = new BatchWalk(from.bytes(), to.bytes(), reader);
+        WalBatchIterator walk = new WalBatchIterator(from.bytes(), to.bytes(), reader);
         visitSegments(files.segments(), files.heads(), reader::damaged, walk);
         return walk.oldest();
     }
@@ -237,7 +237,7 @@ public final class WalVerifier {
     /// @throws IOException as [#read]
     public void readBacklog(WalPosition from, BatchReader reader) throws IOException {
         lost.findBeforeFirst(OptionalLong.of(from.bytes()), reader::damaged);
-        BatchWalk walk = new BatchWalk(from.bytes(), Long.MAX_VALUE, reader);
+        WalBatchIterator walk = new WalBatchIterator(from.bytes(), Long.MAX_VALUE, reader);
         TreeMap<Long, String> segments = segmentsFrom(from.bytes());
         List<SegmentReport> read = visitSegments(segments, files.heads(), reader::damaged, walk);
         if (!reader.enough()) {

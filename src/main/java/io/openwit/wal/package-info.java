@@ -3,11 +3,11 @@
 ///
 /// Read it from the bottom up:
 ///
-/// - format: [SegmentHeader], [GroupHeader], [FrameHead], [HeadsParts], [PositionFile]
-/// - reading a file: [GroupReader], [FrameWalk]
-/// - writing: [GroupWriter], [NextGroup], [SegmentWriter], and [HeadsFile] for the heads of a closed segment
-/// - what an open WAL shares: [Segments], [TailCache], [Room], [Spares], [WalClock]
-/// - on top: [Recovery], [Followers], [Keeper], and [Wal], which puts all of them together
+/// - format: [SegmentHeader], [GroupHeader], [FrameHead], [RequestFingerprintSection], [PositionFile]
+/// - reading a file: [GroupReader], [FrameIterator]
+/// - writing: [GroupWriter], [PendingWriteGroup], [SegmentWriter], and [HeadsFile] for the heads of a closed segment
+/// - what an open WAL shares: [Segments], [TailCache], [WalCapacity], [SpareSegments], [WalClock]
+/// - on top: [WalRecovery], [FollowerCursors], [WalHousekeeper], and [Wal], which puts all of them together
 ///
 /// [WalVerifier] shares only the format, so that it finds mistakes in the rest.
 ///

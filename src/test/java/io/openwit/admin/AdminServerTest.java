@@ -9,17 +9,17 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.admin.api.BatchPages;
 import io.openwit.admin.api.ClusterPage;
+import io.openwit.admin.api.DeadLetterCollection;
+import io.openwit.admin.api.DeadLetterContent;
+import io.openwit.admin.api.DeadLetterGroups;
+import io.openwit.admin.api.DeadLetterPages;
 import io.openwit.admin.api.KafkaPages;
-import io.openwit.admin.api.KeptLetters;
-import io.openwit.admin.api.LetterContent;
-import io.openwit.admin.api.LetterGroups;
-import io.openwit.admin.api.LetterPages;
 import io.openwit.admin.api.SchemaPage;
-import io.openwit.admin.api.SqlAnswers;
+import io.openwit.admin.api.SqlQueryPage;
 import io.openwit.admin.erase.ErasurePages;
-import io.openwit.admin.erase.Neighbours;
-import io.openwit.base.deadletter.Redriven;
-import io.openwit.base.erase.Erasures;
+import io.openwit.admin.erase.ErasurePeers;
+import io.openwit.base.deadletter.RedriveResult;
+import io.openwit.base.erase.ErasureRunner;
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.BatchId;
@@ -31,23 +31,23 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cli.client.AdminClient;
-import io.openwit.cluster.Drain;
-import io.openwit.cluster.OwnMember;
-import io.openwit.cluster.OwnState;
+import io.openwit.cluster.DrainState;
+import io.openwit.cluster.LocalMember;
+import io.openwit.cluster.LocalMemberState;
+import io.openwit.config.ConfigOverrides;
 import io.openwit.config.ConfigReader;
-import io.openwit.config.Overrides;
-import io.openwit.door.kafka.KafkaSettings;
-import io.openwit.door.kafka.KafkaStatus;
-import io.openwit.door.kafka.Partition;
-import io.openwit.door.kafka.PartitionStatus;
 import io.openwit.follower.metastore.BatchInfo;
 import io.openwit.follower.metastore.BatchSearch;
 import io.openwit.gateway.rules.SeenSchemas;
 import io.openwit.simulation.SimulatedDisk;
+import io.openwit.source.kafka.KafkaSettings;
+import io.openwit.source.kafka.KafkaStatus;
+import io.openwit.source.kafka.Partition;
+import io.openwit.source.kafka.PartitionStatus;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.RowSink;
 import io.openwit.storage.sql.SqlQuery;
-import io.openwit.storage.sql.Visible;
+import io.openwit.storage.sql.VisibleTenants;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.Socket;
@@ -103,26 +103,26 @@ class AdminServerTest {
             OpenTelemetry.noop());
 
     private AdminServer server;
-    private Erasures erasures;
+    private ErasureRunner erasures;
     private volatile boolean ready = true;
-    private final List<KeptLetters> letters = new ArrayList<>();
+    private final List<DeadLetterCollection> letters = new ArrayList<>();
     private volatile Optional<KafkaStatus> kafka = Optional.empty();
     private volatile BatchSearch searched;
     private Config config;
-    private Drain drain;
+    private DrainState drain;
     private SqlQuery queries = (sql, visible, rows) -> {
         rows.columns(COLUMNS);
-        String seen = visible.equals(Visible.only(ACME)) ? "acme" : visible.equals(Visible.ALL) ? "all" : "others";
+        String seen = visible.equals(VisibleTenants.only(ACME)) ? "acme" : visible.equals(VisibleTenants.ALL) ? "all" : "others";
         rows.row(List.of(seen + " " + sql));
     };
 
     @BeforeEach
     void start(@TempDir Path directory) throws Exception {
         List<String> sets = List.of("node.id=n1", "admin.port=0", KafkaSettings.KAFKA_BROKERS.name() + "=127.0.0.1:1");
-        Overrides overrides = new Overrides(sets, Optional.empty(), Optional.empty());
+        ConfigOverrides overrides = new ConfigOverrides(sets, Optional.empty(), Optional.empty());
         config = ConfigReader.read(Optional.empty(), overrides, _ -> null, _ -> List.of());
-        drain = new Drain(BATCH.node(), directory.resolve("drain"), Duration.ZERO, new SystemClocks());
-        erasures = new Erasures(new SimulatedDisk(1), Path.of("/simulated"), new SystemClocks(), telemetry);
+        drain = new DrainState(BATCH.node(), directory.resolve("drain"), Duration.ZERO, new SystemClocks());
+        erasures = new ErasureRunner(new SimulatedDisk(1), Path.of("/simulated"), new SystemClocks(), telemetry);
         server = server(Optional.empty());
     }
 
@@ -145,9 +145,9 @@ class AdminServerTest {
 
     private AdminServer starting(Optional<Supplier<String>> metricsToken) throws IOException {
         AdminGuard.Viewers viewers = (_, header) -> switch (String.valueOf(header.apply("Authorization"))) {
-            case "Bearer acme" -> Optional.of(new Viewer(Optional.of(ACME)));
-            case "Bearer other" -> Optional.of(new Viewer(Optional.of(new TenantId("other"))));
-            case "Bearer root" -> Optional.of(Viewer.EVERYTHING);
+            case "Bearer acme" -> Optional.of(new AdminCaller(Optional.of(ACME)));
+            case "Bearer other" -> Optional.of(new AdminCaller(Optional.of(new TenantId("other"))));
+            case "Bearer root" -> Optional.of(AdminCaller.EVERYTHING);
             default -> Optional.empty();
         };
         AdminServer made = new AdminServer(
@@ -164,18 +164,18 @@ class AdminServerTest {
 
     private AdminServer server(Optional<Supplier<String>> metricsToken) throws IOException {
         AdminServer made = starting(metricsToken);
-        made.add(AdminPath.QUERY, question -> new SqlAnswers(queries, Optional::empty).answer(question));
+        made.add(AdminPath.QUERY, question -> new SqlQueryPage(queries, Optional::empty).answer(question));
         made.add(AdminPath.KAFKA, new KafkaPages(config, () -> kafka));
         new BatchPages(AdminServerTest::find, this::search).addTo(made);
         if (!letters.isEmpty()) {
-            new LetterPages(letters).addTo(made);
+            new DeadLetterPages(letters).addTo(made);
         }
-        OwnState state = new OwnState(drain);
+        LocalMemberState state = new LocalMemberState(drain);
         state.becomeReady();
-        OwnMember own = new OwnMember(config, state, Map::of, new SystemClocks());
+        LocalMember own = new LocalMember(config, state, Map::of, new SystemClocks());
         new ClusterPage(BATCH.node(), own::alone, _ -> false, drain, Optional.empty(), () -> {}, telemetry.audit())
                 .addTo(made);
-        new ErasurePages(BATCH.node(), erasures, new Neighbours(Optional.empty(), List.of(), List.of(), List.of()))
+        new ErasurePages(BATCH.node(), erasures, new ErasurePeers(Optional.empty(), List.of(), List.of(), List.of()))
                 .addTo(made);
         made.endStart();
         return made;
@@ -540,23 +540,23 @@ class AdminServerTest {
     private record Named(String id) {}
 
     /// Dead letters of one kind, with their tenants by name.
-    private record Shelf(Map<String, TenantId> letters, List<String> sent) implements KeptLetters {
+    private record Shelf(Map<String, TenantId> letters, List<String> sent) implements DeadLetterCollection {
         @Override
-        public void count(Viewer viewer, LetterGroups groups) {}
+        public void count(AdminCaller viewer, DeadLetterGroups groups) {}
 
         @Override
-        public Optional<LetterContent> content(String id, Viewer viewer) {
+        public Optional<DeadLetterContent> content(String id, AdminCaller viewer) {
             return Optional.empty();
         }
 
         @Override
-        public List<Record> newest(Viewer viewer, int limit) {
+        public List<Record> newest(AdminCaller viewer, int limit) {
             return letters.keySet().stream().filter(id -> has(id, viewer)).limit(limit)
                     .<Record>map(Named::new).toList();
         }
 
         @Override
-        public boolean has(String id, Viewer viewer) {
+        public boolean has(String id, AdminCaller viewer) {
             return letters.containsKey(id) && viewer.maySee(letters.get(id));
         }
 
@@ -566,19 +566,19 @@ class AdminServerTest {
         }
 
         @Override
-        public Redriven redrive(List<String> ids, Viewer viewer) throws IOException {
+        public RedriveResult redrive(List<String> ids, AdminCaller viewer) throws IOException {
             if (letters.containsKey("away")) {
                 throw new IOException("its endpoint is away");
             }
             List<String> chosen = letters.keySet().stream()
                     .filter(id -> has(id, viewer) && (ids.isEmpty() || ids.contains(id))).toList();
             sent.addAll(chosen);
-            return new Redriven(chosen.size(), 0, List.of());
+            return new RedriveResult(chosen.size(), 0, List.of());
         }
 
         /// Only batches whose names begin with `w` are waiting.
         @Override
-        public boolean setAside(String id, Viewer viewer) throws IOException {
+        public boolean setAside(String id, AdminCaller viewer) throws IOException {
             if (id.equals("full")) {
                 throw new IOException("there is no room");
             }

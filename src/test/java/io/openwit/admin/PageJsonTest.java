@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.core.JsonParseException;
-import io.openwit.base.deadletter.Redriven;
-import io.openwit.base.telemetry.Balance;
+import io.openwit.base.deadletter.RedriveResult;
+import io.openwit.base.telemetry.RowBalance;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.List;
@@ -56,9 +56,9 @@ class PageJsonTest {
 
     @Test
     void recordsOfOtherPackagesKeepTheNamesThatPagesShow() {
-        assertThat(PageFields.of(Balance.ZERO).keySet())
+        assertThat(PageFields.of(RowBalance.ZERO).keySet())
                 .containsExactly("received", "accepted", "duplicate", "rejected", "refused", "in_flight");
-        assertThat(PageFields.of(Redriven.NONE).keySet()).containsExactly("stored", "refused", "reasons");
+        assertThat(PageFields.of(RedriveResult.NONE).keySet()).containsExactly("stored", "refused", "reasons");
     }
 
     private static Page read(String json) throws IOException {

@@ -21,13 +21,13 @@ final class NumberedLoad implements AutoCloseable {
     /// The client ends after so many attempts, if the test has not ended it.
     private static final int MAX_ATTEMPTS = 50_000;
 
-    private final URI door;
+    private final URI source;
     private final Future<Void> sender;
     private volatile boolean isFinishing;
     private volatile int acknowledgedRows;
 
     NumberedLoad(RunningNode node) {
-        door = node.url("http", "/v1/");
+        source = node.url("http", "/v1/");
         FutureTask<Void> task = new FutureTask<>(this::send);
         Thread.ofVirtual().start(task);
         sender = task;
@@ -77,7 +77,7 @@ final class NumberedLoad implements AutoCloseable {
 
     private boolean isAcknowledged(String signal, byte[] request) throws InterruptedException {
         try {
-            return Otlp.post(door.resolve(signal), "application/x-protobuf", request).statusCode() == 200;
+            return Otlp.post(source.resolve(signal), "application/x-protobuf", request).statusCode() == 200;
         } catch (IOException nodeIsAway) {
             return false;
         }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpServer;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
-import io.openwit.cli.bench.WalNode;
+import io.openwit.cli.bench.BenchIngestNode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -71,7 +71,7 @@ final class CommandFailureTest {
 
     @Test
     void aReplayDoesNotBlameTheWalForAMissingTokenFile(@TempDir Path data) throws IOException {
-        new WalNode(data, WalNode.Behind.STANDING, 1L << 30, false).abandon();
+        new BenchIngestNode(data, BenchIngestNode.Behind.STANDING, 1L << 30, false).abandon();
         Path token = data.resolve("missing.token");
 
         int code = run("wal", "replay", data.toString(), "--endpoint=grpc://" + address, "--token-file=" + token);

@@ -17,8 +17,8 @@ import io.openwit.base.model.RoutingPlan;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cluster.control.ControlPlane;
 import io.openwit.cluster.control.ControlStore;
+import io.openwit.cluster.control.LoadThresholds;
 import io.openwit.cluster.control.TestStore;
-import io.openwit.cluster.control.Thresholds;
 import io.openwit.wal.ManualClocks;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,7 +50,7 @@ class DrainStateTest {
         start(Optional.empty()).command(true);
         refusals.clear();
 
-        Drain restarted = start(Optional.empty());
+        DrainState restarted = start(Optional.empty());
         assertThat(refusals).containsExactly(true);
 
         restarted.command(false);
@@ -60,7 +60,7 @@ class DrainStateTest {
 
     @Test
     void nodeIsEmptyOnlyAfterAWholeQuietPeriod() throws IOException {
-        Drain drain = start(Optional.empty());
+        DrainState drain = start(Optional.empty());
         drain.command(true);
         drain.step();
 
@@ -78,7 +78,7 @@ class DrainStateTest {
 
     @Test
     void nodeFollowsPostgresAndKeepsItsStateWhilePostgresIsAway() throws IOException {
-        Drain drain = start(Optional.of(postgres));
+        DrainState drain = start(Optional.of(postgres));
         order(true);
         drain.step();
 
@@ -111,7 +111,7 @@ class DrainStateTest {
         }
 
         order(false);
-        Drain drain = start(Optional.of(postgres));
+        DrainState drain = start(Optional.of(postgres));
         drain.step();
         postgres.orders.put(N1, drained);
         drain.step();
@@ -122,7 +122,7 @@ class DrainStateTest {
     @Test
     void nodeWithAnEmptyDiskIsStillDrainedAndNamesTheCommand() throws IOException {
         order(true);
-        Drain drain = start(Optional.of(postgres));
+        DrainState drain = start(Optional.of(postgres));
 
         drain.step();
 
@@ -133,7 +133,7 @@ class DrainStateTest {
     @Test
     void drainThatOnlyRelease020HasSeenEndsWithItsRow() throws IOException {
         Files.writeString(directory.resolve("drain"), "drain");
-        Drain drain = start(Optional.of(postgres));
+        DrainState drain = start(Optional.of(postgres));
 
         drain.step();
 
@@ -142,7 +142,7 @@ class DrainStateTest {
 
     @Test
     void nodeWithoutPostgresDrainsUntilThePlanHasALaterUndrain() throws IOException {
-        Drain drain = start(Optional.empty());
+        DrainState drain = start(Optional.empty());
         DrainOrder oldUndrain = order(false);
         order(true);
         ControlPlane leader = newLeader(drain);
@@ -164,14 +164,14 @@ class DrainStateTest {
         assertThat(refusals).containsExactly(true, false);
     }
 
-    private ControlPlane newLeader(Drain drain) {
+    private ControlPlane newLeader(DrainState drain) {
         Supplier<ClusterView> seen = () -> announced(
                 N1, drain.drains() ? MemberState.DRAINING : MemberState.READY, RoutingPlan.NONE);
-        return new ControlPlane("c1", postgres, seen, Thresholds.OWN, ControlPlane.LEASE, ControlPlane.LEASE, clocks,
+        return new ControlPlane("c1", postgres, seen, LoadThresholds.OWN, ControlPlane.LEASE, ControlPlane.LEASE, clocks,
                 new Telemetry(clocks, OpenTelemetry.noop()));
     }
 
-    private void follow(ControlPlane leader, Drain drain) {
+    private void follow(ControlPlane leader, DrainState drain) {
         leader.step();
         cluster = announced(new NodeId("c1"), MemberState.READY, leader.plan());
         drain.step();
@@ -185,12 +185,12 @@ class DrainStateTest {
     @Test
     void commandThatPostgresMissedReachesItAfterARestart() throws IOException {
         postgres.away = true;
-        Drain drain = start(Optional.of(postgres));
+        DrainState drain = start(Optional.of(postgres));
         drain.command(true);
         drain.step();
 
         postgres.away = false;
-        Drain restarted = start(Optional.of(postgres));
+        DrainState restarted = start(Optional.of(postgres));
         restarted.step();
         restarted.step();
 
@@ -200,7 +200,7 @@ class DrainStateTest {
 
     @Test
     void nodeWithoutPostgresFollowsThePlanAndKeepsItsStateWithoutALeader() throws IOException {
-        Drain drain = start(Optional.empty());
+        DrainState drain = start(Optional.empty());
         cluster = view(leader(N1));
         drain.step();
         assertThatThrownBy(() -> drain.command(false)).hasMessageContaining("the control plane drains n1");
@@ -217,7 +217,7 @@ class DrainStateTest {
     @Test
     void planDoesNotUndoACommandAtTheNodeItself() throws IOException {
         cluster = view(leader());
-        Drain drain = start(Optional.empty());
+        DrainState drain = start(Optional.empty());
 
         drain.command(true);
         drain.step();
@@ -227,7 +227,7 @@ class DrainStateTest {
 
     @Test
     void commandChangesNothingIfTheFileCannotBeWritten() throws IOException {
-        Drain drain = start(Optional.empty());
+        DrainState drain = start(Optional.empty());
         Files.createDirectories(directory.resolve("drain/in-the-way"));
 
         assertThatThrownBy(() -> drain.command(true)).isInstanceOf(IOException.class);
@@ -236,8 +236,8 @@ class DrainStateTest {
         assertThat(refusals).isEmpty();
     }
 
-    private Drain start(Optional<ControlStore> store) throws IOException {
-        Drain drain = new Drain(N1, directory.resolve("drain"), Duration.ofSeconds(5), clocks);
+    private DrainState start(Optional<ControlStore> store) throws IOException {
+        DrainState drain = new DrainState(N1, directory.resolve("drain"), Duration.ofSeconds(5), clocks);
         drain.onChange(refusals::add);
         drain.waitFor(() -> !hasWork);
         drain.follow(store, () -> cluster);

@@ -96,7 +96,7 @@ class MovedResourcesTest {
         send("n1", LOGS);
         see(leader(new NodeId("n1")), ingest("n1"), ingest("n2"));
 
-        pass(Unsettled.RETRY_WINDOW.minusSeconds(1));
+        pass(RecentlyReroutedTenants.RETRY_WINDOW.minusSeconds(1));
         assertThat(send("n2", LOGS)).isEqualTo(accepted(0, 3));
 
         pass(Duration.ofSeconds(1));
@@ -170,7 +170,7 @@ class MovedResourcesTest {
 
         assertThat(send("n2", TestBatches.of("a"))).isEqualTo(accepted(1, 0));
         assertThat(send("n2", TestBatches.of("b"))).isEqualTo(accepted(1, 0));
-        assertThat(late.waitedNanos).isEqualTo(FormerOwners.PATIENCE.toNanos());
+        assertThat(late.waitedNanos).isEqualTo(FormerOwnerLookup.PATIENCE.toNanos());
         assertThat(telemetry.metrics().questions.labelValues("unanswered").get()).isEqualTo(2);
 
         node("n1").late = null;
@@ -202,7 +202,7 @@ class MovedResourcesTest {
 
     private void settle(Sighting... members) {
         see(members);
-        pass(Unsettled.RETRY_WINDOW);
+        pass(RecentlyReroutedTenants.RETRY_WINDOW);
     }
 
     private void pass(Duration time) {

@@ -7,7 +7,7 @@ import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RoutingPlan;
-import io.openwit.cluster.control.Routing;
+import io.openwit.cluster.control.RoutingPlanner;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -26,7 +26,7 @@ final class Sightings {
     }
 
     static Sighting ingest(String node, long epoch, String bulk, MemberState state) {
-        return alive(node, epoch, MemberRole.INGEST, Map.of(Routing.DOOR, bulk), state, RoutingPlan.NONE);
+        return alive(node, epoch, MemberRole.INGEST, Map.of(RoutingPlanner.PORT_NAME, bulk), state, RoutingPlan.NONE);
     }
 
     /// A leading control node whose plan drains these nodes.
@@ -40,9 +40,9 @@ final class Sightings {
     }
 
     private static Sighting alive(
-            String node, long epoch, MemberRole role, Map<String, String> doors, MemberState state, RoutingPlan plan) {
+            String node, long epoch, MemberRole role, Map<String, String> ports, MemberState state, RoutingPlan plan) {
         Member member =
-                new Member(new NodeId(node), epoch, Set.of(role), doors, state, Member.IDLE, 0, plan, 1, "test");
+                new Member(new NodeId(node), epoch, Set.of(role), ports, state, Member.IDLE, 0, plan, 1, "test");
         return new Sighting(member, true, 0);
     }
 }

@@ -86,19 +86,19 @@ class SuccessorWatchTest {
     @Test
     void aSecondProcessOfANodeIsRefusedWithTheAddressesOfTheFirst() throws Exception {
         Path directory = Path.of("/data");
-        assertThatThrownBy(() -> SecondNode.check(view(7, true).alive(), N1, directory))
+        assertThatThrownBy(() -> DuplicateNodeCheck.check(view(7, true).alive(), N1, directory))
                 .isInstanceOf(CommandException.class)
                 .hasMessage(
                         "node.id: another process runs as node n1: it answers at admin=a:9600 gossip=a:7946, and this one"
                                 + " has the directory /data; give this node an id of its own, or stop the other process first");
 
-        SecondNode.check(view(7, false).alive(), N1, directory);
+        DuplicateNodeCheck.check(view(7, false).alive(), N1, directory);
         Member joining = new Member(
                 N1, 0, Set.of(), Map.of("gossip", "a:7946"), MemberState.JOINING, 0, 0, RoutingPlan.NONE, 1, "test");
-        SecondNode.check(List.of(joining), N1, directory);
-        SecondNode.check(view(7, true).alive(), new NodeId("n2"), directory);
-        assertThat(SecondNode.later(view(7, true), N1, 7)).isEmpty();
-        assertThat(SecondNode.later(view(8, true), N1, 7))
+        DuplicateNodeCheck.check(List.of(joining), N1, directory);
+        DuplicateNodeCheck.check(view(7, true).alive(), new NodeId("n2"), directory);
+        assertThat(DuplicateNodeCheck.later(view(7, true), N1, 7)).isEmpty();
+        assertThat(DuplicateNodeCheck.later(view(8, true), N1, 7))
                 .hasValueSatisfying(why -> assertThat(why).contains("a:9600"));
     }
 

@@ -19,7 +19,7 @@ class RuleDraftTest {
             "größe", "日本", "😀", "tab\there", "a\u007fb", "a\ufeffb", "k".repeat(1100));
 
     private static Config config(String... sets) throws ConfigException {
-        Overrides overrides = new Overrides(List.of(sets), Optional.empty(), Optional.empty());
+        ConfigOverrides overrides = new ConfigOverrides(List.of(sets), Optional.empty(), Optional.empty());
         return ConfigReader.read(Optional.empty(), overrides, _ -> null, _ -> List.of());
     }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.keys.Config;
-import io.openwit.door.http.HttpSettings;
+import io.openwit.source.http.HttpSettings;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -89,7 +89,7 @@ class SettingVariablesTest {
 
     private Config read(String yaml, Map<String, String> variables, String... sets) throws Exception {
         Path file = Files.writeString(directory.resolve("openwit.yaml"), yaml);
-        Overrides overrides = new Overrides(variables, List.of(sets), Optional.empty(), Optional.empty());
+        ConfigOverrides overrides = new ConfigOverrides(variables, List.of(sets), Optional.empty(), Optional.empty());
         return ConfigReader.read(Optional.of(file), overrides, _ -> null, _ -> List.of());
     }
 }

@@ -52,10 +52,10 @@ public final class ContainerProcess implements AutoCloseable {
                 .findFirst();
     }
 
-    /// @param door as in the `ready` line
-    public URI url(String door, String path) throws IOException {
-        Matcher port = Pattern.compile(" " + door + "=\\S*:(\\d+)").matcher(readyLine().orElseThrow());
-        assertThat(port.find()).as("the node has the door " + door).isTrue();
+    /// @param source as in the `ready` line
+    public URI url(String source, String path) throws IOException {
+        Matcher port = Pattern.compile(" " + source + "=\\S*:(\\d+)").matcher(readyLine().orElseThrow());
+        assertThat(port.find()).as("the node has the door " + source).isTrue();
         return URI.create("http://127.0.0.1:" + port.group(1) + path);
     }
 

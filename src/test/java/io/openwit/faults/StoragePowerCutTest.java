@@ -60,7 +60,7 @@ class StoragePowerCutTest {
     /// The files of a few tenants are forced one by one, and those of many with their whole file system.
     @ParameterizedTest
     @ValueSource(ints = {3, 60})
-    void parquetFilesAreThereWhenTheirLandingFileIsGone(int tenants, @TempDir Path directory) throws Exception {
+    void parquetFilesAreThereWhenTheirStagingFileIsGone(int tenants, @TempDir Path directory) throws Exception {
         Needs.loopDevices();
         try (Mount disk = Mount.ext4(directory.resolve("image"), directory.resolve("disk"), DISK_BYTES)) {
             StorageSetup config = StorageSetup.of(disk.path().resolve("storage"), "127.0.0.1", 0)

@@ -3,9 +3,9 @@ package io.openwit.faults;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
-import io.openwit.follower.handoff.KeptBatch;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.UsualWays;
@@ -34,7 +34,7 @@ final class StoredBatches {
             for (int i = first; i < first + count; i++) {
                 TenantId tenant = new TenantId("t" + i % tenants);
                 ByteBuffer rows = TestBatches.logs(tenant, "a" + i, "b" + i).rows();
-                KeptBatch kept = new KeptBatch(
+                BatchToResend kept = new BatchToResend(
                         BatchId.parse("n1-5e0f93aa-3-" + i), Optional.empty(), tenant, Signal.LOGS, ROWS, rows);
                 sender.send(kept, new WholeAnswers(answered::add, _ -> {}));
             }

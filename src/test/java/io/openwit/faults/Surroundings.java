@@ -35,7 +35,7 @@ final class Surroundings implements AutoCloseable {
 
     private final Path directory;
     private final int storagePort = BrokerProcess.freePort();
-    private final int doorPort = BrokerProcess.freePort();
+    private final int sourcePort = BrokerProcess.freePort();
     private final Loads loads;
     private RunningStorage storage;
 
@@ -58,7 +58,7 @@ final class Surroundings implements AutoCloseable {
     Map<String, String> settings(Path dataDirectory) {
         Map<String, String> settings = Shape.common(dataDirectory, "n1");
         settings.put("handoff.flight.endpoint", "grpc://127.0.0.1:" + storagePort);
-        settings.put("ingestion.http.port", Integer.toString(doorPort));
+        settings.put("ingestion.http.port", Integer.toString(sourcePort));
         settings.put("ingestion.batching.batch_bytes", "512KiB");
         settings.put("processing.wal.segment_bytes", "4MiB");
         settings.put("processing.dedup.max_entries", "1048576");
@@ -91,7 +91,7 @@ final class Surroundings implements AutoCloseable {
 
     /// Sends load over HTTP until it is stopped, even while the node is down.
     LoadRun load(UnaryOperator<LoadOptions> how) {
-        LoadOptions options = LoadOptions.to("http://127.0.0.1:" + doorPort, LoadOptions.Protocol.HTTP)
+        LoadOptions options = LoadOptions.to("http://127.0.0.1:" + sourcePort, LoadOptions.Protocol.HTTP)
                 .rowsPerRequest(50)
                 .connections(8)
                 .grace(LIMIT);

@@ -11,10 +11,10 @@ import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.telemetry.Balance;
-import io.openwit.base.telemetry.Balances;
-import io.openwit.door.DoorFixture;
+import io.openwit.base.telemetry.RowBalance;
+import io.openwit.base.telemetry.TenantRowCounters;
 import io.openwit.gateway.GatewayFixture.Call;
+import io.openwit.source.SourceFixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,28 +30,28 @@ class BalanceTest {
     @Test
     void rowsAreInFlightUntilTheirBatchIsAnswered() {
         try (GatewayFixture at = new GatewayFixture()) {
-            Balances balances = at.telemetry.metrics().balances;
+            TenantRowCounters balances = at.telemetry.metrics().balances;
             Call call = at.send(LogsRequest.of(5));
             at.run();
-            assertThat(balances.byTenant().get(ACME.value())).isEqualTo(new Balance(5, 0, 0, 0, 0, 5));
+            assertThat(balances.byTenant().get(ACME.value())).isEqualTo(new RowBalance(5, 0, 0, 0, 0, 5));
 
             at.node().next().answer(new Accepted(3, 2, 0, ""));
             call.outcome();
 
-            assertThat(balances.byTenant().get(ACME.value())).isEqualTo(new Balance(5, 3, 2, 0, 0, 0));
+            assertThat(balances.byTenant().get(ACME.value())).isEqualTo(new RowBalance(5, 3, 2, 0, 0, 0));
             assertThat(balances.byTenant()).doesNotContainKey(TenantId.DEFAULT.value());
         }
     }
 
     @Test
     void aBadRowOfARequestThatIsRepeatedIsRejectedOnce() throws Exception {
-        try (DoorFixture door = new DoorFixture(new FakeRejects())) {
-            door.node = _ -> FULL;
-            door.export(ACME, Signal.LOGS, Encoding.PROTOBUF, twoGoodRowsAndABadOne());
-            door.node = _ -> new Accepted(2, 0, 0, "");
-            door.export(ACME, Signal.LOGS, Encoding.PROTOBUF, twoGoodRowsAndABadOne());
+        try (SourceFixture source = new SourceFixture(new FakeRejects())) {
+            source.node = _ -> FULL;
+            source.export(ACME, Signal.LOGS, Encoding.PROTOBUF, twoGoodRowsAndABadOne());
+            source.node = _ -> new Accepted(2, 0, 0, "");
+            source.export(ACME, Signal.LOGS, Encoding.PROTOBUF, twoGoodRowsAndABadOne());
 
-            assertThat(door.telemetry.metrics().balances.all()).isEqualTo(new Balance(6, 2, 0, 1, 3, 0));
+            assertThat(source.telemetry.metrics().balances.all()).isEqualTo(new RowBalance(6, 2, 0, 1, 3, 0));
         }
     }
 
@@ -66,7 +66,7 @@ class BalanceTest {
             offer.answer(new Unavailable("away"));
 
             assertThat(call.outcome()).isInstanceOf(Unavailable.class);
-            assertThat(at.telemetry.metrics().balances.all()).isEqualTo(new Balance(2, 0, 0, 0, 2, 0));
+            assertThat(at.telemetry.metrics().balances.all()).isEqualTo(new RowBalance(2, 0, 0, 0, 2, 0));
         }
     }
 
@@ -74,16 +74,16 @@ class BalanceTest {
     void theBalanceAddsUpAtEachLookUnderLoadAndRefusals() throws Exception {
         int clients = 4;
         int requests = 150;
-        try (DoorFixture door = new DoorFixture(new FakeRejects())) {
+        try (SourceFixture source = new SourceFixture(new FakeRejects())) {
             AtomicInteger batches = new AtomicInteger();
-            door.node = batch -> outcome(batches.incrementAndGet(), batch.header().rows());
-            Balances balances = door.telemetry.metrics().balances;
+            source.node = batch -> outcome(batches.incrementAndGet(), batch.header().rows());
+            TenantRowCounters balances = source.telemetry.metrics().balances;
             List<Future<?>> sending = new ArrayList<>();
             for (int client = 0; client < clients; client++) {
                 TenantId tenant = new TenantId("t" + client % 3);
-                sending.add(door.virtualThreads.submit(() -> {
+                sending.add(source.virtualThreads.submit(() -> {
                     for (int i = 0; i < requests; i++) {
-                        door.export(tenant, Signal.LOGS, Encoding.PROTOBUF, twoGoodRowsAndABadOne());
+                        source.export(tenant, Signal.LOGS, Encoding.PROTOBUF, twoGoodRowsAndABadOne());
                     }
                     return null;
                 }));
@@ -94,7 +94,7 @@ class BalanceTest {
                 Thread.sleep(1);
             }
 
-            Balance end = balances.all();
+            RowBalance end = balances.all();
             assertThat(end.received()).isEqualTo(3L * clients * requests);
             assertThat(end.inFlight()).isZero();
             assertThat(end.addsUp()).isTrue();
@@ -114,7 +114,7 @@ class BalanceTest {
     private static byte[] twoGoodRowsAndABadOne() {
         ExportLogsServiceRequest.Builder request = ExportLogsServiceRequest.newBuilder();
         var scope = request.addResourceLogsBuilder().addScopeLogsBuilder();
-        for (long time : new long[] {DoorFixture.TIME, DoorFixture.TIME + 1, -1}) {
+        for (long time : new long[] {SourceFixture.TIME, SourceFixture.TIME + 1, -1}) {
             scope.addLogRecordsBuilder().setTimeUnixNano(time);
         }
         return request.build().toByteArray();

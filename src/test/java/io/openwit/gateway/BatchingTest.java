@@ -67,7 +67,7 @@ class BatchingTest {
         at.run();
         assertThat(nextArray()).isSameAs(first);
 
-        at.clocks.advance(Worker.POOL_LIFE);
+        at.clocks.advance(GatewayWorker.POOL_LIFE);
         at.run();
 
         assertThat(nextArray()).isNotSameAs(first);
@@ -168,18 +168,18 @@ class BatchingTest {
     @Test
     void aBatchThatIsWorthSealingDoesNotWait() {
         Limits limits = new Limits();
-        limits.batchRows = 2 * Gathering.WORTH_SEALING_ROWS;
+        limits.batchRows = 2 * BatchLinger.WORTH_SEALING_ROWS;
         with(limits);
         at.sealCrowd(ACME);
 
-        at.send(LogsRequest.of(Gathering.WORTH_SEALING_ROWS - 1));
+        at.send(LogsRequest.of(BatchLinger.WORTH_SEALING_ROWS - 1));
         at.run();
         assertThat(at.nothingMoreWasSealed()).isTrue();
 
         at.send(LogsRequest.of(1));
         at.run();
         Offer offer = at.node().next();
-        assertThat(offer.rows()).isEqualTo(Gathering.WORTH_SEALING_ROWS);
+        assertThat(offer.rows()).isEqualTo(BatchLinger.WORTH_SEALING_ROWS);
         offer.accept();
     }
 
@@ -248,7 +248,7 @@ class BatchingTest {
     @Test
     void aBatchClosesAtTheTimeoutAlthoughRequestsOfItsTenantKeepWaiting() {
         at.send(LogsRequest.of(1), ACME, "http");
-        for (int i = 0; i < 3 * Worker.READS_PER_STEP; i++) {
+        for (int i = 0; i < 3 * GatewayWorker.READS_PER_STEP; i++) {
             at.send(LogsRequest.of(1));
         }
         at.worker.step();
@@ -260,7 +260,7 @@ class BatchingTest {
         at.worker.step();
 
         List<Offer> offers = List.of(at.node().next(), at.node().next());
-        assertThat(offers).extracting(Offer::rows).containsExactlyInAnyOrder(1, 2 * Worker.READS_PER_STEP);
+        assertThat(offers).extracting(Offer::rows).containsExactlyInAnyOrder(1, 2 * GatewayWorker.READS_PER_STEP);
         offers.forEach(Offer::accept);
     }
 

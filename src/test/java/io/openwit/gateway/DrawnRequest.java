@@ -13,7 +13,7 @@ import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
 import io.opentelemetry.proto.resource.v1.Resource;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.Schemas;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

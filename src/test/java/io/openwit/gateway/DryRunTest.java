@@ -14,14 +14,14 @@ import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.door.DoorFixture;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.gateway.rules.SeenSchemas;
 import io.openwit.gateway.rules.TenantRules;
-import io.openwit.wire.otlp.answer.MendReason;
-import io.openwit.wire.otlp.rules.Normalisation;
-import io.openwit.wire.otlp.rules.RowRules;
+import io.openwit.source.SourceFixture;
+import io.openwit.wire.otlp.answer.CorrectionReason;
+import io.openwit.wire.rules.Normalisation;
+import io.openwit.wire.rules.RowRules;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -36,11 +36,11 @@ import org.junit.jupiter.api.Test;
 class DryRunTest {
     private static final Caller ACME = new Caller(new TenantId("acme"), "test", Set.of(Signal.LOGS));
 
-    private final DoorFixture door = new DoorFixture();
+    private final SourceFixture source = new SourceFixture();
 
     @AfterEach
     void close() {
-        door.close();
+        source.close();
     }
 
     private static DryRun.Result run(DryRun dryRun, String lines) {
@@ -51,21 +51,21 @@ class DryRunTest {
 
     @Test
     void typesOfEarlierRowsCountButThoseOfADryRunDoNot() throws Exception {
-        door.rules = new RowRules(Optional.empty(), true, Normalisation.NONE);
-        DryRun dryRun = door.gateway.dryRun();
+        source.rules = new RowRules(Optional.empty(), true, Normalisation.NONE);
+        DryRun dryRun = source.gateway.dryRun();
         assertThat(run(dryRun, "{\"message\":\"m\",\"code\":\"text\"}").outcome()).isEqualTo(new Accepted(1, 0, 0, ""));
 
         byte[] real = "{\"message\":\"m\",\"code\":1}".getBytes(UTF_8);
-        try (RequestBody body = door.gateway.newBody(TenantId.DEFAULT, "http")) {
+        try (RequestBody body = source.gateway.newBody(TenantId.DEFAULT, "http")) {
             body.write(real, 0, real.length);
-            door.gateway.submit(new ExportRequest(ACME, Signal.LOGS, Encoding.NDJSON, body, null, "http")).outcome()
+            source.gateway.submit(new ExportRequest(ACME, Signal.LOGS, Encoding.NDJSON, body, null, "http")).outcome()
                     .join();
         }
 
         DryRun.Result result = run(dryRun, "{\"message\":\"m\",\"code\":\"text\"}\n{\"message\":\"m\",\"code\":2}");
         assertThat(result.reasons()).containsExactly("attribute code: expected int as before, found string");
-        assertThat(result.mended()).isEqualTo(Map.of(MendReason.OBSERVED_TIME, 1L));
-        assertThat(door.gateway.schemas().of(ACME.tenant(), Signal.LOGS).keys())
+        assertThat(result.corrected()).isEqualTo(Map.of(CorrectionReason.OBSERVED_TIME, 1L));
+        assertThat(source.gateway.schemas().of(ACME.tenant(), Signal.LOGS).keys())
                 .singleElement()
                 .satisfies(key -> assertThat(key.types()).isEqualTo(Map.of("int", 1L)));
     }
@@ -74,7 +74,7 @@ class DryRunTest {
     void aLargeRequestInSeveralBatchesIsShownAsOne() throws Exception {
         int rows = 3_000; // a batch of the fixture has 1,000
 
-        DryRun.Result result = run(door.gateway.dryRun(), "{\"message\":\"m\"}\n".repeat(rows));
+        DryRun.Result result = run(source.gateway.dryRun(), "{\"message\":\"m\"}\n".repeat(rows));
 
         assertThat(result.outcome()).isEqualTo(new Accepted(rows, 0, 0, ""));
         assertThat(DryRunJson.stored(Signal.LOGS, result).split("\"stringValue\"", -1)).hasSize(rows + 1);
@@ -90,7 +90,7 @@ class DryRunTest {
         logs.addScopeLogsBuilder().addAllLogRecords(Collections.nCopies(700_000, LogRecord.getDefaultInstance()));
         byte[] request = ExportLogsServiceRequest.newBuilder().addResourceLogs(logs).build().toByteArray();
 
-        DryRun.Result result = door.gateway.dryRun().run(
+        DryRun.Result result = source.gateway.dryRun().run(
                 ACME, Signal.LOGS, Encoding.PROTOBUF, request, request.length, _ -> {}, all -> all);
 
         assertThat(result.outcome()).isInstanceOfSatisfying(Rejected.class, rejected -> {
@@ -103,7 +103,7 @@ class DryRunTest {
     void theIndentationOfNestedValuesDoesNotFillTheHeap() {
         String nested = "[".repeat(50) + "1,".repeat(1_000) + "1" + "]".repeat(50);
 
-        DryRun.Result result = run(door.gateway.dryRun(), ("{\"message\":\"m\",\"a\":" + nested + "}\n").repeat(200));
+        DryRun.Result result = run(source.gateway.dryRun(), ("{\"message\":\"m\",\"a\":" + nested + "}\n").repeat(200));
 
         assertThatThrownBy(() -> DryRunJson.all(Signal.LOGS, result, (Accepted) result.outcome()))
                 .isInstanceOf(TooLargeToShowException.class);
@@ -113,7 +113,7 @@ class DryRunTest {
     void aRequestWithoutRowsIsExplained() {
         byte[] traces = "{\"resourceSpans\":[{\"scopeSpans\":[{\"spans\":[{\"name\":\"s\"}]}]}]}".getBytes(UTF_8);
 
-        DryRun.Result result = door.gateway.dryRun().run(
+        DryRun.Result result = source.gateway.dryRun().run(
                 ACME, Signal.LOGS, Encoding.JSON, traces, traces.length, _ -> {}, all -> all);
 
         assertThat(DryRunJson.all(Signal.LOGS, result, (Accepted) result.outcome()))
@@ -123,7 +123,7 @@ class DryRunTest {
     @Test
     void furtherDryRunsAreThrottledWhileManyWait() throws Exception {
         CountDownLatch release = new CountDownLatch(1);
-        DryRun blocked = new DryRun(new GatewayFixture.Limits().config(), door.clocks, () -> {
+        DryRun blocked = new DryRun(new GatewayFixture.Limits().config(), source.clocks, () -> {
             try {
                 release.await();
             } catch (InterruptedException e) {
@@ -133,7 +133,7 @@ class DryRunTest {
         }, TenantRules.NONE, new SeenSchemas());
         List<Future<DryRun.Result>> runs = new ArrayList<>();
         for (int i = 0; i <= DryRun.MAX_WAITING; i++) {
-            runs.add(door.virtualThreads.submit(() -> run(blocked, "{\"message\":\"m\"}")));
+            runs.add(source.virtualThreads.submit(() -> run(blocked, "{\"message\":\"m\"}")));
         }
 
         await().until(() -> runs.stream().filter(Future::isDone).count() == 1);

@@ -9,10 +9,10 @@ import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.door.DoorFixture;
 import io.openwit.gateway.access.Caller;
-import io.openwit.gateway.limits.BodyRefusedException;
+import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
+import io.openwit.source.SourceFixture;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -23,32 +23,32 @@ import org.junit.jupiter.api.Test;
 /// OpenWit's own code fails on some requests, and the client sends them again.
 class FailedRequestsTest {
     private final FakeRejects rejects = new FakeRejects();
-    private final List<Rejects.Rows> kept = rejects.kept;
-    private final DoorFixture door = new DoorFixture(rejects);
+    private final List<RejectedRowSink.Rows> kept = rejects.kept;
+    private final SourceFixture source = new SourceFixture(rejects);
 
     @AfterEach
     void close() {
-        door.close();
+        source.close();
     }
 
-    private Outcome export(byte[] bytes) throws BodyRefusedException {
-        return door.export(new TenantId("acme"), Signal.LOGS, Encoding.PROTOBUF, bytes);
+    private Outcome export(byte[] bytes) throws BodyRejectedException {
+        return source.export(new TenantId("acme"), Signal.LOGS, Encoding.PROTOBUF, bytes);
     }
 
     private void failToRead() {
-        door.reading = () -> {
+        source.reading = () -> {
             throw new IllegalStateException("a mistake, made by the test");
         };
     }
 
     @Test
     void theSecondFailureIsADeadLetterWithTheWholeRequest() throws Exception {
-        byte[] request = DoorFixture.request(Signal.LOGS, 3);
+        byte[] request = SourceFixture.request(Signal.LOGS, 3);
         failToRead();
 
         assertThat(export(request)).isInstanceOf(Unavailable.class);
         assertThat(kept).isEmpty();
-        assertThat(export(DoorFixture.request(Signal.LOGS, 4))).as("another request").isInstanceOf(Unavailable.class);
+        assertThat(export(SourceFixture.request(Signal.LOGS, 4))).as("another request").isInstanceOf(Unavailable.class);
         assertThat(export(request)).isInstanceOfSatisfying(Rejected.class, rejected -> assertThat(rejected.detail())
                 .contains("keeps it as a dead letter"));
 
@@ -62,10 +62,10 @@ class FailedRequestsTest {
 
     @Test
     void aRequestThatFailedOnceIsStoredIfTheFailureHasGone() throws Exception {
-        byte[] request = DoorFixture.request(Signal.LOGS, 3);
+        byte[] request = SourceFixture.request(Signal.LOGS, 3);
         failToRead();
         assertThat(export(request)).isInstanceOf(Unavailable.class);
-        door.reading = () -> {};
+        source.reading = () -> {};
 
         assertThat(export(request)).isEqualTo(new Accepted(3, 0, 0, ""));
         assertThat(kept).isEmpty();
@@ -73,7 +73,7 @@ class FailedRequestsTest {
 
     @Test
     void withoutRoomForDeadLettersTheClientKeepsTheRequest() throws Exception {
-        byte[] request = DoorFixture.request(Signal.LOGS, 3);
+        byte[] request = SourceFixture.request(Signal.LOGS, 3);
         failToRead();
         rejects.hasRoom = false;
         for (int i = 0; i < 3; i++) {
@@ -87,8 +87,8 @@ class FailedRequestsTest {
 
     @Test
     void aFullHeapIsNeverTheFaultOfARequest() throws Exception {
-        byte[] request = DoorFixture.request(Signal.LOGS, 3);
-        door.reading = () -> {
+        byte[] request = SourceFixture.request(Signal.LOGS, 3);
+        source.reading = () -> {
             throw new OutOfMemoryError("made by the test");
         };
         for (int i = 0; i < 3; i++) {
@@ -99,10 +99,10 @@ class FailedRequestsTest {
 
     @Test
     void onlyTheRequestThatMadeABatchFailIsKept() throws Exception {
-        byte[] good = DoorFixture.request(Signal.LOGS, 3);
-        byte[] bad = DoorFixture.request(Signal.LOGS, 4);
+        byte[] good = SourceFixture.request(Signal.LOGS, 3);
+        byte[] bad = SourceFixture.request(Signal.LOGS, 4);
         // The node refuses every batch with rows of the bad request, as one that it cannot decode.
-        door.node = batch -> batch.header().rows() >= 4
+        source.node = batch -> batch.header().rows() >= 4
                 ? new Rejected(Refusal.MALFORMED, "no batch")
                 : new Accepted(batch.header().rows(), 0, 0, "");
         List<CompletableFuture<Outcome>> together = List.of(async(good), async(bad));
@@ -119,16 +119,16 @@ class FailedRequestsTest {
                 () -> {
                     try {
                         return export(request);
-                    } catch (BodyRefusedException e) {
+                    } catch (BodyRejectedException e) {
                         return e.outcome();
                     }
                 },
-                door.virtualThreads);
+                source.virtualThreads);
     }
 
     @Test
     void onlyTheNewestFailuresAreRemembered() throws Exception {
-        FailedRequests failed = new FailedRequests(Rejects.COUNTED);
+        FailedRequests failed = new FailedRequests(RejectedRowSink.COUNTED);
         Unavailable failure = new Unavailable("failed", new IllegalStateException());
         ExportRequest unread = request(new byte[0]);
         for (long content = 0; content <= FailedRequests.MAX_REMEMBERED; content++) {
@@ -142,7 +142,7 @@ class FailedRequestsTest {
 
     @Test
     void theContentOfARequestIsAllItsBytes() throws Exception {
-        byte[] bytes = DoorFixture.request(Signal.LOGS, 3);
+        byte[] bytes = SourceFixture.request(Signal.LOGS, 3);
         byte[] changed = bytes.clone();
         changed[bytes.length - 1]++;
 
@@ -151,12 +151,12 @@ class FailedRequestsTest {
         assertThat(contentOf(bytes)).isNotEqualTo(contentOf(Arrays.copyOf(bytes, bytes.length - 1)));
     }
 
-    private long contentOf(byte[] bytes) throws BodyRefusedException {
+    private long contentOf(byte[] bytes) throws BodyRejectedException {
         return FailedRequests.contentOf(request(bytes).body());
     }
 
-    private ExportRequest request(byte[] bytes) throws BodyRefusedException {
-        RequestBody body = door.gateway.newBody(TenantId.DEFAULT, "http");
+    private ExportRequest request(byte[] bytes) throws BodyRejectedException {
+        RequestBody body = source.gateway.newBody(TenantId.DEFAULT, "http");
         body.write(bytes, 0, bytes.length);
         return new ExportRequest(
                 new Caller(TenantId.DEFAULT, "test", Set.of()), Signal.LOGS, Encoding.PROTOBUF, body, null, "http");

@@ -40,7 +40,7 @@ class FairnessTest {
     @Test
     void aRequestIsReadBeforeTheRestOfAnotherTenantsFlood() {
         try (GatewayFixture at = new GatewayFixture()) {
-            for (int i = 0; i < 10 * Worker.READS_PER_STEP; i++) {
+            for (int i = 0; i < 10 * GatewayWorker.READS_PER_STEP; i++) {
                 at.send(LogsRequest.of(1), FLOOD, "grpc");
             }
             Call other = at.send(LogsRequest.of(1), OTHER, "grpc");

@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /// Keeps dead letters in memory.
-public final class FakeRejects implements Rejects {
+public final class FakeRejects implements RejectedRowSink {
     public final List<Rows> kept = new CopyOnWriteArrayList<>();
 
     /// Whether further letters are kept.

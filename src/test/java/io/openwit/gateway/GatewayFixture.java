@@ -12,11 +12,11 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.access.Tokens;
-import io.openwit.gateway.limits.BodyRefusedException;
+import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.gateway.limits.RequestBody;
-import io.openwit.wire.otlp.rules.ReaderLimits;
-import io.openwit.wire.otlp.rules.RowRules;
+import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowRules;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import java.time.Duration;
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class GatewayFixture implements AutoCloseable {
     public static final TenantId ACME = new TenantId("acme");
     public static final Duration TIMEOUT = Duration.ofMillis(200);
-    static final Duration LONGEST_WAIT = Gathering.longestWait(TIMEOUT);
+    static final Duration LONGEST_WAIT = BatchLinger.longestWait(TIMEOUT);
 
     static final int CROWD = 6;
 
@@ -46,7 +46,7 @@ public final class GatewayFixture implements AutoCloseable {
     public final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
     final List<FakeNode> nodes = new ArrayList<>();
     public final Gateway gateway;
-    final Worker worker;
+    final GatewayWorker worker;
 
     /// Whether the node considers its clock suspect.
     volatile boolean clockSuspect;
@@ -104,14 +104,14 @@ public final class GatewayFixture implements AutoCloseable {
                 clocks,
                 () -> clockSuspect,
                 (_, _) -> rules,
-                Rejects.COUNTED,
+                RejectedRowSink.COUNTED,
                 telemetry,
                 task -> {
                     sealed.incrementAndGet();
                     threads.execute(task);
                 },
                 new Random(7));
-        worker = (Worker) gateway.workers().getFirst();
+        worker = (GatewayWorker) gateway.workers().getFirst();
     }
 
     public FakeNode node() {
@@ -157,7 +157,7 @@ public final class GatewayFixture implements AutoCloseable {
             return gateway.submit(new ExportRequest(caller, Signal.LOGS, encoding, body, key, null, 0, apart, source))
                     .outcome()
                     .join();
-        } catch (BodyRefusedException e) {
+        } catch (BodyRejectedException e) {
             return e.outcome();
         }
     }

@@ -6,7 +6,7 @@ import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.RetentionDays;
 import io.openwit.base.model.TenantId;
 import io.openwit.gateway.GatewayFixture.Call;
-import io.openwit.wire.otlp.rules.ReaderLimits;
+import io.openwit.wire.rules.ReaderLimits;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -15,7 +15,7 @@ import io.openwit.gateway.FakeNode.Offer;
 import io.openwit.gateway.GatewayFixture.Call;
 import io.openwit.gateway.GatewayFixture.Limits;
 import io.openwit.gateway.access.Caller;
-import io.openwit.gateway.limits.BodyRefusedException;
+import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -371,7 +371,7 @@ class OutcomeTest {
             RequestBody body = at.gateway.newBody(TenantId.DEFAULT, "grpc");
             body.close();
             return body;
-        } catch (BodyRefusedException e) {
+        } catch (BodyRejectedException e) {
             throw new AssertionError(e);
         }
     }

@@ -2,11 +2,11 @@ package io.openwit.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.base.model.AsyncBatchConsumer;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Unavailable;
-import io.openwit.base.model.QueuedConsumer;
 import io.openwit.gateway.GatewayFixture.Call;
 import java.util.ArrayList;
 import java.util.List;
@@ -76,7 +76,7 @@ class QueuedDeliveryTest {
 
     /// @param firstAttempt gets what takes the outcome; further attempts go to the fixture's node
     private Call send(Consumer<Consumer<Outcome>> firstAttempt) {
-        at.routes = Routes.lone("n0", new QueuedConsumer() {
+        at.routes = Routes.lone("n0", new AsyncBatchConsumer() {
             @Override
             public void submit(Batch batch, Consumer<Outcome> answer) {
                 firstAttempt.accept(answer);

@@ -140,7 +140,7 @@ class ReroutesTest {
         assertThat(refusedBy0()).isEqualTo(FULL);
         assertThat(at.nodes).map(node -> node.memory().size()).containsExactly(2, 1, 1);
 
-        at.clocks.advance(RecentRefusals.KEPT);
+        at.clocks.advance(RecentlyFullNodes.KEPT);
         at.nodes.get(2).answerAll();
         assertThat(refusedBy0()).isEqualTo(new Accepted(2, 0, 0, ""));
     }

@@ -40,11 +40,11 @@ class ArchitectureTest {
                     List.of("wire.columnar", "wire.flight", "follower.handoff", "follower.archive", "storage",
                             "admin.api")),
             Map.entry("io.grpc",
-                    List.of("base.tls", "base.net", "door.grpc", "wire.bulk", "wire.flight", "follower.handoff",
+                    List.of("base.tls", "base.net", "source.grpc", "wire.bulk", "wire.flight", "follower.handoff",
                             "storage")),
             Map.entry("com.google.protobuf",
-                    List.of("wire.otlp", "wire.bulk", "wire.flight", "follower.handoff.otlp.client")),
-            Map.entry("org.apache.kafka", List.of("door.kafka")),
+                    List.of("wire.otlp", "wire.prometheus", "wire.bulk", "wire.flight", "follower.handoff.otlp.client")),
+            Map.entry("org.apache.kafka", List.of("source.kafka")),
             Map.entry("com.fulcrumgenomics", List.of("wire.gzip")),
             Map.entry("io.scalecube", List.of("cluster.gossip")),
             Map.entry("java.sql", List.of("base.postgres", "follower.metastore", "cluster.control", "storage")),
@@ -62,7 +62,7 @@ class ArchitectureTest {
     /// The methods and constructors that read a system clock or create threads, as [CompiledClass#members] names them.
     private static final Pattern CLOCK_OR_THREAD = Pattern.compile(String.join(
             "|",
-            "io\\.openwit\\.base\\.process\\.(SystemClocks|Loops)#<init>.*",
+            "io\\.openwit\\.base\\.process\\.(SystemClocks|StepperThreads)#<init>.*",
             "java\\.lang\\.System#(currentTimeMillis|nanoTime)\\(.*",
             "java\\.time\\..*#(now|dateNow)\\((?!Ljava/time/Clock;).*",
             "java\\.time\\.(Clock|InstantSource)#(system|tick[A-Z]).*",

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.cli.Main;
 import io.openwit.config.ConfigKeys;
-import io.openwit.door.EachDoorTest;
+import io.openwit.source.EachSourceTest;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -52,7 +52,7 @@ class TidyTest {
     /// A section of `docs/internals/bad-input-tests.md`: the number of a case, its input, and the list of its tests.
     private static final Pattern BAD_INPUT_TESTS = Pattern.compile("(?m)^### (A?\\d+)\\. (.+)\\n+((?:- .+\\n)*)");
 
-    /// The cases that hold for all doors. Those of Arrow rows follow them.
+    /// The cases that hold for all sources. Those of Arrow rows follow them.
     private static final int BAD_INPUTS = 49;
 
     /// A row of a table in `docs/internals/durability-tests.md`: a guarantee and its tests.
@@ -124,24 +124,24 @@ class TidyTest {
         assertThat(tested).allSatisfy(section -> assertNamesTests(section.group(2), section.group(3)));
     }
 
-    /// A door is tested if the line has a case in [EachDoorTest], or names a test of that door's class or one that
-    /// tries several doors.
+    /// A source is tested if the line has a case in [EachSourceTest], or names a test of that source's class or one
+    /// that tries several sources.
     @Test
-    void everyBadInputIsTestedAtEachDoorThatItCanReach() throws IOException {
-        Map<Integer, Boolean> sharedCases = EachDoorTest.lines();
+    void everyBadInputIsTestedAtEachSourceThatItCanReach() throws IOException {
+        Map<Integer, Boolean> sharedCases = EachSourceTest.lines();
         List<String> untested = new ArrayList<>();
         for (MatchResult line : badInputTests().subList(0, BAD_INPUTS)) {
             int number = Integer.parseInt(line.group(1));
-            for (Door door : Door.values()) {
+            for (Source server : Source.values()) {
                 boolean isShared = sharedCases.containsKey(number)
-                        && switch (door) {
+                        && switch (server) {
                             case GRPC -> !sharedCases.get(number);
-                            case BULK -> EachDoorTest.reachesBulkService(number);
+                            case BULK -> EachSourceTest.reachesBulkService(number);
                             case HTTP, KAFKA -> true;
                         };
-                boolean isNamed = door.tests.stream().anyMatch(test -> line.group().contains("`" + test));
-                if (!door.unreachable.contains(number) && !isShared && !isNamed) {
-                    untested.add("line " + number + " at " + door);
+                boolean isNamed = server.tests.stream().anyMatch(test -> line.group().contains("`" + test));
+                if (!server.unreachable.contains(number) && !isShared && !isNamed) {
+                    untested.add("line " + number + " at " + server);
                 }
             }
         }
@@ -149,22 +149,22 @@ class TidyTest {
         assertThat(untested).isEmpty();
     }
 
-    /// The doors for clients.
-    private enum Door {
+    /// The sources for clients.
+    private enum Source {
         /// JSON, and what belongs to HTTP/1.1 or Kafka, cannot reach it.
-        GRPC(Set.of(11, 13, 23, 24, 25, 26, 27, 28, 29, 48, 49), "OtlpGrpcServerTest.", "ReceptionTest.", "EachDoorTest.a"),
-        /// In addition, the gRPC door deals with its connections, headers and unknown compressions.
+        GRPC(Set.of(11, 13, 23, 24, 25, 26, 27, 28, 29, 48, 49), "OtlpGrpcServerTest.", "MessageSizeLimiterTest.", "EachSourceTest.a"),
+        /// In addition, the gRPC source deals with its connections, headers and unknown compressions.
         BULK(
                 Set.of(10, 11, 12, 13, 15, 16, 23, 24, 25, 26, 27, 28, 29, 48, 49),
-                "BulkServiceTest.", "ArrowTranscoderTest.", "ReceptionTest.", "EachDoorTest.a"),
-        HTTP(Set.of(48, 49), "OtlpHttpServerTest.", "BadInputTest.", "EachDoorTest.a"),
+                "ArrowApiServiceTest.", "ArrowTranscoderTest.", "MessageSizeLimiterTest.", "EachSourceTest.a"),
+        HTTP(Set.of(48, 49), "OtlpHttpServerTest.", "BadInputTest.", "EachSourceTest.a"),
         /// The broker deals with connections, compression and access.
-        KAFKA(Set.of(8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 20, 47), "KafkaSourceTest.", "TopicRuleTest.", "EachDoorTest.a");
+        KAFKA(Set.of(8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 20, 47), "KafkaSourceTest.", "TopicRuleTest.", "EachSourceTest.a");
 
         private final Set<Integer> unreachable;
         private final Set<String> tests;
 
-        Door(Set<Integer> unreachable, String... tests) {
+        Source(Set<Integer> unreachable, String... tests) {
             this.unreachable = unreachable;
             this.tests = Set.of(tests);
         }

@@ -12,17 +12,17 @@ import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.DataDirectory;
-import io.openwit.base.process.Doors;
-import io.openwit.base.process.Loops;
-import io.openwit.base.process.StopWatch;
+import io.openwit.base.process.ListenAddresses;
+import io.openwit.base.process.ShutdownDeadline;
+import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.base.process.Wiring;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.cluster.Drain;
-import io.openwit.cluster.OwnMember;
-import io.openwit.cluster.OwnState;
+import io.openwit.cluster.DrainState;
+import io.openwit.cluster.LocalMember;
+import io.openwit.cluster.LocalMemberState;
+import io.openwit.config.rules.CertificateLoader;
 import io.openwit.config.rules.ConfigRules;
-import io.openwit.config.rules.TlsOpening;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -48,7 +48,7 @@ class GossipComponentTest {
 
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final List<GossipComponent> started = new ArrayList<>();
-    private final List<OwnState> states = new ArrayList<>();
+    private final List<LocalMemberState> states = new ArrayList<>();
 
     @AfterEach
     void stop() {
@@ -69,26 +69,26 @@ class GossipComponentTest {
                 telemetry,
                 threads,
                 new SecureRandom(),
-                new Loops(telemetry, Duration.ofSeconds(1), Assertions::fail),
-                new Doors(),
-                TlsOpening.open(config, clocks, telemetry),
-                new StopWatch(Duration.ofSeconds(20), Duration.ofSeconds(3), new SystemClocks()),
+                new StepperThreads(telemetry, Duration.ofSeconds(1), Assertions::fail),
+                new ListenAddresses(),
+                CertificateLoader.open(config, clocks, telemetry),
+                new ShutdownDeadline(Duration.ofSeconds(20), Duration.ofSeconds(3), new SystemClocks()),
                 what -> {
                     throw new AssertionError(what);
                 });
     }
 
-    private OwnMember own(Wiring wiring) throws IOException {
+    private LocalMember own(Wiring wiring) throws IOException {
         Path file = wiring.directory().resolve("drain");
-        OwnState state = new OwnState(new Drain(new NodeId("any"), file, Duration.ZERO, wiring.clocks()));
+        LocalMemberState state = new LocalMemberState(new DrainState(new NodeId("any"), file, Duration.ZERO, wiring.clocks()));
         state.setEpoch(1);
         states.add(state);
-        return new OwnMember(wiring.config(), state, wiring.doors()::addresses, wiring.clocks());
+        return new LocalMember(wiring.config(), state, wiring.ports()::addresses, wiring.clocks());
     }
 
     private HostPort join(Wiring wiring) throws CommandException, IOException {
         started.add(GossipComponent.start(wiring, own(wiring)).orElseThrow());
-        return HostPort.parse(wiring.doors().addresses().get("gossip"));
+        return HostPort.parse(wiring.ports().addresses().get("gossip"));
     }
 
     private static double healthy(Wiring wiring, MemberRole role) {
@@ -122,10 +122,10 @@ class GossipComponentTest {
                 assertThat(healthy(node, MemberRole.STORAGE)).isEqualTo(2);
             });
         }
-        states.forEach(OwnState::becomeReady);
+        states.forEach(LocalMemberState::becomeReady);
         await().untilAsserted(() -> assertThat(started.getFirst().view().alive())
                 .hasSize(3)
-                .allMatch(member -> member.state() == MemberState.READY && member.doors().containsKey("gossip")));
+                .allMatch(member -> member.state() == MemberState.READY && member.ports().containsKey("gossip")));
     }
 
     /// The node comes back at another port, so the other member cannot find it.
@@ -151,7 +151,7 @@ class GossipComponentTest {
         Wiring wiring = wiring("n1");
 
         assertThat(GossipComponent.start(wiring, own(wiring))).isEmpty();
-        assertThat(wiring.doors().addresses()).isEmpty();
+        assertThat(wiring.ports().addresses()).isEmpty();
     }
 
     @Test

@@ -9,14 +9,14 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.process.Loops;
+import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.cli.bench.BatchProducers;
 import io.openwit.cli.bench.BenchBatches;
+import io.openwit.cli.bench.BenchIngestNode;
+import io.openwit.cli.bench.BenchIngestNode.Behind;
 import io.openwit.cli.bench.MeteredDisk;
-import io.openwit.cli.bench.Producers;
-import io.openwit.cli.bench.WalNode;
-import io.openwit.cli.bench.WalNode.Behind;
 import io.openwit.guards.Effort;
 import io.openwit.wal.WalConfig;
 import io.openwit.wal.ingest.IngestConfig;
@@ -67,7 +67,7 @@ class StartWithBacklogTest {
         MeteredDisk before = new MeteredDisk();
         IngestNode node = openWithSmallSegments(before);
         node.wal().follower("standing", true);
-        Loops.Group loops = new Loops(
+        StepperThreads.Group loops = new StepperThreads(
                 new Telemetry(clocks, OpenTelemetry.noop()), Duration.ofSeconds(1), Assertions::fail)
                 .group(() -> LIMIT);
         loops.start("wal-writer", node.writeLoop());
@@ -107,8 +107,8 @@ class StartWithBacklogTest {
     @Tag(Effort.NIGHTLY)
     void aNodeThatWasKilledIsReadyInTwoSecondsWithAGigabyteThatNobodyHasRead() throws Exception {
         Batch batch = BenchBatches.ofRequests(Signal.LOGS, REQUESTS, ROWS_PER_REQUEST);
-        WalNode before = new WalNode(dir, Behind.STANDING, 4 * BACKLOG_BYTES, true);
-        Producers.Result result =
+        BenchIngestNode before = new BenchIngestNode(dir, Behind.STANDING, 4 * BACKLOG_BYTES, true);
+        BatchProducers.Result result =
                 before.send(2, batch, List.of(TenantId.DEFAULT), LIMIT, BACKLOG_BYTES / batch.bytes());
         assertThat(result.accepted().count()).isEqualTo(BACKLOG_BYTES / batch.bytes());
         awaitHeads();
@@ -143,7 +143,7 @@ class StartWithBacklogTest {
     private Duration start(long headsBytes) throws Exception {
         long cpu = threadCpuNanos();
         long began = clocks.monotonicNanos();
-        WalNode started = new WalNode(dir, Behind.STANDING, 4 * BACKLOG_BYTES, true);
+        BenchIngestNode started = new BenchIngestNode(dir, Behind.STANDING, 4 * BACKLOG_BYTES, true);
         long nanos = clocks.monotonicNanos() - began;
         long cpuNanos = threadCpuNanos() - cpu;
         long read = started.disk().read.sum();

@@ -7,7 +7,7 @@ import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.cli.Main;
 import io.openwit.config.AdminSettings;
-import io.openwit.config.Overrides;
+import io.openwit.config.ConfigOverrides;
 import io.openwit.config.rules.ConfigRules;
 import io.openwit.faults.Command;
 import io.openwit.faults.Needs;
@@ -103,7 +103,7 @@ class PackagingFilesTest {
     }
 
     private static Config configOfImage(Map<String, String> variables) throws ConfigException {
-        Overrides overrides = new Overrides(variables, List.of(), Optional.empty(), Optional.empty());
+        ConfigOverrides overrides = new ConfigOverrides(variables, List.of(), Optional.empty(), Optional.empty());
         return ConfigRules.read(Optional.of(Path.of("packaging/docker/openwit.yaml")), overrides, variables::get);
     }
 

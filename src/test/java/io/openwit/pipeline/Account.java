@@ -6,7 +6,7 @@ import io.openwit.cli.load.RowRange;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.RowSink;
-import io.openwit.storage.sql.Visible;
+import io.openwit.storage.sql.VisibleTenants;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -88,7 +88,7 @@ public record Account(long acknowledged, long stored, long lost, long twice, lon
 
     private static void each(RunningStorage storage, String sql, Row row) throws IOException {
         try {
-            storage.node.sql().query(sql, Visible.ALL, new RowSink() {
+            storage.node.sql().query(sql, VisibleTenants.ALL, new RowSink() {
                 @Override
                 public void columns(List<Column> columns) {}
 

@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
-import io.openwit.base.objects.ObjectStores;
 import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.objects.RoutingObjectStore;
 import io.openwit.base.objects.SharedS3;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.follower.handoff.FakeStorage;
@@ -87,7 +87,7 @@ class ArchiveInBucketTest {
             assertThat(archive("ls", url, "--tenant", "t1", "--signal", "logs").out()).contains("days, 10 batches");
         }
 
-        try (ObjectStore store = new ObjectStores(s3.config(), new Metrics()); FakeStorage third = new FakeStorage(0)) {
+        try (ObjectStore store = new RoutingObjectStore(s3.config(), new Metrics()); FakeStorage third = new FakeStorage(0)) {
             List<ObjectUrl> objects = new ArrayList<>();
             store.list(url, object -> objects.add(object.url()));
             ObjectUrl pack = objects.stream().filter(name -> name.name().endsWith(".pack")).findAny().orElseThrow();
@@ -138,7 +138,7 @@ class ArchiveInBucketTest {
             send(node, 1);
             for (int time = 0; time < 2; time++) {
                 Ended restored = archive(
-                        "restore", url.resolve("n1"), "--endpoint", "grpc://" + node.door("flight"), "--state",
+                        "restore", url.resolve("n1"), "--endpoint", "grpc://" + node.server("flight"), "--state",
                         directory.resolve("restore.state").toString());
                 assertThat(restored.code()).as(restored.errors()).isZero();
             }

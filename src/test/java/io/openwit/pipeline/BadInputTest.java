@@ -14,8 +14,8 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
-import io.openwit.door.PlainBytes;
 import io.openwit.guards.Effort;
+import io.openwit.source.PlainBytes;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.http.HttpRequest;
@@ -58,7 +58,7 @@ class BadInputTest {
         settings.put("security.authentication.enabled", "true");
         settings.put("security.authentication.tokens_file", tokens.toString());
         node = NodeInJvm.start(directory, "standalone", settings);
-        channel = NettyChannelBuilder.forTarget(node.door("grpc")).usePlaintext().build();
+        channel = NettyChannelBuilder.forTarget(node.server("grpc")).usePlaintext().build();
     }
 
     @AfterAll
@@ -89,7 +89,7 @@ class BadInputTest {
     }
 
     @Test
-    void refusalsOfTheDoorsAndOfTheGatewayCountForTheirTenant() throws Exception {
+    void refusalsOfTheSourcesAndOfTheGatewayCountForTheirTenant() throws Exception {
         export(channel, ACME, Otlp.logs("good", 0, 1)); // creates the series of the tenant
         String refused = "openwit_tenant_requests_refused_total{reason=\"%s\",tenant=\"acme\"}";
         double malformed = node.metric(refused.formatted("malformed"));

@@ -135,7 +135,7 @@ final class Cluster implements AutoCloseable {
                     .replaceFirst("@[^/]+", "@" + site.address() + ":" + toPostgres.port()));
         }
         if ("ingest".equals(role)) {
-            settings.put("handoff.flight.endpoint", "grpc://" + node("s1").door("flight"));
+            settings.put("handoff.flight.endpoint", "grpc://" + node("s1").server("flight"));
         }
         return settings;
     }

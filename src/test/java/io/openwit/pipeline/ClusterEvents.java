@@ -107,7 +107,7 @@ final class ClusterEvents {
         try (Loads loads = new Loads(random)) {
             List<LoadRun> runs = new ArrayList<>();
             for (RunningNode gateway : cluster.of("gateway")) {
-                runs.add(loads.start(LoadOptions.to("http://" + gateway.door("http"), Protocol.HTTP)
+                runs.add(loads.start(LoadOptions.to("http://" + gateway.server("http"), Protocol.HTTP)
                         .rowsPerRequest(ROWS_PER_REQUEST)
                         .rowsPerSecond(rowsPerSecond)
                         // A client that gives up on a slow machine would repeat rows that have moved to another node.

@@ -41,7 +41,7 @@ class CommandsTest {
 
         try (RolesInJvm nodes = RolesInJvm.start(directory, settings)) {
             Ended load = Ended.openwit(
-                    directory, "load", "--target", "http://" + nodes.gateway().door("http"), "--protocol", "http",
+                    directory, "load", "--target", "http://" + nodes.gateway().server("http"), "--protocol", "http",
                     "--rows-per-request", "50", "--connections", "1", "--rate", "1000", "--duration", "1s",
                     "--token", client);
             assertThat(load.code()).as(load.errors()).isZero();
@@ -133,7 +133,7 @@ class CommandsTest {
             assertThat(verify.code()).as(verify.errors() + verify.out()).isZero();
             assertThat(verify.out()).contains("no damage found");
 
-            String endpoint = "grpc://" + target.door("flight");
+            String endpoint = "grpc://" + target.server("flight");
             for (int run = 0; run < 2; run++) {
                 Ended restore =
                         Ended.openwit(directory, "archive", "restore", data.toString(), "--endpoint", endpoint);

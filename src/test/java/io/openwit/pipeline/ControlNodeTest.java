@@ -65,7 +65,7 @@ class ControlNodeTest {
                 await().atMost(LIMIT).until(() -> control.errors().contains("the control node waits for Postgres"));
                 postgres.startAgain();
                 control.awaitReady();
-                String seeds = "[" + control.door("gossip") + "]";
+                String seeds = "[" + control.server("gossip") + "]";
                 try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings("n1", postgres, seeds));
                         NodeInJvm gateway = NodeInJvm.start(directory, "gateway", settings("g1", postgres, seeds))) {
                     undrainAfterTheDeathOf(control, node, gateway);

@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
-import io.openwit.base.objects.ObjectStores;
 import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.objects.RoutingObjectStore;
 import io.openwit.base.objects.SharedS3;
 import io.openwit.base.postgres.SharedPostgres;
 import io.openwit.base.telemetry.Metrics;
@@ -48,7 +48,7 @@ final class CopiedNodes implements AutoCloseable {
         this.directory = directory;
         s3 = SharedS3.get();
         url = s3.newDirectory();
-        store = new ObjectStores(s3.config(), new Metrics());
+        store = new RoutingObjectStore(s3.config(), new Metrics());
         // A new server can hold up its second upload for seconds, while it adds volumes. With this one, that is the
         // probe of a starting node, and not the upload of a request.
         store.put(url.resolve("warm-up"), ObjectContent.of(new byte[1 << 16]));

@@ -70,7 +70,7 @@ class CopyKillTest {
 
     private void loseNodeUnderLoad(Loads loads) throws Exception {
         try (NodeProcess node = NodeProcess.start(directory, "standalone", nodes.settings("n1"))) {
-            LoadRun run = loads.start(LoadOptions.to("http://" + node.door("http"), LoadOptions.Protocol.HTTP)
+            LoadRun run = loads.start(LoadOptions.to("http://" + node.server("http"), LoadOptions.Protocol.HTTP)
                     .rowsPerRequest(10)
                     .connections(8)
                     .duplicates(0.2));
@@ -84,7 +84,7 @@ class CopyKillTest {
             assertThat(run.await(CopiedNodes.LIMIT)).isTrue();
         }
         nodes.deleteDisk("n1");
-        nodes.toStorage.mend();
+        nodes.toStorage.correct();
         assertThat(loads.account(nodes.storage).lost()).as("rows that only the bucket has").isPositive();
     }
 

@@ -12,9 +12,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.openwit.base.objects.SharedS3;
-import io.openwit.door.kafka.KafkaBroker;
 import io.openwit.follower.handoff.CutProxy.Direction;
 import io.openwit.guards.Effort;
+import io.openwit.source.kafka.KafkaBroker;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -66,7 +66,7 @@ class CopyOutageTest {
         try (NodeInJvm node = startMember("ingest", nodes.settings("n1"));
                 NodeInJvm gateway =
                         startMember("gateway", Shape.withoutPostgres(directory.resolve("g1"), "g1"), node)) {
-            passOutage(gateway, node, nodes.toBucket::cut, nodes.toBucket::mend);
+            passOutage(gateway, node, nodes.toBucket::cut, nodes.toBucket::correct);
         }
     }
 
@@ -82,30 +82,30 @@ class CopyOutageTest {
         void make() throws IOException;
     }
 
-    /// @param door the node to which the clients send
-    private void passOutage(RunningNode door, RunningNode ingest, Change begin, Change end) throws Exception {
+    /// @param source the node to which the clients send
+    private void passOutage(RunningNode source, RunningNode ingest, Change begin, Change end) throws Exception {
         byte[] original = Otlp.logs("shop", 0, ROWS);
         byte[] anonymous = withMillisecondTimes(Otlp.logs("shop", ROWS, ROWS));
-        sendUntilAccepted(door, Otlp.logs("shop", 2 * ROWS, ROWS));
+        sendUntilAccepted(source, Otlp.logs("shop", 2 * ROWS, ROWS));
 
         begin.make();
         List<Future<HttpResponse<byte[]>>> waiting = new ArrayList<>();
-        waiting.add(post(door, anonymous));
-        waiting.add(post(door, original));
+        waiting.add(post(source, anonymous));
+        waiting.add(post(source, original));
         soon().until(() -> ingest.metric(WAITING) > 0 || waiting.getFirst().isDone());
-        waiting.add(post(door, original));
+        waiting.add(post(source, original));
         for (Future<HttpResponse<byte[]>> answer : waiting) {
             assertRetryable(answer.get());
         }
         // The first attempt was written, and this one is refused before that.
-        assertRetryable(Otlp.post(door, "logs", anonymous));
-        assertRetryable(Otlp.post(door, "logs", Otlp.logs("shop", 3 * ROWS, ROWS)));
+        assertRetryable(Otlp.post(source, "logs", anonymous));
+        assertRetryable(Otlp.post(source, "logs", Otlp.logs("shop", 3 * ROWS, ROWS)));
         awaitAlarm(ingest, "wal-copy-failing");
         soon().untilAsserted(() -> assertThat(ingest.admin("/api/flow")).contains("The copy of the WAL is behind"));
 
         end.make();
-        sendUntilAccepted(door, anonymous);
-        sendUntilAccepted(door, original);
+        sendUntilAccepted(source, anonymous);
+        sendUntilAccepted(source, original);
         awaitNoAlarm(ingest, "wal-copy");
         awaitPassed(ingest, "handoff");
         nodes.awaitStoredOnce(3 * ROWS);
@@ -136,7 +136,7 @@ class CopyOutageTest {
             awaitPassed(node, "metastore");
         }
         nodes.deleteDisk("n1");
-        nodes.toStorage.mend();
+        nodes.toStorage.correct();
         nodes.toBucket.cut();
 
         try (NodeInJvm node = nodes.start(nodes.settings("n1"))) {
@@ -145,7 +145,7 @@ class CopyOutageTest {
             Thread.ofPlatform().start(drain);
             soon().until(() -> node.admin("/health/ready").contains("for the recovery from the copy of the WAL"));
             assertThat(drain).isNotDone();
-            nodes.toBucket.mend();
+            nodes.toBucket.correct();
 
             assertSucceeded(drain.get());
             assertThat(nodes.storedRows()).isEqualTo(nodes.sentRows());
@@ -206,7 +206,7 @@ class CopyOutageTest {
                 nodes.awaitStoredOnce(2 * ROWS);
                 soon().until(() -> node.metric("openwit_rows_refused_total") > 0);
                 assertThat(committed.call()).isEqualTo(1);
-                nodes.toBucket.mend();
+                nodes.toBucket.correct();
 
                 soon().until(committed, offset -> offset == 2);
                 awaitPassed(node, "handoff");
@@ -217,7 +217,7 @@ class CopyOutageTest {
 
     private NodeInJvm startMember(String role, Map<String, String> settings, RunningNode... seeds) throws IOException {
         settings.put("networking.gossip.listen_addr", "127.0.0.1:0");
-        settings.put("networking.gossip.seeds", Stream.of(seeds).map(seed -> seed.door("gossip")).toList().toString());
+        settings.put("networking.gossip.seeds", Stream.of(seeds).map(seed -> seed.server("gossip")).toList().toString());
         return NodeInJvm.start(directory, role, settings);
     }
 

@@ -63,7 +63,7 @@ class CopyReplayCommandTest {
             FutureTask<Ended> replay =
                     new FutureTask<>(() -> nodes.replay("n1", "--endpoint", "grpc://127.0.0.1:" + ofReplay.port()));
             Thread.ofPlatform().start(replay);
-            nodes.toStorage.mend();
+            nodes.toStorage.correct();
             node.startAgain();
             nodes.send(node, 1);
             ofReplay.release();
@@ -81,7 +81,7 @@ class CopyReplayCommandTest {
         Map<String, String> settings = nodes.settings("n1");
         settings.put(KEEP_SECONDS, "1");
         try (NodeInJvm node = nodes.start(settings); Loads loads = new Loads(new Random(1))) {
-            loads.start(LoadOptions.to("http://" + node.door("http"), LoadOptions.Protocol.HTTP)
+            loads.start(LoadOptions.to("http://" + node.server("http"), LoadOptions.Protocol.HTTP)
                     .rowsPerRequest(10)
                     .duplicates(0.2));
             loads.awaitAcknowledged(100);
@@ -168,7 +168,7 @@ class CopyReplayCommandTest {
         ObjectUrl missing = objectsWithRows().get(1);
         nodes.store.delete(missing);
         List<ObjectUrl> rest = nodes.objects("n1");
-        nodes.toStorage.mend();
+        nodes.toStorage.correct();
 
         try (NodeInJvm node = nodes.start(settings)) {
             awaitAlarm(node, "wal-copy-damaged", missing + " is missing");

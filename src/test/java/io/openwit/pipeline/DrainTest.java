@@ -45,7 +45,7 @@ class DrainTest {
         try (PostgresProcess postgres = new PostgresProcess(directory.resolve("postgres"));
                 NodeProcess control = NodeProcess.start(directory, "control", settings("c1", postgres, "[]"));
                 NodeInJvm node =
-                        NodeInJvm.start(directory, "standalone", settings("n1", postgres, control.door("gossip")))) {
+                        NodeInJvm.start(directory, "standalone", settings("n1", postgres, control.server("gossip")))) {
             assertThat(post(node, 0).statusCode()).isEqualTo(200);
             await().atMost(LIMIT).until(() -> control.admin("/api/cluster").contains("\"n1\""));
 

@@ -3,8 +3,8 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.door.kafka.KafkaBroker;
 import io.openwit.guards.Effort;
+import io.openwit.source.kafka.KafkaBroker;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -29,7 +29,7 @@ class DrainedGatewayTest {
                 KafkaProducer<byte[], byte[]> producer = broker.producer("none")) {
             broker.create(TOPIC, 1);
             Map<String, String> settings = Shape.withoutPostgres(directory.resolve("g1"), "g1");
-            settings.put("gateway.ingest_nodes", "[" + node.door("bulk") + "]");
+            settings.put("gateway.ingest_nodes", "[" + node.server("bulk") + "]");
             settings.put("ingestion.sources.kafka.enabled", "true");
             settings.put("ingestion.kafka.brokers", broker.address());
             settings.put("ingestion.kafka.group_id", GROUP);

@@ -22,7 +22,7 @@ class EmbeddedStartTest {
     Path directory;
 
     @Test
-    void doorsOpenBeforePostgresRunsWithAnEpochAboveAllThatItKnows() throws Exception {
+    void sourcesOpenBeforePostgresRunsWithAnEpochAboveAllThatItKnows() throws Exception {
         Path note = directory.resolve("data/postgres/epoch");
         runWhilePostgresIsHeld("new");
         assertThat(note).content().endsWith(" node=n1 epoch=1\n");

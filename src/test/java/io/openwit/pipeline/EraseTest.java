@@ -115,7 +115,7 @@ class EraseTest {
         assertThat(inPostgres(settings, "Acme")).isPositive();
 
         assertThat(Ended.openwit(directory, "archive", "restore", backup.toString(), "--endpoint",
-                "grpc://" + node.door("flight")).code()).isZero();
+                "grpc://" + node.server("flight")).code()).isZero();
         send(node, "acme", MARKER, 10, 3);
         kept.put(MARKER, 3);
         node.stop();
@@ -171,7 +171,7 @@ class EraseTest {
             await().atMost(LIMIT)
                     .until(() -> node.admin("/api/erase/state?tenant=acme").contains("wait for output:cloud"));
             node.stop();
-            toPostgres.mend();
+            toPostgres.correct();
             node.startAgain();
             backend.answerWith(_ -> Answer.ok());
             await().atMost(LIMIT)
@@ -242,7 +242,7 @@ class EraseTest {
 
         assertThat(erase(storage, "--tenant", "acme").out()).contains("n1: out of reach: it has sent rows to s1");
         assertThat(erase(gateway, "--tenant", "acme").out())
-                .contains("n1: archive", storage.door("flight") + ": out of reach: it stores rows of n1");
+                .contains("n1: archive", storage.server("flight") + ": out of reach: it stores rows of n1");
         Ended erased = erase(
                 gateway, "--tenant", "acme", "--yes", "--wait", "120", "--also", storage.url("admin", "").toString());
 

@@ -40,7 +40,7 @@ class ExamplesTest {
         try (RolesInJvm nodes = RolesInJvm.start(directory, Map.of())) {
             nodes.ingest().stop();
 
-            String target = nodes.gateway().door("grpc");
+            String target = nodes.gateway().server("grpc");
             Started first = new Started(python, interpreter, "exporter.py", target);
             Started second = new Started(java, "mvn", "-B", "-q", "compile", "exec:exec", "-Dtarget=" + target);
             List<Started> exporters = List.of(first, second);

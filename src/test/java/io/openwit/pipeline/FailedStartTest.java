@@ -57,10 +57,10 @@ class FailedStartTest {
     })
     void aStartThatFailsAtItsPortAnnouncesNoEpoch(String role, String portKey) throws Exception {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            Map<String, String> settings = settings(role, role, seed.door("gossip"));
+            Map<String, String> settings = settings(role, role, seed.server("gossip"));
             settings.put(portKey, Integer.toString(taken.getLocalPort()));
             if (role.equals("ingest")) {
-                settings.put("handoff.flight.endpoint", "grpc://" + seed.door("flight"));
+                settings.put("handoff.flight.endpoint", "grpc://" + seed.server("flight"));
             }
 
             assertThatThrownBy(() -> NodeInJvm.start(directory, role, settings)).hasStackTraceContaining("in use");
@@ -71,7 +71,7 @@ class FailedStartTest {
 
     @Test
     void aGatewayThatWaitsForIngestNodesHasNoEpochButKeepsASecondProcessOut() throws Exception {
-        List<String> assignments = settings("waiting", "g1", seed.door("gossip")).entrySet().stream()
+        List<String> assignments = settings("waiting", "g1", seed.server("gossip")).entrySet().stream()
                 .map(setting -> setting.getKey() + "=" + setting.getValue())
                 .toList();
         NodeRuntime waiting = new NodeRuntime(
@@ -82,12 +82,12 @@ class FailedStartTest {
                     waiting.start();
                     return null;
                 });
-                await().atMost(LIMIT).until(() -> waiting.doors().containsKey("admin")
-                        && seed.admin("/api/cluster").contains(waiting.doors().get("admin")));
+                await().atMost(LIMIT).until(() -> waiting.ports().containsKey("admin")
+                        && seed.admin("/api/cluster").contains(waiting.ports().get("admin")));
                 assertOnlyTheSeedHasAnEpoch();
 
                 assertThatThrownBy(
-                        () -> NodeInJvm.start(directory, "gateway", settings("second", "g1", seed.door("gossip"))))
+                        () -> NodeInJvm.start(directory, "gateway", settings("second", "g1", seed.server("gossip"))))
                         .hasStackTraceContaining("another process runs as node g1");
             } finally {
                 thread.shutdownNow();

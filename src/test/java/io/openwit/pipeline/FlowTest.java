@@ -35,7 +35,7 @@ class FlowTest {
         try (NodeInJvm storage = nodes.get(2);
                 NodeInJvm ingest = nodes.get(1);
                 NodeInJvm gateway = nodes.get(0);
-                ShopTraffic traffic = new ShopTraffic(gateway.doors(), new SystemClocks())) {
+                ShopTraffic traffic = new ShopTraffic(gateway.ports(), new SystemClocks())) {
             awaitTop(gateway, "No rows have arrived since the start.");
 
             traffic.tick();

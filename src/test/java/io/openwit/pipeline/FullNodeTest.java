@@ -26,7 +26,7 @@ class FullNodeTest {
         try (NodeInJvm storage = start("storage", "s1", Map.of());
                 NodeInJvm roomy = startIngest("n1", storage, "1MiB");
                 NodeInJvm full = startIngest("n2", storage, "1TiB");
-                NodeInJvm gateway = start("gateway", "g1", Map.of("networking.gossip.seeds", storage.door("gossip")))) {
+                NodeInJvm gateway = start("gateway", "g1", Map.of("networking.gossip.seeds", storage.server("gossip")))) {
             await().atMost(LIMIT).untilAsserted(() -> assertThat(gateway.admin("/api/cluster"))
                     .containsPattern("\"n1\"[^}]*\"share_percent\" : 100")
                     .containsPattern("\"n2\"[^}]*\"used_percent\" : 100"));
@@ -41,9 +41,9 @@ class FullNodeTest {
 
     private NodeInJvm startIngest(String name, NodeInJvm storage, String reserve) throws IOException {
         return start("ingest", name, Map.of(
-                "networking.gossip.seeds", storage.door("gossip"),
+                "networking.gossip.seeds", storage.server("gossip"),
                 "metastore.postgres.connection_string", SharedPostgres.databaseOf(directory),
-                "handoff.flight.endpoint", "grpc://" + storage.door("flight"),
+                "handoff.flight.endpoint", "grpc://" + storage.server("flight"),
                 "processing.wal.reserve_bytes", reserve));
     }
 

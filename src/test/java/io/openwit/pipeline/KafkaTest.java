@@ -7,8 +7,8 @@ import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.openwit.base.postgres.SharedPostgres;
-import io.openwit.door.kafka.KafkaBroker;
 import io.openwit.guards.Effort;
+import io.openwit.source.kafka.KafkaBroker;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -123,7 +123,7 @@ class KafkaTest {
                 NodeInJvm n2 = NodeInJvm.start(directory, "ingest", withWal(directory, "n2", storage))) {
             broker.create(TOPIC, PARTITIONS);
             List<Map<String, String>> readers = List.of(member(directory, "g1"), member(directory, "g2"));
-            readers.forEach(settings -> settings.put("networking.gossip.seeds", storage.door("gossip")));
+            readers.forEach(settings -> settings.put("networking.gossip.seeds", storage.server("gossip")));
             makeReaders(readers, broker);
             try (NodeProcess victim = NodeProcess.start(directory, "gateway", readers.get(0));
                     NodeInJvm other = NodeInJvm.start(directory, "gateway", readers.get(1))) {
@@ -212,9 +212,9 @@ class KafkaTest {
 
     private static Map<String, String> withWal(Path directory, String name, RunningNode storage) {
         Map<String, String> settings = member(directory, name);
-        settings.put("networking.gossip.seeds", storage.door("gossip"));
+        settings.put("networking.gossip.seeds", storage.server("gossip"));
         settings.put("metastore.postgres.connection_string", SharedPostgres.databaseOf(directory));
-        settings.put("handoff.flight.endpoint", "grpc://" + storage.door("flight"));
+        settings.put("handoff.flight.endpoint", "grpc://" + storage.server("flight"));
         return settings;
     }
 
@@ -285,7 +285,7 @@ class KafkaTest {
     private Map<String, String> gatewaySettings(Path directory, int number, KafkaBroker broker, RunningNode node) {
         String name = "g" + number;
         Map<String, String> settings = Shape.withoutPostgres(directory.resolve(name), name);
-        settings.put("gateway.ingest_nodes", "[" + node.door("bulk") + "]");
+        settings.put("gateway.ingest_nodes", "[" + node.server("bulk") + "]");
         settings.putAll(kafka(broker, number));
         return settings;
     }

@@ -115,7 +115,7 @@ class LakeKillTest {
         settings.put("metastore.postgres.connection_string", lake.postgres);
         // With names, the share of the tenants does not depend on the ports.
         settings.put("handoff.flight.endpoints", stores.stream()
-                .map(storage -> storage.settings.get("node.id") + "=grpc://" + storage.door("flight"))
+                .map(storage -> storage.settings.get("node.id") + "=grpc://" + storage.server("flight"))
                 .toList()
                 .toString());
         return settings;
@@ -123,7 +123,7 @@ class LakeKillTest {
 
     private Map<String, String> gatewaySettings(RunningNode ingest) {
         Map<String, String> settings = Shape.withoutPostgres(dir.resolve("g1"), "g1");
-        settings.put("gateway.ingest_nodes", "[" + ingest.door("bulk") + "]");
+        settings.put("gateway.ingest_nodes", "[" + ingest.server("bulk") + "]");
         return settings;
     }
 
@@ -158,7 +158,7 @@ class LakeKillTest {
         }
     }
 
-    /// A busy machine can make a node miss the time limit for its landed rows. The answer then warns of it.
+    /// A busy machine can make a node miss the time limit for its staged rows. The answer then warns of it.
     private Ended query(RunningNode storage, Signal signal) {
         return await().atMost(LIMIT).until(
                 () -> Ended.openwit(dir, "query", "select attributes['load.seq'] from " + signal.label(),

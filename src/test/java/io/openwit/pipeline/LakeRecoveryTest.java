@@ -119,11 +119,11 @@ class LakeRecoveryTest {
     }
 
     @Test
-    void theLandedRowsOfALostStorageNodeAreCountedAndRestoredOnce() throws Exception {
+    void theStagedRowsOfALostStorageNodeAreCountedAndRestoredOnce() throws Exception {
         Map<String, String> ofStorage = withLake(settings("s1"));
         Map<String, String> ofIngest = settings("n1");
         try (NodeInJvm storage = NodeInJvm.start(directory, "storage", ofStorage)) {
-            ofIngest.put("handoff.flight.endpoint", "grpc://" + storage.door("flight"));
+            ofIngest.put("handoff.flight.endpoint", "grpc://" + storage.server("flight"));
             try (NodeInJvm node = NodeInJvm.start(directory, "standalone", ofIngest)) {
                 post(node, 0, 10);
                 awaitRowsInTable(10);
@@ -141,7 +141,7 @@ class LakeRecoveryTest {
 
                 awaitAlarm(node, "storage-rows-lost", "lacks 25 rows");
                 Ended restored = Ended.openwit(directory, "archive", "restore", directory + "/n1", "--endpoint",
-                        "grpc://" + storage.door("flight"));
+                        "grpc://" + storage.server("flight"));
                 assertThat(restored.out()).as(restored.errors()).contains("2 batches: 2 answered");
                 awaitNoAlarm(node, "rows-lost");
                 awaitRowsInTable(35);
@@ -169,7 +169,7 @@ class LakeRecoveryTest {
                     awaitAlarm(node, "lake-publish-failed");
                     assertThatThrownBy(() -> Sql.of(node).number("select count(*) from logs"))
                             .hasMessageContaining("refused");
-                    away.mend();
+                    away.correct();
                     awaitNoAlarm(node, "lake-");
                     rows += 10;
                     assertThat(Sql.of(node).number("select count(*) from logs")).isEqualTo(rows);

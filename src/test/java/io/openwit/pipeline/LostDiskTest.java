@@ -36,7 +36,7 @@ class LostDiskTest {
         settings.put("shutdown.timeout_ms", "1000");
         try (NodeInJvm storage =
                 NodeInJvm.start(directory, "storage", Shape.withoutPostgres(directory.resolve("storage"), "s1"))) {
-            settings.put("handoff.flight.endpoint", "grpc://" + storage.door("flight"));
+            settings.put("handoff.flight.endpoint", "grpc://" + storage.server("flight"));
             try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 post(node, 0, 10);
                 node.awaitDone("handoff", LIMIT);
@@ -63,7 +63,7 @@ class LostDiskTest {
         settings.put("shutdown.timeout_ms", "1000");
         try (NodeInJvm storage =
                 NodeInJvm.start(directory, "storage", Shape.withoutPostgres(directory.resolve("storage"), "s1"))) {
-            settings.put("handoff.flight.endpoint", "grpc://" + storage.door("flight"));
+            settings.put("handoff.flight.endpoint", "grpc://" + storage.server("flight"));
             storage.stop();
             try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 post(node, 0, 10);

@@ -37,7 +37,7 @@ class LostNodeTest {
         Map<String, String> settings = Shape.withEmbeddedPostgres(data, "n1");
         try (NodeProcess storage =
                 NodeProcess.start(directory, "storage", Shape.withoutPostgres(directory.resolve("storage"), "s1"))) {
-            String endpoint = "grpc://" + storage.door("flight");
+            String endpoint = "grpc://" + storage.server("flight");
             settings.put("handoff.flight.endpoint", endpoint);
             try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
                 post(node, 0, STORED);
@@ -57,7 +57,7 @@ class LostNodeTest {
     }
 
     private void replayCopies(Path data, RunningNode storage, Map<String, String> settings) throws Exception {
-        String endpoint = "grpc://" + storage.door("flight");
+        String endpoint = "grpc://" + storage.server("flight");
         Path damaged = copy(data.resolve("wal"), directory.resolve("damaged"));
         damageRowsOf(damaged, STORED + 1);
         Path whole = copy(data.resolve("wal"), directory.resolve("whole"));

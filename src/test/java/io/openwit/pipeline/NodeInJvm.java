@@ -1,7 +1,7 @@
 package io.openwit.pipeline;
 
 import io.openwit.base.keys.Config;
-import io.openwit.config.Isolation;
+import io.openwit.config.IsolatedRunKeys;
 import io.openwit.config.rules.ConfigRules;
 import io.openwit.node.NodeRuntime;
 import java.io.IOException;
@@ -55,12 +55,12 @@ public final class NodeInJvm extends RunningNode {
     private void open() throws IOException {
         captured = new Captured(log, log);
         try {
-            doors.putAll(captured.call(() -> {
+            ports.putAll(captured.call(() -> {
                 Config config = ConfigRules.read(file, assignments(), Optional.of(role), System::getenv);
                 ConfigRules.warnings(config, Instant.now()).forEach(LOG::warning);
-                runtime = new NodeRuntime(isIsolated ? Isolation.of(config) : config, this::diskFailed);
+                runtime = new NodeRuntime(isIsolated ? IsolatedRunKeys.of(config) : config, this::diskFailed);
                 runtime.start();
-                return runtime.doors();
+                return runtime.ports();
             }));
         } catch (IOException e) {
             stop();

@@ -36,8 +36,8 @@ class NodeInJvmTest {
 
             assertThat(node.errors().lines().filter(line -> line.contains("node ready"))).hasSize(2);
             assertThat(node.errors()).doesNotContain("not stopped cleanly");
-            for (String door : node.doors().keySet()) {
-                new ServerSocket(node.port(door), 1, InetAddress.getLoopbackAddress()).close();
+            for (String source : node.ports().keySet()) {
+                new ServerSocket(node.port(source), 1, InetAddress.getLoopbackAddress()).close();
             }
             assertThat(Files.readString(Path.of("/proc/self/maps"))).doesNotContain(data.toString());
             assertThat(openFiles()).noneMatch(file -> file.startsWith(data));

@@ -162,9 +162,9 @@ public final class NodeProcess extends RunningNode implements Killable {
                 throw new IOException("no ready line; the node said:\n" + errors());
             }
         } while (!line.startsWith("ready "));
-        for (String door : line.substring("ready ".length()).split(" ")) {
-            String[] parts = door.split("=", 2);
-            doors.put(parts[0], parts[1]);
+        for (String source : line.substring("ready ".length()).split(" ")) {
+            String[] parts = source.split("=", 2);
+            ports.put(parts[0], parts[1]);
         }
     }
 

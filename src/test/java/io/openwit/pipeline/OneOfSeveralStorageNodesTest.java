@@ -29,7 +29,7 @@ class OneOfSeveralStorageNodesTest {
             assertThat(warning(s1)).isEmpty();
             String other = "127.0.0.1:" + s2.port();
 
-            settings.put("handoff.flight.endpoints", "[" + s1.door("flight") + ", " + other + "]");
+            settings.put("handoff.flight.endpoints", "[" + s1.server("flight") + ", " + other + "]");
             try (NodeInJvm _ = NodeInJvm.start(directory, "ingest", settings)) {
                 await().atMost(LIMIT).until(() -> warning(s1).isPresent());
             }
@@ -40,9 +40,9 @@ class OneOfSeveralStorageNodesTest {
             assertThat(query.out().lines()).containsExactly("most", "9");
             assertThat(query.errorLines()).singleElement().asString()
                     .contains("only the rows of the storage node s1", other, "compares a text")
-                    .doesNotContain(s1.door("flight"));
+                    .doesNotContain(s1.server("flight"));
 
-            settings.put("handoff.flight.endpoints", "[" + s1.door("flight") + "]");
+            settings.put("handoff.flight.endpoints", "[" + s1.server("flight") + "]");
             try (NodeInJvm _ = NodeInJvm.start(directory, "ingest", settings)) {
                 await().atMost(LIMIT).until(() -> warning(s1).isEmpty());
             }

@@ -34,7 +34,7 @@ class OrchestratedNodeTest {
     Path directory;
 
     @Test
-    void aNodeIsLiveWhileItWaitsForPostgresAndNotReadyBeforeItsDoorsClose() throws Exception {
+    void aNodeIsLiveWhileItWaitsForPostgresAndNotReadyBeforeItsSourcesClose() throws Exception {
         String database = SharedPostgres.newDatabase();
         Matcher port = Pattern.compile("(?<=127\\.0\\.0\\.1:)\\d+").matcher(database);
         assertThat(port.find()).isTrue();
@@ -47,14 +47,14 @@ class OrchestratedNodeTest {
                     "OPENWIT_ADMIN__PROBES__PORT=0",
                     "OPENWIT_SHUTDOWN__DELAY_MS=3600000",
                     "OPENWIT_OBSERVABILITY__LOG_LEVEL=debug")) {
-                awaitDoor(node, "probes");
-                awaitDoor(node, "admin");
+                awaitSource(node, "probes");
+                awaitSource(node, "admin");
                 await().atMost(LIMIT).until(() -> node.admin("/metrics").contains("postgres-unreachable"));
                 assertThat(node.admin("/api/cluster")).contains("the node is starting");
                 assertThat(probe(node, "live")).isEqualTo(200);
                 assertThat(probe(node, "ready")).isEqualTo(503);
 
-                postgres.mend();
+                postgres.correct();
                 node.awaitReady();
                 assertThat(probe(node, "ready")).isEqualTo(200);
 
@@ -83,9 +83,9 @@ class OrchestratedNodeTest {
         return NodeProcess.launch(NodeProcess.How.plain().in(wrapper), directory, "standalone", settings);
     }
 
-    private static void awaitDoor(NodeProcess node, String name) {
+    private static void awaitSource(NodeProcess node, String name) {
         Pattern line = Pattern.compile("port open: name=" + name + " address=([^\"]+)\"");
-        node.doors.put(name, await().atMost(LIMIT)
+        node.ports.put(name, await().atMost(LIMIT)
                 .until(() -> line.matcher(node.errors()).results().findFirst(), Optional::isPresent)
                 .orElseThrow()
                 .group(1));

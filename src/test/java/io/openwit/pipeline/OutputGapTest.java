@@ -89,7 +89,7 @@ class OutputGapTest {
                 vendor.answerWith(_ -> FakeBackend.Answer.ok());
                 warehouse.react((id, answers) -> take(warehouse, id, answers));
                 restore(config, "vendor");
-                assertThat(Ended.openwit(directory, "drain", "--url", "http://" + node.door("admin")).out())
+                assertThat(Ended.openwit(directory, "drain", "--url", "http://" + node.server("admin")).out())
                         .contains("Output warehouse still lacks rows").doesNotContain("Output vendor");
                 restore(config, "warehouse");
                 await().atMost(Duration.ofMinutes(1)).until(() -> !node.admin("/health/ready").contains("output-gap")

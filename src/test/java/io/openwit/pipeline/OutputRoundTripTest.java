@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Sends random requests with every field of the protocol through a node, to a backend of each protocol. The rows are
-/// in the form that the gateway accepts unchanged; `RoundTripTest` covers what it mends and rejects.
+/// in the form that the gateway accepts unchanged; `RoundTripTest` covers what it corrects and rejects.
 @Tag(Effort.SLOW)
 class OutputRoundTripTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);

@@ -27,7 +27,7 @@ final class PrometheusProcess implements AutoCloseable {
                 global: {scrape_interval: 2s, evaluation_interval: 1s}
                 rule_files: ["%s"]
                 scrape_configs: [{job_name: openwit, static_configs: [{targets: ["%s"]}]}]
-                """.formatted(rules.toAbsolutePath(), node.door("admin")));
+                """.formatted(rules.toAbsolutePath(), node.server("admin")));
         log = directory.resolve("prometheus.log");
         process = new ProcessBuilder(
                 "prometheus",

@@ -30,7 +30,7 @@ class QueryOnAnyNodeTest {
     private final String postgres = SharedPostgres.newDatabase();
 
     @Test
-    void storageNodeAnswersWithTheLandedRowsOfAnotherAndWithoutAWarning() throws Exception {
+    void storageNodeAnswersWithTheStagedRowsOfAnotherAndWithoutAWarning() throws Exception {
         Authority authority = new Authority(Files.createDirectory(directory.resolve("tls")), "ca");
         Map<String, String> sender = Shape.common(directory.resolve("n2"), "n2");
         try (NodeInJvm s1 = NodeInJvm.start(directory, "storage", settings("s1", authority));
@@ -39,7 +39,7 @@ class QueryOnAnyNodeTest {
             // Without a lake, this sender would make each answer name the other endpoint.
             sender.put("handoff.flight.tls", "true");
             sender.put("handoff.flight.ca_path", authority.file().toString());
-            sender.put("handoff.flight.endpoints", "[" + s1.door("flight") + ", " + n1.door("flight") + "]");
+            sender.put("handoff.flight.endpoints", "[" + s1.server("flight") + ", " + n1.server("flight") + "]");
             try (NodeInJvm _ = NodeInJvm.start(directory, "ingest", sender)) {
                 await().atMost(LIMIT).until(() -> Files.exists(directory.resolve("s1/storage/others")));
             }

@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import com.google.common.hash.Hashing;
 import com.sun.net.httpserver.HttpServer;
 import io.openwit.guards.Effort;
-import io.openwit.wire.otlp.find.Planted;
+import io.openwit.wire.redact.Planted;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

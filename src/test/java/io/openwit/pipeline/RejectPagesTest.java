@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.deadletter.InputLetter;
-import io.openwit.base.deadletter.InputLetters;
+import io.openwit.base.deadletter.InputDeadLetter;
+import io.openwit.base.deadletter.InputDeadLetterStore;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.Signal;
@@ -75,8 +75,8 @@ class RejectPagesTest {
     }
 
     private static void keepRecordsWithSecrets() throws IOException {
-        InputLetters records = new InputLetters(
-                new FileDisk(), directory.resolve("data/deadletter"), InputLetters.Kind.RECORDS, 1 << 20,
+        InputDeadLetterStore records = new InputDeadLetterStore(
+                new FileDisk(), directory.resolve("data/deadletter"), InputDeadLetterStore.Kind.RECORDS, 1 << 20,
                 new Telemetry(new SystemClocks(), OpenTelemetry.noop()));
         Map<String, String> values = Map.of(
                 "json", """
@@ -85,10 +85,10 @@ class RejectPagesTest {
                 "text", "{\"message\":\"pay\",\"password\":\"tulip\"}",
                 "binary", "\0\0pay password\0\0tulip");
         for (Map.Entry<String, String> value : values.entrySet()) {
-            records.keep(new InputLetter(
+            records.keep(new InputDeadLetter(
                     Instant.now(), "kafka", new TenantId("topic"), Signal.LOGS, value.getKey(), 0,
                     new SourceRange("topic", 0, 0, 0),
-                    new InputLetter.Payload(null, null, List.of(), value.getValue().getBytes(UTF_8))));
+                    new InputDeadLetter.Payload(null, null, List.of(), value.getValue().getBytes(UTF_8))));
         }
     }
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The data directory of a node of an earlier release, killed in the middle of its work. It has 400 rows of each signal
-/// with the attribute `seq` from 0 on: 200 in Parquet, 100 in landing files and 100 in the short-term WAL alone.
+/// with the attribute `seq` from 0 on: 200 in Parquet, 100 in staging files and 100 in the short-term WAL alone.
 @Tag(Effort.SLOW)
 class ReleasedDataTest {
     private static final int ROWS = 400;

@@ -48,7 +48,7 @@ class RerouteTest {
             }
             try (NodeInJvm gateway = NodeInJvm.start(directory, "gateway", member("g1"))) {
                 awaitRouted(gateway, 3);
-                loads.start(LoadOptions.to("http://" + gateway.door("http"), LoadOptions.Protocol.HTTP)
+                loads.start(LoadOptions.to("http://" + gateway.server("http"), LoadOptions.Protocol.HTTP)
                         .rowsPerRequest(10)
                         .rowsPerSecond(200)
                         // A client that gives up would send its rows again.
@@ -98,7 +98,7 @@ class RerouteTest {
         Map<String, String> settings = Shape.withoutPostgres(directory.resolve(node), node);
         settings.put("networking.gossip.listen_addr", "127.0.0.1:0");
         if (!ingest.isEmpty()) {
-            settings.put("networking.gossip.seeds", ingest.getFirst().door("gossip"));
+            settings.put("networking.gossip.seeds", ingest.getFirst().server("gossip"));
         }
         return settings;
     }

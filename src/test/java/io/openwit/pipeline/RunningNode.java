@@ -20,7 +20,7 @@ import java.util.Map;
 /// about a process.
 public abstract sealed class RunningNode implements AutoCloseable permits NodeInJvm, NodeProcess {
     /// The setting that determines each port in the `ready` line.
-    private static final Map<String, String> KEY_OF_DOOR = Map.of(
+    private static final Map<String, String> KEY_OF_SOURCE = Map.of(
             "grpc", "ingestion.grpc.port",
             "http", "ingestion.http.port",
             "bulk", "ingest_node.port",
@@ -33,12 +33,12 @@ public abstract sealed class RunningNode implements AutoCloseable permits NodeIn
 
     final Map<String, String> settings;
     final Path log;
-    final Map<String, String> doors = new HashMap<>();
+    final Map<String, String> ports = new HashMap<>();
 
     RunningNode(Map<String, String> settings, Path log) throws IOException {
         this.settings = new LinkedHashMap<>(settings);
         this.log = log;
-        for (String key : KEY_OF_DOOR.values()) {
+        for (String key : KEY_OF_SOURCE.values()) {
             String value = settings.getOrDefault(key, "");
             if (value.equals("0") || value.endsWith(":0")) {
                 this.settings.put(key, value.substring(0, value.length() - 1) + ReservedPorts.next());
@@ -62,31 +62,31 @@ public abstract sealed class RunningNode implements AutoCloseable permits NodeIn
 
     /// Makes the next start use the ports of the last one.
     void keepAddresses() {
-        doors.forEach((door, address) -> settings.put(
-                KEY_OF_DOOR.get(door),
-                KEY_OF_DOOR.get(door).endsWith("_addr") ? address : Integer.toString(port(door))));
+        ports.forEach((source, address) -> settings.put(
+                KEY_OF_SOURCE.get(source),
+                KEY_OF_SOURCE.get(source).endsWith("_addr") ? address : Integer.toString(port(source))));
     }
 
     /// HOST:PORT of a server, as in the `ready` line.
-    String door(String name) {
-        String address = doors.get(name);
+    String server(String name) {
+        String address = ports.get(name);
         if (address == null) {
-            throw new IllegalStateException("the ready line names no " + name + ": " + doors);
+            throw new IllegalStateException("the ready line names no " + name + ": " + ports);
         }
         return address;
     }
 
     public int port(String name) {
-        String address = door(name);
+        String address = server(name);
         return Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
     }
 
     public URI url(String name, String path) {
-        return URI.create("http://" + door(name) + path);
+        return URI.create("http://" + server(name) + path);
     }
 
-    Map<String, String> doors() {
-        return Map.copyOf(doors);
+    Map<String, String> ports() {
+        return Map.copyOf(ports);
     }
 
     /// The body of a GET request to the admin port, whatever the status.

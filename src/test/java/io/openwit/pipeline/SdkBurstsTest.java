@@ -90,7 +90,7 @@ class SdkBurstsTest {
 
         List<String> said = new ArrayList<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            for (Future<String> client : SdkClient.start(clients, client -> node.port(client.door()), threads)) {
+            for (Future<String> client : SdkClient.start(clients, client -> node.port(client.server()), threads)) {
                 said.add(client.get());
             }
         }

@@ -44,7 +44,7 @@ import java.util.function.ToIntFunction;
 record SdkClient(String service, String language, String protocol, String processor, int records) {
     private static final int MAX_SECONDS = 60;
 
-    /// What a client needs for a door with TLS.
+    /// What a client needs for a source with TLS.
     ///
     /// @param files the CA of the node, and the certificate that the client shows, if it has one
     /// @param token empty if the certificate tells the tenant
@@ -196,7 +196,7 @@ record SdkClient(String service, String language, String protocol, String proces
     }
 
     /// The name of the matching port in the node's `ready` line.
-    String door() {
+    String server() {
         return protocol.equals("grpc") ? "grpc" : "http";
     }
 

@@ -52,7 +52,7 @@ class SdkRetriesTest {
         ForeignClients.nodeModules();
         storage = NodeInJvm.start(directory, "storage", Shape.withoutPostgres(directory.resolve("storage"), "s1"));
         Map<String, String> ofIngest = Shape.common(directory.resolve("ingest"), "n1");
-        ofIngest.put("handoff.flight.endpoint", "grpc://" + storage.door("flight"));
+        ofIngest.put("handoff.flight.endpoint", "grpc://" + storage.server("flight"));
         ingest = NodeInJvm.start(directory, "ingest", ofIngest);
         toIngest = new CutProxy(ingest.port("bulk"));
         Map<String, String> ofGateway = Shape.withoutPostgres(directory.resolve("gateway"), "g1");
@@ -104,7 +104,7 @@ class SdkRetriesTest {
                 .toList();
         Map<SdkClient, CutProxy> proxies = new HashMap<>();
         for (SdkClient client : clients) {
-            proxies.put(client, new CutProxy(gateway.port(client.door())));
+            proxies.put(client, new CutProxy(gateway.port(client.server())));
         }
         int lines = clients.size() * LINES;
         List<String> said = new ArrayList<>();

@@ -23,13 +23,13 @@ class SecondNodeTest {
     void aSecondProcessStartsOnlyWhenTheFirstDoesNotAnswer() throws Exception {
         try (NodeInJvm seed = NodeInJvm.start(directory, "storage", settings("seed", "s1", ""));
                 NodeProcess first =
-                        NodeProcess.start(directory, "storage", settings("first", "s2", seed.door("gossip")))) {
-            Map<String, String> second = settings("second", "s2", seed.door("gossip"));
+                        NodeProcess.start(directory, "storage", settings("first", "s2", seed.server("gossip")))) {
+            Map<String, String> second = settings("second", "s2", seed.server("gossip"));
             try (NodeProcess refused = NodeProcess.launch(NodeProcess.How.plain(), directory, "storage", second)) {
                 assertThat(refused.awaitEnd(LIMIT)).as(refused.errors()).isEqualTo(2);
                 assertThat(refused.errors())
                         .contains("node.id: another process runs as node s2")
-                        .contains("gossip=" + first.door("gossip"))
+                        .contains("gossip=" + first.server("gossip"))
                         .contains(directory.resolve("second").toString());
             }
             assertThat(seed.metric("openwit_nodes_healthy_total{role=\"storage\"}")).isEqualTo(2);

@@ -65,7 +65,7 @@ public enum Shape {
 
             Map<String, String> gateway = withoutPostgres(directory.resolve("gateway"), "g1");
             gateway.putAll(extra);
-            gateway.put("gateway.ingest_nodes", "[" + nodes.getFirst().door("bulk") + "]");
+            gateway.put("gateway.ingest_nodes", "[" + nodes.getFirst().server("bulk") + "]");
             nodes.addFirst(starter.start("gateway", gateway));
             return nodes;
         } catch (IOException | RuntimeException e) {

@@ -194,8 +194,8 @@ class SoakTest {
     }
 
     private static LoadOptions half(NodeProcess gateway, Protocol protocol) {
-        String door = protocol.label();
-        return LoadOptions.to(door + "://" + gateway.door(door), protocol)
+        String source = protocol.label();
+        return LoadOptions.to(source + "://" + gateway.server(source), protocol)
                 .rowsPerRequest(100)
                 .rowsPerSecond(ROWS_PER_SECOND / 2)
                 .grace(DRAIN_LIMIT)

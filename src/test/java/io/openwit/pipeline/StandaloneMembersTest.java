@@ -82,9 +82,9 @@ class StandaloneMembersTest {
 
     private NodeInJvm startMember(String name, NodeInJvm storage, boolean hasToken) throws IOException {
         Map<String, String> settings = settings(name);
-        settings.put("networking.gossip.seeds", storage.door("gossip"));
+        settings.put("networking.gossip.seeds", storage.server("gossip"));
         settings.put("metastore.postgres.connection_string", SharedPostgres.databaseOf(directory));
-        settings.put("handoff.flight.endpoint", "grpc://" + storage.door("flight"));
+        settings.put("handoff.flight.endpoint", "grpc://" + storage.server("flight"));
         settings.put("ingest_node.tokens_file", directory.resolve("nodes.yaml").toString());
         if (hasToken) {
             settings.put("gateway.token_file", directory.resolve("node.token").toString());

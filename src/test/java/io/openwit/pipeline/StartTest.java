@@ -149,7 +149,7 @@ class StartTest {
     void probesOfGrpcLearnWithoutATokenThatTheNodeIsReady() throws Exception {
         Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
         try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
-            ManagedChannel channel = NettyChannelBuilder.forTarget(node.door("grpc")).usePlaintext().build();
+            ManagedChannel channel = NettyChannelBuilder.forTarget(node.server("grpc")).usePlaintext().build();
             try {
                 HealthGrpc.HealthBlockingStub health = HealthGrpc.newBlockingStub(channel);
                 await().untilAsserted(() -> assertThat(
@@ -162,7 +162,7 @@ class StartTest {
     }
 
     @Test
-    void anOpenDoorToTheWorldNeedsTokensOrAWrittenWord() throws Exception {
+    void anOpenSourceToTheWorldNeedsTokensOrAWrittenWord() throws Exception {
         Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
         settings.put("ingestion.grpc.bind", "0.0.0.0");
 
@@ -199,7 +199,7 @@ class StartTest {
     }
 
     @Test
-    void aKafkaDoorThatCannotBeOpenedIsNamed() throws Exception {
+    void aKafkaSourceThatCannotBeOpenedIsNamed() throws Exception {
         Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
         settings.put("ingestion.sources.kafka.enabled", "true");
         settings.put("ingestion.kafka.brokers", "127.0.0.1:1");

@@ -97,7 +97,7 @@ class StorageAwayTest {
     /// Small limits, so that the buffers are full early. Whole requests are remembered for longer than rows.
     private static Map<String, String> settings(Path directory, NodeProcess storage) {
         Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
-        settings.put("handoff.flight.endpoint", "grpc://" + storage.door("flight"));
+        settings.put("handoff.flight.endpoint", "grpc://" + storage.server("flight"));
         settings.put("handoff.flight.max_in_flight_bytes", "1MiB");
         settings.put("processing.wal.segment_bytes", "4MiB");
         settings.put("ingestion.batching.batch_bytes", "512KiB");

@@ -6,11 +6,11 @@ import static org.awaitility.Awaitility.await;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.CutProxy;
 import io.openwit.follower.handoff.CutProxy.Direction;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
-import io.openwit.follower.handoff.KeptBatch;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.UsualWays;
@@ -68,7 +68,7 @@ class StorageKilledTest {
 
     private static void send(Resender sender, List<BatchId> answered, int from, int to) throws Exception {
         for (int i = from; i < to; i++) {
-            KeptBatch kept = new KeptBatch(
+            BatchToResend kept = new BatchToResend(
                     BatchId.parse("n1-5e0f93aa-3-" + i), Optional.empty(), new TenantId("acme"), Signal.LOGS, 2,
                     TestBatches.logs(new TenantId("acme"), "a" + i, "b" + i).rows());
             sender.send(kept, new WholeAnswers(answered::add, _ -> {}));

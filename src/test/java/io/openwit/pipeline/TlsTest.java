@@ -33,7 +33,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// A node with TLS at every door, in one process with its storage, and clients with the certificates of two tenants.
+/// A node with TLS at every source, in one process with its storage, and clients with the certificates of two tenants.
 @Tag(Effort.WIDE)
 class TlsTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -50,13 +50,13 @@ class TlsTest {
     static void start() throws Exception {
         authority = new Authority(directory, "root");
         acme = authority.sign("acme");
-        Signed door = authority.sign("door");
+        Signed source = authority.sign("door");
         Path tokens = Files.writeString(directory.resolve("tokens.yaml"), "tokens:\n" + token("acme") + token("other"));
         Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
         settings.put("security.authentication.enabled", "true");
         settings.put("security.authentication.tokens_file", tokens.toString());
         for (String section : List.of("ingestion.grpc", "ingestion.http", "ingest_node", "storage_node", "admin")) {
-            settings.putAll(encrypted(section, door));
+            settings.putAll(encrypted(section, source));
         }
         settings.put(
                 "observability.prometheus.token_file",
@@ -69,12 +69,12 @@ class TlsTest {
                 + ", signals: [logs]}\n";
     }
 
-    /// The settings of a door that takes certificates of the CA.
-    private static Map<String, String> encrypted(String section, Signed door) {
+    /// The settings of a source that takes certificates of the CA.
+    private static Map<String, String> encrypted(String section, Signed source) {
         return Map.of(
                 section + ".tls.enabled", "true",
-                section + ".tls.cert_path", door.certificate().toString(),
-                section + ".tls.key_path", door.key().toString(),
+                section + ".tls.cert_path", source.certificate().toString(),
+                section + ".tls.key_path", source.key().toString(),
                 section + ".tls.client_ca_path", authority.file().toString());
     }
 
@@ -89,7 +89,7 @@ class TlsTest {
     @MethodSource("sdks")
     void anSdkWithACertificateSendsForItsTenant(SdkClient client) throws Exception {
         String said = client.sendEncrypted(
-                node.port(client.door()), new Access(acme.trusting(authority), Optional.empty()));
+                node.port(client.server()), new Access(acme.trusting(authority), Optional.empty()));
 
         awaitLines("acme", client.service(), LINES, said);
     }
@@ -98,7 +98,7 @@ class TlsTest {
     @MethodSource("sdks")
     void anSdkThatHasOnlyTheCaSendsWithItsToken(SdkClient client) throws Exception {
         String said = client.sendEncrypted(
-                node.port(client.door()), new Access(onlyTheCa(), Optional.of("other-token")));
+                node.port(client.server()), new Access(onlyTheCa(), Optional.of("other-token")));
 
         awaitLines("other", client.service(), LINES, said);
     }
@@ -112,15 +112,15 @@ class TlsTest {
     /// The handshakes themselves are tested by `RefusedHandshakesTest`.
     @ParameterizedTest
     @ValueSource(strings = {"grpc", "http", "bulk", "flight", "admin"})
-    void aHandshakeThatADoorRefusesIsInTheAuditFile(String door) throws Exception {
-        Path unknown = Files.createDirectory(directory.resolve("unknown-" + door));
+    void aHandshakeThatASourceRefusesIsInTheAuditFile(String source) throws Exception {
+        Path unknown = Files.createDirectory(directory.resolve("unknown-" + source));
         ClientTls stranger = ClientTls.of(new Authority(unknown, "unknown").sign("stranger").trusting(authority));
         try (Socket socket =
-                stranger.context().getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), node.port(door))) {
+                stranger.context().getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), node.port(source))) {
             socket.setSoTimeout((int) LIMIT.toMillis());
             assertThatThrownBy(() -> socket.getInputStream().read()).isInstanceOf(IOException.class);
 
-            String event = "\"event\":\"handshake_refused\",\"door\":\"" + door + "\",\"client\":\"127.0.0.1:"
+            String event = "\"event\":\"handshake_refused\",\"door\":\"" + source + "\",\"client\":\"127.0.0.1:"
                     + socket.getLocalPort()
                     + "\",\"reason\":\"the client's certificate is not signed by a trusted CA\"}";
             await().atMost(LIMIT).untilAsserted(
@@ -239,14 +239,14 @@ class TlsTest {
 
             Map<String, String> ofIngest = Shape.common(own.resolve("ingest"), "n1");
             ofIngest.putAll(encrypted("ingest_node", ingest));
-            ofIngest.put("handoff.flight.endpoint", "grpc+tls://" + nodes.getFirst().door("flight"));
+            ofIngest.put("handoff.flight.endpoint", "grpc+tls://" + nodes.getFirst().server("flight"));
             ofIngest.put("handoff.flight.ca_path", authority.file().toString());
             ofIngest.put("handoff.flight.cert_path", ingest.certificate().toString());
             ofIngest.put("handoff.flight.key_path", ingest.key().toString());
             nodes.add(NodeInJvm.start(own, "ingest", ofIngest));
 
             Map<String, String> ofGateway = Shape.common(own.resolve("gateway"), "g1");
-            ofGateway.put("gateway.ingest_nodes", "[" + nodes.getLast().door("bulk") + "]");
+            ofGateway.put("gateway.ingest_nodes", "[" + nodes.getLast().server("bulk") + "]");
             ofGateway.put("gateway.tls.enabled", "true");
             ofGateway.put("gateway.tls.ca_path", authority.file().toString());
             NodeProcess stranger = NodeProcess.launch(NodeProcess.How.plain(), own, "gateway", ofGateway);

@@ -39,15 +39,15 @@ final class Training {
     private void run() throws Exception {
         command("run", "--print-heap");
         NodeRuntime storage = start("storage");
-        String seeds = "networking.gossip.seeds=[" + storage.doors().get("gossip") + "]";
-        NodeRuntime ingest = start("ingest", seeds, "handoff.flight.endpoint=grpc://" + storage.doors().get("flight"));
+        String seeds = "networking.gossip.seeds=[" + storage.ports().get("gossip") + "]";
+        NodeRuntime ingest = start("ingest", seeds, "handoff.flight.endpoint=grpc://" + storage.ports().get("flight"));
         start("control", seeds);
-        NodeRuntime gateway = start("gateway", seeds, "gateway.ingest_nodes=[" + ingest.doors().get("bulk") + "]");
-        for (String door : List.of("grpc", "http")) {
-            command("load", "--target", door + "://" + gateway.doors().get(door), "--rows-per-request", "10", "--rate",
+        NodeRuntime gateway = start("gateway", seeds, "gateway.ingest_nodes=[" + ingest.ports().get("bulk") + "]");
+        for (String source : List.of("grpc", "http")) {
+            command("load", "--target", source + "://" + gateway.ports().get(source), "--rows-per-request", "10", "--rate",
                     "100", "--duration", "1s");
         }
-        command("query", "--url", "http://" + storage.doors().get("admin"), "--format", "json", "from logs limit 1");
+        command("query", "--url", "http://" + storage.ports().get("admin"), "--format", "json", "from logs limit 1");
     }
 
     private NodeRuntime start(String role, String... more) throws Exception {

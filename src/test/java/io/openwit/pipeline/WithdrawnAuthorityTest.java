@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.openwit.base.tls.Authority;
 import io.openwit.base.tls.Authority.Signed;
 import io.openwit.base.tls.ClientTls;
-import io.openwit.base.tls.DoorClient;
+import io.openwit.base.tls.SourceClient;
 import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,16 +20,16 @@ import org.junit.jupiter.api.io.TempDir;
 /// The operator removes a CA from the file of a running node.
 @Tag(Effort.SLOW)
 class WithdrawnAuthorityTest {
-    private static final List<String> DOORS = List.of("grpc", "http", "bulk", "flight", "admin");
+    private static final List<String> SOURCES = List.of("grpc", "http", "bulk", "flight", "admin");
 
     @TempDir
     private Path directory;
 
     /// A client with its session, and its first connection.
-    private record Client(ClientTls tls, String door, String protocol, DoorClient first) {}
+    private record Client(ClientTls tls, String source, String protocol, SourceClient first) {}
 
     @Test
-    void itsClientsLoseTheirConnectionsAndSessionsAtEachDoor() throws Exception {
+    void itsClientsLoseTheirConnectionsAndSessionsAtEachSource() throws Exception {
         Authority kept = new Authority(directory, "kept");
         Authority removed = new Authority(directory, "removed");
         Signed own = kept.sign("door");
@@ -45,11 +45,11 @@ class WithdrawnAuthorityTest {
         }
         List<Client> clients = new ArrayList<>();
         try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
-            for (String door : DOORS) {
+            for (String source : SOURCES) {
                 for (String protocol : List.of("TLSv1.3", "TLSv1.2")) {
                     ClientTls tls = ClientTls.of(withdrawn.trusting(kept));
-                    clients.add(new Client(tls, door, protocol, connect(node, tls, door, protocol)));
-                    assertThat(clients.getLast().first.isServed()).as("%s %s", door, protocol).isTrue();
+                    clients.add(new Client(tls, source, protocol, connect(node, tls, source, protocol)));
+                    assertThat(clients.getLast().first.isServed()).as("%s %s", source, protocol).isTrue();
                 }
             }
 
@@ -60,10 +60,10 @@ class WithdrawnAuthorityTest {
             }
             ClientTls valid = ClientTls.of(own.trusting(kept));
             for (Client client : clients) {
-                try (DoorClient again = connect(node, client.tls, client.door, client.protocol);
-                        DoorClient other = connect(node, valid, client.door, client.protocol)) {
-                    assertThat(again.isServed()).as("%s %s", client.door, client.protocol).isFalse();
-                    assertThat(other.isServed()).as("%s %s", client.door, client.protocol).isTrue();
+                try (SourceClient again = connect(node, client.tls, client.source, client.protocol);
+                        SourceClient other = connect(node, valid, client.source, client.protocol)) {
+                    assertThat(again.isServed()).as("%s %s", client.source, client.protocol).isFalse();
+                    assertThat(other.isServed()).as("%s %s", client.source, client.protocol).isTrue();
                 }
             }
         } finally {
@@ -73,8 +73,8 @@ class WithdrawnAuthorityTest {
         }
     }
 
-    private static DoorClient connect(NodeInJvm node, ClientTls tls, String door, String protocol)
+    private static SourceClient connect(NodeInJvm node, ClientTls tls, String source, String protocol)
             throws IOException {
-        return new DoorClient(tls, node.port(door), protocol, door.equals("admin") ? "http/1.1" : "h2");
+        return new SourceClient(tls, node.port(source), protocol, source.equals("admin") ? "http/1.1" : "h2");
     }
 }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.openwit.base.keys.Config;
 import io.openwit.base.tls.Authority;
 import io.openwit.base.tls.Authority.Signed;
+import io.openwit.config.ConfigOverrides;
 import io.openwit.config.ConfigReader;
-import io.openwit.config.Overrides;
 import io.openwit.config.rules.ConfigRules;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,7 +44,7 @@ class PageConfigurationsTest {
     @ParameterizedTest
     @ValueSource(strings = {"docs/cluster.md", "docs/install.md", "docs/security.md", "docs/reference/security.md"})
     void eachBlockHasOnlyKnownKeysAndValidValues(Path page) throws Exception {
-        Overrides overrides = new Overrides(List.of(), Optional.empty(), Optional.empty());
+        ConfigOverrides overrides = new ConfigOverrides(List.of(), Optional.empty(), Optional.empty());
         assertThat(yaml(Block.of(page))).isNotEmpty().allSatisfy(block -> ConfigReader.read(
                 Optional.of(write(block.text())), overrides, _ -> null, _ -> List.of()));
     }

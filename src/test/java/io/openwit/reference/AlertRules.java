@@ -3,7 +3,7 @@ package io.openwit.reference;
 import static java.util.stream.Collectors.joining;
 
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.base.telemetry.Severity;
+import io.openwit.base.telemetry.AlarmSeverity;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -41,7 +41,7 @@ final class AlertRules implements Page {
 
     private static String selector(String severity, String indent) {
         return Stream.of(Alarm.values())
-                .filter(alarm -> alarm.severity() == Severity.valueOf(severity.toUpperCase(Locale.ROOT)))
+                .filter(alarm -> alarm.severity() == AlarmSeverity.valueOf(severity.toUpperCase(Locale.ROOT)))
                 .map(alarm -> alarm.label(".+"))
                 .gather(Gatherers.windowFixed(ALARMS_IN_A_LINE))
                 .map(names -> "openwit_alarm{alarm=~\"" + String.join("|", names) + "\"}\n")

@@ -8,20 +8,20 @@ import io.openwit.base.model.GrpcMethod;
 import io.openwit.base.model.HttpPath;
 import io.openwit.config.AdminSettings;
 import io.openwit.config.ConfigKeys;
-import io.openwit.door.DoorKeys;
-import io.openwit.door.http.Dialect;
-import io.openwit.door.http.HttpSettings;
+import io.openwit.source.SourceKeys;
+import io.openwit.source.http.HttpProtocol;
+import io.openwit.source.http.HttpSettings;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// The HTTP paths and the gRPC methods, from [Dialect], [AdminPath] and [GrpcMethod].
+/// The HTTP paths and the gRPC methods, from [HttpProtocol], [AdminPath] and [GrpcMethod].
 final class HttpPage implements Page {
     private static final int MAX_REPEATED = 120;
 
     private final List<HttpPath> otlp =
-            Dialect.all(DoorKeys.of()).stream().flatMap(dialect -> dialect.paths().stream()).toList();
+            HttpProtocol.all(SourceKeys.of()).stream().flatMap(protocol -> protocol.paths().stream()).toList();
     private final List<HttpPath> admin = Stream.of(AdminPath.values()).map(AdminPath::definition).toList();
 
     @Override

@@ -3,7 +3,7 @@ package io.openwit.reference;
 import static io.openwit.reference.PageText.code;
 
 import io.openwit.base.telemetry.Metrics;
-import io.openwit.wire.otlp.answer.MendReason;
+import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.RejectReason;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -30,7 +30,7 @@ final class MetricsPage implements Page {
 
     @Override
     public String text() {
-        return new PageText("Metrics", "Metrics.java, RejectReason.java and MendReason.java")
+        return new PageText("Metrics", "Metrics.java, RejectReason.java and CorrectionReason.java")
                 .paragraph(
                         """
                                 `GET :9600/metrics` serves these metrics to Prometheus.
@@ -57,7 +57,7 @@ final class MetricsPage implements Page {
                 .heading(2, "Reasons for corrected rows")
                 .table(
                         List.of("reason", "meaning"),
-                        Stream.of(MendReason.values()).map(reason -> List.of(code(reason.label()), reason.text())))
+                        Stream.of(CorrectionReason.values()).map(reason -> List.of(code(reason.label()), reason.text())))
                 .toString();
     }
 

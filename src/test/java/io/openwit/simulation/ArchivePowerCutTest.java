@@ -17,7 +17,7 @@ import io.openwit.follower.archive.ArchiveVerifier;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.guards.Effort;
 import io.openwit.simulation.SimulatedDisk.Operation;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalConfig;
@@ -115,7 +115,7 @@ class ArchivePowerCutTest {
         try (Wal wal = wal(image, later, telemetry);
                 Archive archive = archive(image, later, wal, telemetry)) {
             List<BatchId> accepted = new ArrayList<>();
-            Follower observer = wal.follower("observer", false);
+            FollowerCursor observer = wal.follower("observer", false);
             for (Frame frame = observer.next(); frame != null; frame = observer.next()) {
                 accepted.add(frame.id());
             }

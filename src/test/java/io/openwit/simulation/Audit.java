@@ -2,7 +2,7 @@ package io.openwit.simulation;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.ingest.SteppedNode;
 import java.io.IOException;
@@ -44,7 +44,7 @@ final class Audit {
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         try (SteppedNode node = SteppedNode.open(
                 Setup.config(64), image, clocks, new Random(ledger.all().size()), telemetry, () -> {})) {
-            Follower follower = node.wal().follower(followerName, true);
+            FollowerCursor follower = node.wal().follower(followerName, true);
             for (Frame frame = follower.next(); frame != null; frame = follower.next()) {
                 seen.add(Delivered.of(frame, ledger, true, violations));
             }

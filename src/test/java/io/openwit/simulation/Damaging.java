@@ -2,7 +2,7 @@ package io.openwit.simulation;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.ingest.SteppedNode;
 import java.io.IOException;
@@ -77,7 +77,7 @@ final class Damaging {
         try (SteppedNode node = SteppedNode.open(
                 Setup.config(64), whole, clocks.copy(), random, new Telemetry(clocks, OpenTelemetry.noop()),
                 () -> {})) {
-            Follower follower = node.wal().follower(FOLLOWER, true);
+            FollowerCursor follower = node.wal().follower(FOLLOWER, true);
             Frame first = follower.next();
             if (first != null) {
                 follower.advance(first.end());

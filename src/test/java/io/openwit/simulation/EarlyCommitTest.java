@@ -2,7 +2,7 @@ package io.openwit.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.door.kafka.CommitRun;
+import io.openwit.source.kafka.CommitRun;
 import java.io.IOException;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.ConstantDescs;
@@ -28,10 +28,10 @@ class EarlyCommitTest {
 
     @Test
     void anEarlyCommitIsSeen() throws ReflectiveOperationException {
-        ClassDesc offsets = ClassDesc.of("io.openwit.door.kafka.Offsets");
-        ClassDesc progress = ClassDesc.of("io.openwit.door.kafka.Progress");
+        ClassDesc offsets = ClassDesc.of("io.openwit.source.kafka.PartitionOffsets");
+        ClassDesc progress = ClassDesc.of("io.openwit.source.kafka.CommittedProgress");
         ClassDesc bits = ClassDesc.of("java.util.BitSet");
-        ClassLoader loader = MutantLoader.changing("door.kafka.Offsets", "progress",
+        ClassLoader loader = MutantLoader.changing("source.kafka.PartitionOffsets", "progress",
                 MutantLoader.instead(code -> code.aload(0).getfield(offsets, "end", ConstantDescs.CD_long)
                         .new_(bits).dup().invokespecial(bits, ConstantDescs.INIT_NAME, ConstantDescs.MTD_void)
                         .invokestatic(progress, "of", MethodTypeDesc.of(progress, ConstantDescs.CD_long, bits))

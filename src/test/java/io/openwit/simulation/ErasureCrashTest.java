@@ -4,23 +4,23 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.admin.erase.InputLetterEraser;
+import io.openwit.admin.erase.InputDeadLetterEraser;
 import io.openwit.admin.erase.WalEraser;
-import io.openwit.base.deadletter.BatchLetter;
-import io.openwit.base.deadletter.BatchLetters;
-import io.openwit.base.deadletter.InputLetter;
-import io.openwit.base.deadletter.InputLetters;
-import io.openwit.base.deadletter.LetterQueue;
+import io.openwit.base.deadletter.BatchDeadLetter;
+import io.openwit.base.deadletter.BatchDeadLetterStore;
+import io.openwit.base.deadletter.DeadLetterQueue;
+import io.openwit.base.deadletter.InputDeadLetter;
+import io.openwit.base.deadletter.InputDeadLetterStore;
 import io.openwit.base.erase.Eraser;
 import io.openwit.base.erase.Erasure;
-import io.openwit.base.erase.Erasures;
-import io.openwit.base.erase.Place;
+import io.openwit.base.erase.ErasurePlace;
+import io.openwit.base.erase.ErasureRunner;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.Errands;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.Stepper;
+import io.openwit.base.stepper.TaskMailbox;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.archive.Archive;
 import io.openwit.follower.archive.ArchiveConfig;
@@ -29,18 +29,18 @@ import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveVerifier;
 import io.openwit.follower.archive.run.ArchiveEraser;
+import io.openwit.follower.deadletter.BatchDeadLetterEraser;
 import io.openwit.follower.handoff.TestBatches;
-import io.openwit.follower.letters.BatchLetterEraser;
 import io.openwit.guards.Effort;
 import io.openwit.simulation.SimulatedDisk.Operation;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.StorageErasure;
-import io.openwit.storage.files.KnownBatches;
-import io.openwit.storage.files.Store;
+import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.StoredBatchIndex;
 import io.openwit.storage.files.StoredTenant;
-import io.openwit.storage.receive.Lander;
+import io.openwit.storage.receive.StagingWriter;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.wal.Wal;
 import io.openwit.wal.ingest.IngestNode;
@@ -117,14 +117,14 @@ class ErasureCrashTest {
             }
         });
 
-        node.erasures.order(new Erasures.Order(ACME, "", "test", List.of(CUT), Set.of(), false, Set.of()));
+        node.erasures.order(new ErasureRunner.Order(ACME, "", "test", List.of(CUT), Set.of(), false, Set.of()));
         isOrdered = true;
         assertThat(node.send(ACME, "too early")).isInstanceOf(Outcome.Throttled.class);
-        assertThat(node.land(new Rows(101, "acme", 1, 1))).isNotInstanceOf(Lander.Stored.class);
+        assertThat(node.stage(new Rows(101, "acme", 1, 1))).isNotInstanceOf(StagingWriter.Stored.class);
         node.stepUntil(() -> !node.erasures.isPaused(ACME));
         assertThat(node.send(ACME, "again")).isEqualTo(new Outcome.Accepted(1, 0, 0, ""));
         later.add(node.wal.lastId());
-        node.land(new Rows(101, "acme", 1, 1));
+        node.stage(new Rows(101, "acme", 1, 1));
         storedLater.add("101-0");
         node.finish();
         taken.add(image(_ -> false));
@@ -135,7 +135,7 @@ class ErasureCrashTest {
     }
 
     /// Leaves rows of both tenants in a past and the present day of the archive, in spare segments, in the backlog of
-    /// the WAL, in Parquet files, in a landing file and in the dead letters.
+    /// the WAL, in Parquet files, in a staging file and in the dead letters.
     private void fill(Node node) throws IOException {
         for (int i = 1; i <= 18; i++) {
             node.send(ACME, MARKER + i);
@@ -146,8 +146,8 @@ class ErasureCrashTest {
                 node.step();
             }
             if (i % 6 == 0) {
-                node.land(new Rows(i, "acme", i * 86_400L * SECOND_NANOS, 2));
-                node.land(new Rows(i + 1, "acme-2", 1, 1));
+                node.stage(new Rows(i, "acme", i * 86_400L * SECOND_NANOS, 2));
+                node.stage(new Rows(i + 1, "acme-2", 1, 1));
                 storedOfOther.add((i + 1) + "-0");
             }
         }
@@ -155,12 +155,12 @@ class ErasureCrashTest {
         ofOther.add(node.wal.lastId());
         assertThat(node.send(ACME, "again")).isEqualTo(new Outcome.Accepted(0, 1, 0, ""));
         for (TenantId tenant : List.of(OTHER, ACME, OTHER)) {
-            node.input.keep(new InputLetter(Instant.EPOCH, "http", tenant, Signal.LOGS,
+            node.input.keep(new InputDeadLetter(Instant.EPOCH, "http", tenant, Signal.LOGS,
                     tenant.equals(ACME) ? MARKER : "kept", 1, null,
-                    new InputLetter.Payload(null, null, List.of(), null)));
+                    new InputDeadLetter.Payload(null, null, List.of(), null)));
         }
         node.batches.keep(
-                new BatchLetter(BatchId.parse("n2-5e0f93aa-3-99"), Optional.empty(), ACME, Signal.LOGS, 1,
+                new BatchDeadLetter(BatchId.parse("n2-5e0f93aa-3-99"), Optional.empty(), ACME, Signal.LOGS, 1,
                         Instant.EPOCH, "refused", "grpc://127.0.0.1:1", "no", 0, 0),
                 ByteBuffer.wrap(MARKER.getBytes(UTF_8)));
     }
@@ -182,7 +182,7 @@ class ErasureCrashTest {
             assertThat(node.storage.bodies()).as(name).hasSize(storedOfOther.size() + 6);
             return;
         }
-        boolean isResumed = node.erasures.find(ACME).orElseThrow().done().size() < Place.values().length;
+        boolean isResumed = node.erasures.find(ACME).orElseThrow().done().size() < ErasurePlace.values().length;
         node.finish();
 
         assertThat(node.storage.telemetry.audit().take()).as(name).hasSize(isResumed ? 2 : 0);
@@ -195,7 +195,7 @@ class ErasureCrashTest {
         assertThat(damages).as(name).isEmpty();
         assertThat(archived).as(name).doesNotHaveDuplicates().containsAll(ofOther).containsAll(image.later)
                 .isSubsetOf(Stream.concat(ofOther.stream(), later.stream()).toList());
-        assertThat(node.land(new Rows(6, "acme", 1, 2))).isEqualTo(new Lander.Stored(KnownBatches.Copy.ERASED));
+        assertThat(node.stage(new Rows(6, "acme", 1, 2))).isEqualTo(new StagingWriter.Stored(StoredBatchIndex.Copy.ERASED));
         assertThat(node.storage.bodies()).as(name).doesNotHaveDuplicates().containsAll(storedOfOther)
                 .containsAll(image.stored)
                 .isSubsetOf(Stream.concat(storedOfOther.stream(), storedLater.stream()).toList());
@@ -222,11 +222,11 @@ class ErasureCrashTest {
     private static final class Node {
         final SimulatedClocks clocks;
         final SteppedStore storage;
-        final Erasures erasures;
+        final ErasureRunner erasures;
         final Wal wal;
         final SteppedNode ingest;
-        final InputLetters input;
-        final BatchLetters batches;
+        final InputDeadLetterStore input;
+        final BatchDeadLetterStore batches;
         final List<Stepper> steppers;
 
         Node(SimulatedDisk disk, SimulatedClocks clocks) throws IOException {
@@ -234,8 +234,8 @@ class ErasureCrashTest {
             storage = new SteppedStore(
                     disk, RunningStorage.config(SteppedStore.ROOT).withFlush(Duration.ofSeconds(3), 1_000), clocks, 1);
             Telemetry telemetry = storage.telemetry;
-            erasures = new Erasures(disk, Setup.DATA.resolve("erasures"), clocks, telemetry);
-            storage.lander.obey(erasures);
+            erasures = new ErasureRunner(disk, Setup.DATA.resolve("erasures"), clocks, telemetry);
+            storage.stagingWriter.obey(erasures);
             Random random = new Random(disk.operations() + clocks.monotonicNanos());
             wal = Wal.open(Setup.config(64).wal(), disk, clocks, random, telemetry, () -> 0);
             wal.obey(erasures);
@@ -243,21 +243,21 @@ class ErasureCrashTest {
                     IngestNode.over(wal, Setup.config(64), disk, clocks, random, telemetry, () -> {}), clocks);
             Archive archive = new Archive(ArchiveConfig.at(ARCHIVE, 1 << 30).withFiles(12_000, 2, 8),
                     wal.follower("archive", true), disk, clocks, random, telemetry);
-            input = new InputLetters(disk, LETTERS, InputLetters.Kind.ROWS, 1 << 20, telemetry);
-            batches = new BatchLetters(disk, LETTERS, 1 << 20, telemetry);
+            input = new InputDeadLetterStore(disk, LETTERS, InputDeadLetterStore.Kind.ROWS, 1 << 20, telemetry);
+            batches = new BatchDeadLetterStore(disk, LETTERS, 1 << 20, telemetry);
 
-            Errands writer = new Errands("writer", ingest.node().writeLoop());
-            Errands archiving = new Errands("archive", archive);
-            Errands lander = new Errands("lander", storage.lander);
-            Errands keeper = new Errands("keeper", storage.keeper);
+            TaskMailbox writer = new TaskMailbox("writer", ingest.node().writeLoop());
+            TaskMailbox archiving = new TaskMailbox("archive", archive);
+            TaskMailbox stagingWriter = new TaskMailbox("lander", storage.stagingWriter);
+            TaskMailbox keeper = new TaskMailbox("keeper", storage.keeper);
             WalEraser walEraser = new WalEraser(ingest.node(), writer, Optional.empty());
             erasures.cutAt(walEraser);
             erasures.add(walEraser);
             erasures.add(new ArchiveEraser(disk, ARCHIVE, archive::erase, Optional.of(archiving), Optional.empty()));
-            erasures.add(new BatchLetterEraser(disk, List.of(batches), List.of(), erasures, () -> {}));
-            erasures.add(new InputLetterEraser(List.of(new LetterQueue(input, clocks, telemetry))));
-            erasures.add(new OfStore(storage.store, lander, keeper));
-            steppers = List.of(writer, wal.keeper(), archiving, lander, storage.converter, keeper, erasures);
+            erasures.add(new BatchDeadLetterEraser(disk, List.of(batches), List.of(), erasures, () -> {}));
+            erasures.add(new InputDeadLetterEraser(List.of(new DeadLetterQueue(input, clocks, telemetry))));
+            erasures.add(new OfStore(storage.store, stagingWriter, keeper));
+            steppers = List.of(writer, wal.keeper(), archiving, stagingWriter, storage.converter, keeper, erasures);
         }
 
         Outcome send(TenantId tenant, String row) {
@@ -266,10 +266,10 @@ class ErasureCrashTest {
             return call.outcome().orElseThrow();
         }
 
-        Lander.Verdict land(Rows rows) {
-            List<Lander.Verdict> verdicts = new ArrayList<>();
-            storage.lander.offer(rows.from("n2"), verdicts::add);
-            storage.lander.step();
+        StagingWriter.Verdict stage(Rows rows) {
+            List<StagingWriter.Verdict> verdicts = new ArrayList<>();
+            storage.stagingWriter.offer(rows.from("n2"), verdicts::add);
+            storage.stagingWriter.step();
             return verdicts.getFirst();
         }
 
@@ -287,17 +287,17 @@ class ErasureCrashTest {
 
         /// Finishes the erasure, and lets the archive force all batches.
         void finish() {
-            stepUntil(() -> erasures.find(ACME).orElseThrow().done().size() == Place.values().length
+            stepUntil(() -> erasures.find(ACME).orElseThrow().done().size() == ErasurePlace.values().length
                     && wal.room().rowsPassed() == wal.durable().bytes());
             step();
         }
     }
 
     /// Stands in for the eraser of a storage that has threads.
-    private record OfStore(Store store, Errands lander, Errands keeper) implements Eraser {
+    private record OfStore(DiskStore store, TaskMailbox stagingWriter, TaskMailbox keeper) implements Eraser {
         @Override
-        public Place place() {
-            return Place.STORAGE;
+        public ErasurePlace place() {
+            return ErasurePlace.STORAGE;
         }
 
         @Override
@@ -307,7 +307,7 @@ class ErasureCrashTest {
 
         @Override
         public Work begin(Erasure erasure) {
-            return new StorageErasure(new StoredTenant(store, erasure.tenant()), lander, keeper)::advance;
+            return new StorageErasure(new StoredTenant(store, erasure.tenant()), stagingWriter, keeper)::advance;
         }
     }
 }

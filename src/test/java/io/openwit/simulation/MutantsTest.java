@@ -72,7 +72,7 @@ class MutantsTest {
     @Test
     void everyMistakeIsSeenAndTheLogAsItIsIsNot() throws ReflectiveOperationException {
         ClassDesc writeLoop = ClassDesc.of("io.openwit.wal.ingest.WriteLoop");
-        ClassDesc group = ClassDesc.of("io.openwit.wal.ingest.Group");
+        ClassDesc group = ClassDesc.of("io.openwit.wal.ingest.CommitGroup");
         ClassDesc delivery = ClassDesc.of("io.openwit.follower.handoff.flight.FlightDelivery");
         ClassDesc state = delivery.nested("State");
         ClassDesc earlyAnswer = ClassDesc.of("io.openwit.wal.ingest.EarlyAnswer");
@@ -85,16 +85,16 @@ class MutantsTest {
             }
             code.with(element);
         }));
-        mustBeSeen("early dedup", 7, inClass("wal.ingest.Judge", "withdraw", instead(CodeBuilder::return_)));
+        mustBeSeen("early dedup", 7, inClass("wal.ingest.Deduplicator", "withdraw", instead(CodeBuilder::return_)));
         mustBeSeen("no force", 1, onDisk(Lie.NO_FORCE));
         mustBeSeen("retried force", 23, onDisk(Lie.RETRIED_FORCE));
         mustBeSeen("no directory sync", 1, onDisk(Lie.NO_DIRECTORY_SYNC));
         mustBeSeen(
                 "early delete", 1,
-                inClass("wal.Room", "rowsPassed", instead(code -> code.loadConstant(Long.MAX_VALUE).lreturn())));
+                inClass("wal.WalCapacity", "rowsPassed", instead(code -> code.loadConstant(Long.MAX_VALUE).lreturn())));
         mustBeSeen("no CRC", 1, inClass("wal.Checksum", "value", instead(code -> code.iconst_0().ireturn())));
         mustBeSeen("no copy of the last group", 51,
-                inClass("wal.Recovery", "findDoubtful", instead(CodeBuilder::return_)));
+                inClass("wal.WalRecovery", "findDoubtful", instead(CodeBuilder::return_)));
         mustBeSeen("early position", 8, inClass("follower.handoff.flight.FlightDelivery", "isDone", instead(code -> code
                 .aload(0).getfield(delivery, "wasSent", ConstantDescs.CD_boolean)
                 .aload(0).getfield(delivery, "state", state)
@@ -103,7 +103,7 @@ class MutantsTest {
         mustBeSeen("duplicates sent", 4,
                 inClass("wal.Frame", "hasDuplicates", instead(code -> code.iconst_0().ireturn())));
         mustBeSeen("no letter", 4,
-                inClass("follower.handoff.LetterWriter", "keep", instead(code -> code.loadConstant("").areturn())));
+                inClass("follower.handoff.DeadLetterWriter", "keep", instead(code -> code.loadConstant("").areturn())));
         List<String> asItIs = new ArrayList<>(
                 search(new MutantLoader(MutantsTest.class.getClassLoader(), "", ClassTransform.ACCEPT_ALL), 1,
                         SEEDS_WITHOUT_MISTAKE));

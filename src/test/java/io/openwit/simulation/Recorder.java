@@ -1,7 +1,7 @@
 package io.openwit.simulation;
 
 import io.openwit.base.model.BatchId;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.Wal;
 import java.io.IOException;
@@ -26,7 +26,7 @@ final class Recorder {
     private final Map<Long, Long> ends = new HashMap<>();
 
     private final Set<Long> rows = new HashSet<>();
-    private Follower follower;
+    private FollowerCursor follower;
 
     Recorder(String name, boolean withRows, Ledger ledger, List<Violation> violations) {
         this.name = name;

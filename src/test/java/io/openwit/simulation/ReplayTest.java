@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.ingest.SteppedNode;
 import java.io.IOException;
@@ -68,7 +68,7 @@ class ReplayTest {
     private List<String> replay(World world, List<Sent> probes) {
         List<String> said = new ArrayList<>();
         try (SteppedNode node = open(world, world.disk().afterKill())) {
-            Follower follower = node.wal().follower("replay", true);
+            FollowerCursor follower = node.wal().follower("replay", true);
             for (Frame frame = follower.next(); frame != null; frame = follower.next()) {
                 said.add(Delivered.of(frame, world.ledger(), true, wrong).toString());
             }
@@ -114,7 +114,7 @@ class ReplayTest {
     private void follow(World world, SimulatedDisk disk, Map<BatchId, String> got, int batches) {
         try {
             SteppedNode node = open(world, disk);
-            Follower follower = node.wal().follower("replay", true);
+            FollowerCursor follower = node.wal().follower("replay", true);
             Frame frame = follower.next();
             for (int i = 0; i < batches && frame != null; i++) {
                 Delivered batch = Delivered.of(frame, world.ledger(), true, wrong);

@@ -1,10 +1,10 @@
 package io.openwit.simulation;
 
-import io.openwit.base.deadletter.BatchLetter;
-import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.deadletter.BatchDeadLetter;
+import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.WatchedPosition;
+import io.openwit.follower.ReportedPosition;
 import io.openwit.follower.handoff.BatchDestinations;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.flight.SteppedHandoff;
@@ -12,7 +12,7 @@ import io.openwit.follower.metastore.FailedBatch;
 import io.openwit.follower.metastore.Metastore;
 import io.openwit.follower.metastore.NodeStart;
 import io.openwit.follower.metastore.SimulatedPostgres;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Wal;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -42,7 +42,7 @@ final class WayToPostgres {
 
     // --- state of the current process
     private Optional<Metastore> metastore = Optional.empty();
-    private Optional<Follower> follower = Optional.empty();
+    private Optional<FollowerCursor> follower = Optional.empty();
     private Optional<Telemetry> telemetry = Optional.empty();
 
     WayToPostgres(long seed) {
@@ -54,16 +54,16 @@ final class WayToPostgres {
             Wal wal,
             BatchDestinations destinations,
             Map<Destination, SteppedHandoff> handoffs,
-            BatchLetters letters,
+            BatchDeadLetterStore letters,
             SimulatedClocks clocks,
             Telemetry newTelemetry)
             throws IOException {
-        List<WatchedPosition> watched = new ArrayList<>();
+        List<ReportedPosition> watched = new ArrayList<>();
         handoffs.forEach((to, handoff) -> {
-            watched.add(new WatchedPosition(to.follower(), handoff::storedBytes));
-            watched.add(new WatchedPosition(WatchedPosition.sent(to.follower()), handoff::sentBytes));
+            watched.add(new ReportedPosition(to.follower(), handoff::storedBytes));
+            watched.add(new ReportedPosition(ReportedPosition.sent(to.follower()), handoff::sentBytes));
         });
-        Follower opened = wal.follower("metastore", false);
+        FollowerCursor opened = wal.follower("metastore", false);
         follower = Optional.of(opened);
         telemetry = Optional.of(newTelemetry);
         metastore = Optional.of(new Metastore(
@@ -79,7 +79,7 @@ final class WayToPostgres {
                 newTelemetry));
     }
 
-    private static FailedBatch failed(BatchLetter letter) {
+    private static FailedBatch failed(BatchDeadLetter letter) {
         return new FailedBatch(letter.batch(), Optional.empty(), letter.stage(), letter.reason(), letter.at());
     }
 
@@ -95,7 +95,7 @@ final class WayToPostgres {
 
     /// Repairs Postgres and writes everything to it.
     void drain(SimulatedClocks clocks, List<Violation> violations) {
-        postgres.mend();
+        postgres.correct();
         for (int second = 0; second < MOST_SECONDS; second++) {
             step();
             clocks.pass(1_000_000_000L);

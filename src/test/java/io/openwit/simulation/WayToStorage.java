@@ -1,15 +1,15 @@
 package io.openwit.simulation;
 
-import io.openwit.base.deadletter.BatchLetter;
-import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.deadletter.BatchDeadLetter;
+import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.BatchDestinations;
+import io.openwit.follower.handoff.DeadLetterCodec;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.FlightEndpoint;
-import io.openwit.follower.handoff.LetterStream;
 import io.openwit.follower.handoff.flight.SteppedHandoff;
 import io.openwit.wal.Wal;
 import java.io.IOException;
@@ -51,7 +51,7 @@ final class WayToStorage {
     private List<Destination> present;
 
     // --- state of the current process
-    private Optional<BatchLetters> letters = Optional.empty();
+    private Optional<BatchDeadLetterStore> letters = Optional.empty();
     private final Map<Destination, SteppedHandoff> handoffs = new LinkedHashMap<>();
 
     WayToStorage(long seed, List<Violation> violations) {
@@ -73,7 +73,7 @@ final class WayToStorage {
             present = List.copyOf(drawn.subList(0, 1 + random.nextInt(drawn.size())));
         }
         BatchDestinations destinations = BatchDestinations.open(disk, Setup.WAL, wal, present);
-        BatchLetters found = new BatchLetters(disk, LETTERS, MAX_LETTER_BYTES, telemetry);
+        BatchDeadLetterStore found = new BatchDeadLetterStore(disk, LETTERS, MAX_LETTER_BYTES, telemetry);
         letters = Optional.of(found);
         for (Destination to : destinations.endpoints()) {
             handoffs.put(to, SteppedHandoff.open(
@@ -175,9 +175,9 @@ final class WayToStorage {
         });
         Map<Long, Long> ages = new HashMap<>();
         wal.stream().filter(batch -> safe.contains(batch.id())).forEach(batch -> checkCopies(batch, ledger, ages));
-        List<BatchLetter> kept = letters.orElseThrow().all();
+        List<BatchDeadLetter> kept = letters.orElseThrow().all();
         kept.forEach(this::checkLetter);
-        Set<BatchId> failed = kept.stream().map(BatchLetter::batch).collect(Collectors.toSet());
+        Set<BatchId> failed = kept.stream().map(BatchDeadLetter::batch).collect(Collectors.toSet());
         safe.addAll(failed);
         postgres.check(wal, safe, failed, violations);
     }
@@ -193,9 +193,9 @@ final class WayToStorage {
         }
     }
 
-    private void checkLetter(BatchLetter letter) {
+    private void checkLetter(BatchDeadLetter letter) {
         try {
-            ByteBuffer kept = LetterStream.messages(letters.orElseThrow().rows(letter));
+            ByteBuffer kept = DeadLetterCodec.messages(letters.orElseThrow().rows(letter));
             if (!kept.equals(received(letter.batch()).sealed())) {
                 violations.add(new Violation(Invariant.I2_INTEGRITY, "the letter is not what was refused: " + letter));
             }

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.FileDisk;
-import io.openwit.base.model.Stepper;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.follower.handoff.TestClocks;
-import io.openwit.storage.files.LandedFile;
-import io.openwit.storage.files.LandedRows;
+import io.openwit.storage.files.StagedRowReader;
+import io.openwit.storage.files.StagingFileSnapshot;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ class QuietStorageTest {
 
     @AfterEach
     void close() throws IOException {
-        storage.lander.close();
+        storage.stagingWriter.close();
         storage.store.close();
     }
 
@@ -44,38 +44,38 @@ class QuietStorageTest {
         SteppedStore.drain(storage.scrub);
 
         assertThat(storage.keeper.polls()).isFalse();
-        assertThat(storage.lander.polls()).isFalse();
+        assertThat(storage.stagingWriter.polls()).isFalse();
         assertThat(storage.converter.rest().nanos()).isGreaterThan(Stepper.POLL_NANOS);
         assertThat(storage.scrub.rest().nanos()).isGreaterThan(Stepper.POLL_NANOS);
     }
 
     @Test
-    void aRequestToCloseAFileWakesTheLanderAndThenTheConverter() {
+    void aRequestToCloseAFileWakesTheStagingWriterAndThenTheConverter() {
         AtomicBoolean isConverterWoken = new AtomicBoolean();
         storage.converter.rest().wakeup().listen(() -> isConverterWoken.set(true));
-        storage.land(ROWS);
-        storage.lander.awaitWork(0);
+        storage.stage(ROWS);
+        storage.stagingWriter.awaitWork(0);
         long began = System.nanoTime();
 
         storage.store.catalogue.requestClose(1);
-        storage.lander.awaitWork(Duration.ofSeconds(10).toNanos());
+        storage.stagingWriter.awaitWork(Duration.ofSeconds(10).toNanos());
 
         assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(Duration.ofSeconds(9));
         assertThat(isConverterWoken).isFalse();
-        storage.lander.step();
+        storage.stagingWriter.step();
         assertThat(isConverterWoken).isTrue();
     }
 
     @Test
     void rowsThatWereReadAreFreedWithoutAGarbageCollection() throws IOException {
-        storage.land(ROWS);
-        storage.lander.close();
-        LandedFile landing = storage.store.catalogue.oldestClosed().orElseThrow();
-        try (DiskFile in = new FileDisk().openForReading(landing.file())) {
-            LandedRows landed = new LandedRows(landing.file(), in);
-            ByteBuffer rows = landed.read(landing.batches().getFirst());
+        storage.stage(ROWS);
+        storage.stagingWriter.close();
+        StagingFileSnapshot staging = storage.store.catalogue.oldestClosed().orElseThrow();
+        try (DiskFile in = new FileDisk().openForReading(staging.file())) {
+            StagedRowReader staged = new StagedRowReader(staging.file(), in);
+            ByteBuffer rows = staged.read(staging.batches().getFirst());
 
-            landed.clear();
+            staged.clear();
 
             assertThatThrownBy(rows::get).isInstanceOf(IllegalStateException.class);
         }
@@ -83,8 +83,8 @@ class QuietStorageTest {
 
     @Test
     void theConverterWakesOnceAfterAFileToGiveUpItsMemory() throws IOException {
-        storage.land(ROWS);
-        storage.lander.close();
+        storage.stage(ROWS);
+        storage.stagingWriter.close();
 
         SteppedStore.drain(storage.converter);
         assertThat(Duration.ofNanos(storage.converter.rest().nanos())).hasSeconds(5);

@@ -11,7 +11,7 @@ import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.door.PlainBytes;
+import io.openwit.source.PlainBytes;
 import io.openwit.wire.columnar.Schemas;
 import io.openwit.wire.columnar.read.SealedMessages;
 import java.io.ByteArrayOutputStream;

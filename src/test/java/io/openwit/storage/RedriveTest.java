@@ -2,17 +2,17 @@ package io.openwit.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.base.deadletter.BatchLetter;
-import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.deadletter.BatchDeadLetter;
+import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.follower.deadletter.DeadLetterResender;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.Redrives;
 import io.openwit.follower.handoff.UsualWays;
-import io.openwit.follower.letters.LetterResend;
 import io.openwit.wire.columnar.Schemas;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -30,7 +30,7 @@ class RedriveTest {
 
     @Test
     void aLetterThatIsSentAgainAndAgainIsStoredOnce() throws Exception {
-        BatchLetter letter = new BatchLetter(
+        BatchDeadLetter letter = new BatchDeadLetter(
                 BatchId.parse("n1-5e0f93aa-3-1"), Optional.empty(), new TenantId("acme"), Signal.LOGS, ROWS,
                 Instant.EPOCH, "transfer",
                 "grpc://elsewhere:9401", "no such column", 0, 0);
@@ -42,13 +42,13 @@ class RedriveTest {
         for (int start = 1; start <= 2; start++) {
             try (RunningStorage storage = RunningStorage.start(RunningStorage.config(dir.resolve("storage")))) {
                 HandoffConfig config = UsualWays.flight(new FlightEndpoint("127.0.0.1", storage.node.port()));
-                BatchLetters letters =
-                        new BatchLetters(new FileDisk(), dir.resolve("deadletter"), 1 << 20, storage.telemetry);
+                BatchDeadLetterStore letters =
+                        new BatchDeadLetterStore(new FileDisk(), dir.resolve("deadletter"), 1 << 20, storage.telemetry);
                 for (int time = 1; time <= 2; time++) {
                     // Simulates a crash after the answer and before the letter was deleted.
                     assertThat(letters.keep(letter, stream)).isTrue();
 
-                    LetterResend.Result result = Redrives.all(config, letters, RunningStorage.CLOCKS);
+                    DeadLetterResender.Result result = Redrives.all(config, letters, RunningStorage.CLOCKS);
 
                     assertThat(result.stored()).containsExactly(letter.batch());
                     assertThat(letters.all()).isEmpty();

@@ -7,20 +7,20 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
-import io.openwit.follower.handoff.StorageInside;
+import io.openwit.follower.handoff.LocalStorageConnection;
 import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.flight.StorageLookup;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryJson;
 import io.openwit.storage.sql.RowSink;
-import io.openwit.storage.sql.Visible;
+import io.openwit.storage.sql.VisibleTenants;
 import io.openwit.wire.columnar.Column;
 import io.openwit.wire.flight.BatchLookup;
 import java.io.IOException;
@@ -47,7 +47,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A storage node with its threads. The converter runs only on request, so that a test decides which rows are still in
-/// landing files.
+/// staging files.
 public final class RunningStorage implements AutoCloseable {
     public static final Clocks CLOCKS = new Clocks() {
         @Override
@@ -74,7 +74,7 @@ public final class RunningStorage implements AutoCloseable {
                 .withSql(256L << 20, 2, Duration.ofSeconds(20), 10_000);
     }
 
-    /// A configuration that closes the landing file after each group.
+    /// A configuration that closes the staging file after each group.
     public static StorageSetup eager(Path dir) {
         return config(dir).withFlush(Duration.ofHours(1), 1);
     }
@@ -109,7 +109,7 @@ public final class RunningStorage implements AutoCloseable {
         }
         node.start();
         node.startInside(streams);
-        run("storage-lander", node.lander());
+        run("storage-lander", node.stagingWriter());
     }
 
     public RunningStorage convert() {
@@ -122,7 +122,7 @@ public final class RunningStorage implements AutoCloseable {
         return this;
     }
 
-    /// Converts all landing files on the calling thread. Requires the configuration [#eager].
+    /// Converts all staging files on the calling thread. Requires the configuration [#eager].
     public void convertAll() {
         await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(5)).until(() -> {
             node.converter().step();
@@ -177,7 +177,7 @@ public final class RunningStorage implements AutoCloseable {
                 Handoff.MAX_WINDOW,
                 compression,
                 Optional.empty(),
-                Optional.of(new StorageInside(node::connectInside, isOwnOrigin)), Optional.empty());
+                Optional.of(new LocalStorageConnection(node::connectInside, isOwnOrigin)), Optional.empty());
     }
 
     /// Those of the batches that storage reports as missing to a sender without a token.
@@ -200,10 +200,10 @@ public final class RunningStorage implements AutoCloseable {
 
     /// The result of a query as JSON.
     public String json(String sql) throws QueryFailedException {
-        return json(sql, Visible.ALL);
+        return json(sql, VisibleTenants.ALL);
     }
 
-    public String json(String sql, Visible visible) throws QueryFailedException {
+    public String json(String sql, VisibleTenants visible) throws QueryFailedException {
         StringBuilder out = new StringBuilder();
         QueryJson json = new QueryJson(out);
         try {
@@ -217,10 +217,10 @@ public final class RunningStorage implements AutoCloseable {
 
     /// The result of a query that returns a single number.
     public long number(String sql) throws QueryFailedException {
-        return number(sql, Visible.ALL);
+        return number(sql, VisibleTenants.ALL);
     }
 
-    public long number(String sql, Visible visible) throws QueryFailedException {
+    public long number(String sql, VisibleTenants visible) throws QueryFailedException {
         long[] number = new long[1];
         try {
             node.sql().query(sql, visible, new RowSink() {

@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.EnvelopeColumns;
 import io.openwit.wire.columnar.LogColumns;
 import io.openwit.wire.columnar.OneMap;
 import io.openwit.wire.columnar.OneRow;
-import io.openwit.wire.columnar.Sealer;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
@@ -26,15 +26,15 @@ public final class SealedLogs {
     }
 
     public static ByteBuffer of(String tenant, int rows, String prefix, long time) {
-        return of(tenant, rows, prefix, time, new Sealer());
+        return of(tenant, rows, prefix, time, new BatchSealer());
     }
 
     /// An uncompressed batch, in which a flipped bit changes a value.
     public static ByteBuffer plain(String tenant, int rows, String prefix) {
-        return of(tenant, rows, prefix, MIDNIGHT, new Sealer(Sealer.Codec.NONE));
+        return of(tenant, rows, prefix, MIDNIGHT, new BatchSealer(BatchSealer.Codec.NONE));
     }
 
-    private static ByteBuffer of(String tenant, int rows, String prefix, long time, Sealer sealer) {
+    private static ByteBuffer of(String tenant, int rows, String prefix, long time, BatchSealer sealer) {
         LogColumns logs = (LogColumns) Columns.of(Signal.LOGS);
         logs.reset(new TenantId(tenant));
         logs.beginPart();

@@ -9,23 +9,23 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.Stepper;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.TestClocks;
-import io.openwit.storage.files.LandingFile.Arrival;
-import io.openwit.storage.files.Store;
-import io.openwit.storage.maintenance.Converter;
+import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.StagingFile.Arrival;
 import io.openwit.storage.maintenance.LocalConversion;
-import io.openwit.storage.maintenance.ParquetKeeper;
-import io.openwit.storage.maintenance.Scrub;
+import io.openwit.storage.maintenance.ParquetConverter;
+import io.openwit.storage.maintenance.ParquetHousekeeper;
+import io.openwit.storage.maintenance.ParquetScrubber;
 import io.openwit.storage.parquet.StoredBodies;
-import io.openwit.storage.receive.Lander;
-import io.openwit.storage.sql.LandedCopies;
-import io.openwit.storage.sql.NeededTimes;
+import io.openwit.storage.receive.StagingWriter;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryScope;
-import io.openwit.storage.sql.Snapshot;
-import io.openwit.storage.sql.Visible;
+import io.openwit.storage.sql.QuerySnapshot;
+import io.openwit.storage.sql.QueryTimeRange;
+import io.openwit.storage.sql.StagedRowCopies;
+import io.openwit.storage.sql.VisibleTenants;
 import io.openwit.wire.flight.BatchMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -41,12 +41,12 @@ public final class SteppedStore {
     public static final Path ROOT = Path.of("/simulated/storage");
 
     public final Telemetry telemetry;
-    public final Store store;
-    final LandedCopies copies;
-    public final Lander lander;
-    public final Converter converter;
-    public final ParquetKeeper keeper;
-    final Scrub scrub;
+    public final DiskStore store;
+    final StagedRowCopies copies;
+    public final StagingWriter stagingWriter;
+    public final ParquetConverter converter;
+    public final ParquetHousekeeper keeper;
+    final ParquetScrubber scrub;
 
     /// Log records with the bodies `NAME-0`, `NAME-1` and so on.
     ///
@@ -90,24 +90,24 @@ public final class SteppedStore {
 
     public SteppedStore(Disk disk, StorageSetup config, Clocks clocks, long seed) throws IOException {
         telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-        store = Store.open(disk, config.read(), clocks, telemetry);
-        copies = new LandedCopies(store);
-        lander = new Lander(store, new Random(seed));
-        converter = new Converter(store, new LocalConversion(store), copies::converted);
-        keeper = new ParquetKeeper(store);
-        scrub = new Scrub(store);
+        store = DiskStore.open(disk, config.read(), clocks, telemetry);
+        copies = new StagedRowCopies(store);
+        stagingWriter = new StagingWriter(store, new Random(seed));
+        converter = new ParquetConverter(store, new LocalConversion(store), copies::converted);
+        keeper = new ParquetHousekeeper(store);
+        scrub = new ParquetScrubber(store);
     }
 
-    /// Lands one batch, in a landing file of its own if the configuration is [RunningStorage#eager].
-    public Lander.Verdict land(Rows rows) {
-        return land(rows.from("n1"));
+    /// Lands one batch, in a staging file of its own if the configuration is [RunningStorage#eager].
+    public StagingWriter.Verdict stage(Rows rows) {
+        return stage(rows.from("n1"));
     }
 
-    public Lander.Verdict land(Arrival arrival) {
-        List<Lander.Verdict> verdicts = new ArrayList<>();
-        lander.offer(arrival, verdicts::add);
-        lander.step();
-        lander.step();
+    public StagingWriter.Verdict stage(Arrival arrival) {
+        List<StagingWriter.Verdict> verdicts = new ArrayList<>();
+        stagingWriter.offer(arrival, verdicts::add);
+        stagingWriter.step();
+        stagingWriter.step();
         return verdicts.getFirst();
     }
 
@@ -127,16 +127,16 @@ public final class SteppedStore {
         }
     }
 
-    public Snapshot snapshot(NeededTimes times, Visible visible) throws QueryFailedException {
+    public QuerySnapshot snapshot(QueryTimeRange times, VisibleTenants visible) throws QueryFailedException {
         return snapshot(Signal.LOGS, times, visible);
     }
 
-    public Snapshot snapshot(Signal signal, NeededTimes times, Visible visible) throws QueryFailedException {
-        return Snapshot.take(store, copies,
+    public QuerySnapshot snapshot(Signal signal, QueryTimeRange times, VisibleTenants visible) throws QueryFailedException {
+        return QuerySnapshot.take(store, copies,
                 new QueryScope(Map.of(signal, times), visible, store.clocks.monotonicNanos() + (1L << 50)));
     }
 
-    public List<String> bodies(Snapshot snapshot) throws IOException {
+    public List<String> bodies(QuerySnapshot snapshot) throws IOException {
         List<String> bodies = new ArrayList<>();
         for (Path file : snapshot.files(Signal.LOGS).keySet()) {
             bodies.addAll(StoredBodies.read(store.layout.disk(), file));
@@ -145,7 +145,7 @@ public final class SteppedStore {
     }
 
     public List<String> bodies() throws IOException, QueryFailedException {
-        try (Snapshot snapshot = snapshot(NeededTimes.ALL, Visible.ALL)) {
+        try (QuerySnapshot snapshot = snapshot(QueryTimeRange.ALL, VisibleTenants.ALL)) {
             return bodies(snapshot);
         }
     }

@@ -3,22 +3,22 @@ package io.openwit.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.base.erase.Erasures;
+import io.openwit.base.erase.ErasureRunner;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.Errands;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.TaskMailbox;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.storage.SteppedStore.Rows;
-import io.openwit.storage.files.KnownBatches;
-import io.openwit.storage.files.LandedBatch;
-import io.openwit.storage.files.LandedFile;
+import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.files.StagingFileSnapshot;
+import io.openwit.storage.files.StoredBatchIndex;
 import io.openwit.storage.files.StoredTenant;
-import io.openwit.storage.receive.Lander;
-import io.openwit.storage.sql.NeededTimes;
+import io.openwit.storage.receive.StagingWriter;
 import io.openwit.storage.sql.QueryFailedException;
-import io.openwit.storage.sql.Snapshot;
-import io.openwit.storage.sql.Visible;
+import io.openwit.storage.sql.QuerySnapshot;
+import io.openwit.storage.sql.QueryTimeRange;
+import io.openwit.storage.sql.VisibleTenants;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -36,22 +36,22 @@ class StorageErasureTest {
     private final SimulatedDisk disk = new SimulatedDisk(1);
     private final TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
     private final SteppedStore process;
-    private final Errands lander;
-    private final Errands keeper;
+    private final TaskMailbox stagingWriter;
+    private final TaskMailbox keeper;
     private final StorageErasure erasure;
 
     StorageErasureTest() throws IOException {
         process = new SteppedStore(disk, RunningStorage.eager(SteppedStore.ROOT), clocks, 1);
-        lander = new Errands("lander", process.lander);
-        keeper = new Errands("keeper", process.keeper);
-        erasure = new StorageErasure(new StoredTenant(process.store, new TenantId("acme")), lander, keeper);
+        stagingWriter = new TaskMailbox("lander", process.stagingWriter);
+        keeper = new TaskMailbox("keeper", process.keeper);
+        erasure = new StorageErasure(new StoredTenant(process.store, new TenantId("acme")), stagingWriter, keeper);
     }
 
     @Test
     void aRunningQueryKeepsItsRowsAndTheErasureWaitsForIt() throws Exception {
         store(ACME, OTHER);
 
-        try (Snapshot running = process.snapshot(NeededTimes.ALL, Visible.ALL)) {
+        try (QuerySnapshot running = process.snapshot(QueryTimeRange.ALL, VisibleTenants.ALL)) {
             assertThat(erase()).get().asString().contains("no query reads them");
             assertThat(process.bodies(running)).containsExactlyInAnyOrder("1-0", "3-0");
             assertThat(process.bodies()).containsExactly("3-0");
@@ -62,10 +62,10 @@ class StorageErasureTest {
     }
 
     @Test
-    void theErasureWaitsForAQueryThatReadsACopyOfLandedRows() throws Exception {
-        process.land(ACME);
+    void theErasureWaitsForAQueryThatReadsACopyOfStagedRows() throws Exception {
+        process.stage(ACME);
 
-        try (Snapshot _ = process.snapshot(NeededTimes.ALL, Visible.ALL)) {
+        try (QuerySnapshot _ = process.snapshot(QueryTimeRange.ALL, VisibleTenants.ALL)) {
             assertThat(erase()).isPresent();
         }
 
@@ -81,8 +81,8 @@ class StorageErasureTest {
         }
         assertThatThrownBy(process::bodies).isInstanceOf(QueryFailedException.class);
         process.scrubAll(clocks);
-        process.land(MORE);
-        LandedBatch poison = process.store.catalogue.oldestClosed().orElseThrow().batches().getFirst();
+        process.stage(MORE);
+        StagedBatch poison = process.store.catalogue.oldestClosed().orElseThrow().batches().getFirst();
         process.store.quarantine.keep(poison, ByteBuffer.allocate(8), "it cannot be converted");
         assertThat(process.telemetry.metrics().storageGaps.get()).isEqualTo(2);
 
@@ -95,12 +95,12 @@ class StorageErasureTest {
     }
 
     @Test
-    void aDamagedLandingFileStaysAndKeepsOnlyTheGapOfTheOtherTenant() throws Exception {
-        process.lander.offer(ACME.from("n1"), _ -> {});
-        process.land(OTHER);
-        LandedFile landing = process.store.catalogue.oldestClosed().orElseThrow();
-        for (LandedBatch batch : landing.batches()) {
-            disk.flip(landing.file(), batch.offset() + batch.metadataBytes() + batch.sealedBytes(), 1);
+    void aDamagedStagingFileStaysAndKeepsOnlyTheGapOfTheOtherTenant() throws Exception {
+        process.stagingWriter.offer(ACME.from("n1"), _ -> {});
+        process.stage(OTHER);
+        StagingFileSnapshot staging = process.store.catalogue.oldestClosed().orElseThrow();
+        for (StagedBatch batch : staging.batches()) {
+            disk.flip(staging.file(), batch.offset() + batch.metadataBytes() + batch.sealedBytes(), 1);
         }
 
         assertThat(erase()).isEmpty();
@@ -113,7 +113,7 @@ class StorageErasureTest {
     @Test
     void theTenantsFilesMakeRoomForTheConversionOnAFullDisk() throws Exception {
         store(new Rows(1, "acme", SealedLogs.MIDNIGHT, 5_000));
-        process.land(OTHER);
+        process.stage(OTHER);
         disk.capacity(1L << 40);
         disk.capacity((1L << 40) - disk.usableBytes(SteppedStore.ROOT));
         assertThat(process.converter.step()).isFalse();
@@ -125,34 +125,34 @@ class StorageErasureTest {
 
     @Test
     void newRowsOfANodeThatWasSetBackBelowTheCutAreStored() throws Exception {
-        Erasures erasures = new Erasures(disk, SteppedStore.ROOT.resolveSibling("erasures"), clocks, process.telemetry);
-        process.lander.obey(erasures);
+        ErasureRunner erasures = new ErasureRunner(disk, SteppedStore.ROOT.resolveSibling("erasures"), clocks, process.telemetry);
+        process.stagingWriter.obey(erasures);
         store(ACME);
         BatchId cut = BatchId.parse("n1-0000000a-7-1");
-        erasures.order(new Erasures.Order(
+        erasures.order(new ErasureRunner.Order(
                 new TenantId("acme"), "", "test", List.of(cut), Set.of(cut.node()), false, Set.of()));
         assertThat(erase()).isEmpty();
-        Lander.Verdict dropped = new Lander.Stored(KnownBatches.Copy.ERASED);
+        StagingWriter.Verdict dropped = new StagingWriter.Stored(StoredBatchIndex.Copy.ERASED);
 
-        assertThat(process.land(new Rows(4, "acme", SealedLogs.MIDNIGHT, 1).from("n1"))).isEqualTo(dropped);
-        assertThat(process.land(new Rows(5, "acme", SealedLogs.MIDNIGHT, 1).handedOffBy("n1", 7))).isEqualTo(dropped);
-        assertThat(process.land(ACME.handedOffBy("n1", 8))).isEqualTo(dropped);
-        process.land(new Rows(6, "acme", SealedLogs.MIDNIGHT, 1).handedOffBy("n1", 8));
-        process.land(new Rows(7, "acme", SealedLogs.MIDNIGHT, 1).handedOffBy("n1", 8));
+        assertThat(process.stage(new Rows(4, "acme", SealedLogs.MIDNIGHT, 1).from("n1"))).isEqualTo(dropped);
+        assertThat(process.stage(new Rows(5, "acme", SealedLogs.MIDNIGHT, 1).handedOffBy("n1", 7))).isEqualTo(dropped);
+        assertThat(process.stage(ACME.handedOffBy("n1", 8))).isEqualTo(dropped);
+        process.stage(new Rows(6, "acme", SealedLogs.MIDNIGHT, 1).handedOffBy("n1", 8));
+        process.stage(new Rows(7, "acme", SealedLogs.MIDNIGHT, 1).handedOffBy("n1", 8));
 
         assertThat(process.bodies()).containsExactlyInAnyOrder("6-0", "7-0");
     }
 
     @Test
-    void anOrderIsRefusedIfALaterBatchHasLandedOrStorageHasRestartedSinceThePlan() throws Exception {
+    void anOrderIsRefusedIfALaterBatchHasStagedOrStorageHasRestartedSinceThePlan() throws Exception {
         Path directory = SteppedStore.ROOT.resolveSibling("erasures");
-        Erasures erasures = new Erasures(disk, directory, clocks, process.telemetry);
-        process.lander.obey(erasures);
+        ErasureRunner erasures = new ErasureRunner(disk, directory, clocks, process.telemetry);
+        process.stagingWriter.obey(erasures);
         TenantId acme = new TenantId("acme");
         String watch = erasures.watch(acme);
         store(ACME, new Rows(5, "acme", SealedLogs.MIDNIGHT, 1), new Rows(6, "other", SealedLogs.MIDNIGHT, 1));
         clocks.advanceMillis(1);
-        Erasures restarted = new Erasures(disk, directory, clocks, process.telemetry);
+        ErasureRunner restarted = new ErasureRunner(disk, directory, clocks, process.telemetry);
         restarted.watch(acme);
 
         assertThatThrownBy(() -> erasures.order(orderAt(4), watch)).hasMessageContaining("has later rows");
@@ -161,13 +161,13 @@ class StorageErasureTest {
         assertThat(erasures.order(orderAt(5), watch).tenant()).isEqualTo(acme);
     }
 
-    private static Erasures.Order orderAt(int sequence) {
+    private static ErasureRunner.Order orderAt(int sequence) {
         BatchId cut = BatchId.parse("n1-5e0f93aa-3-" + sequence);
-        return new Erasures.Order(new TenantId("acme"), "", "test", List.of(cut), Set.of(cut.node()), false, Set.of());
+        return new ErasureRunner.Order(new TenantId("acme"), "", "test", List.of(cut), Set.of(cut.node()), false, Set.of());
     }
 
     private void store(Rows... batches) {
-        List.of(batches).forEach(process::land);
+        List.of(batches).forEach(process::stage);
         SteppedStore.drain(process.converter);
     }
 
@@ -175,7 +175,7 @@ class StorageErasureTest {
     private Optional<String> erase() throws IOException {
         Optional<String> wait = Optional.of("");
         for (int round = 0; round < 10 && wait.isPresent(); round++) {
-            List.of(lander, process.converter, keeper).forEach(SteppedStore::drain);
+            List.of(stagingWriter, process.converter, keeper).forEach(SteppedStore::drain);
             wait = erasure.advance();
             clocks.advanceMillis(1_000);
         }

@@ -4,28 +4,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.deadletter.BatchLetter;
-import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.deadletter.BatchDeadLetter;
+import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.BatchOrigin;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Origin;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffConfig.Compression;
-import io.openwit.follower.handoff.KeptBatch;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.handoff.WholeAnswers;
-import io.openwit.follower.handoff.flight.EpochNotice;
+import io.openwit.follower.handoff.flight.EpochAnnouncer;
+import io.openwit.follower.handoff.flight.FlightHandoff;
 import io.openwit.follower.handoff.flight.FlightResender;
-import io.openwit.follower.handoff.flight.FlightWire;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -70,7 +70,7 @@ class StorageInsideTest {
                 assertThat(storage.number("select count(distinct body) from logs")).isEqualTo(21);
                 storage.convertAll();
                 assertThat(storage.number("select count(*) from logs")).isEqualTo(21);
-                assertThat(EpochNotice.ask(storage.inside(_ -> true, compression), FollowedWal.NODE, LIMIT))
+                assertThat(EpochAnnouncer.ask(storage.inside(_ -> true, compression), FollowedWal.NODE, LIMIT))
                         .hasValue(node.wal.epoch());
             }
         }
@@ -89,7 +89,7 @@ class StorageInsideTest {
             node.handOver();
 
             assertThat(storage.number("select count(*) from logs")).isEqualTo(2);
-            assertThat(node.letters.all()).extracting(BatchLetter::batch).containsExactly(node.wal.ids().get(1));
+            assertThat(node.letters.all()).extracting(BatchDeadLetter::batch).containsExactly(node.wal.ids().get(1));
             assertThat(node.letters.all().getFirst().reason()).contains("is not of tenant acme");
         }
     }
@@ -101,9 +101,9 @@ class StorageInsideTest {
                 Resender delivery =
                         new FlightResender(storage.inside(_ -> true, Compression.LZ4), RunningStorage.CLOCKS)) {
             List<String> refusals = new ArrayList<>();
-            Optional<Origin> origin = Optional.of(new Origin(TestBatches.origin(1), 0));
+            Optional<BatchOrigin> origin = Optional.of(new BatchOrigin(TestBatches.origin(1), 0));
 
-            KeptBatch kept = new KeptBatch(
+            BatchToResend kept = new BatchToResend(
                     BatchId.parse(StorageNodeTest.id(1)), origin, ACME, Signal.LOGS, 1,
                     mislabelled(1).rows());
             delivery.send(kept, new WholeAnswers(_ -> {}, refusals::add));
@@ -184,7 +184,7 @@ class StorageInsideTest {
         private final FollowedWal wal;
         private final boolean ownsLog;
         private final Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
-        private final BatchLetters letters;
+        private final BatchDeadLetterStore letters;
         private final Handoff handoff;
 
         Node(Path home, HandoffConfig config) throws Exception {
@@ -199,8 +199,8 @@ class StorageInsideTest {
                 throws Exception {
             this.wal = wal;
             this.ownsLog = ownsLog;
-            letters = new BatchLetters(new FileDisk(), home.resolve("deadletter"), 1 << 20, telemetry);
-            handoff = FlightWire.handoff(
+            letters = new BatchDeadLetterStore(new FileDisk(), home.resolve("deadletter"), 1 << 20, telemetry);
+            handoff = FlightHandoff.handoff(
                     config,
                     wal.follower("handoff", true),
                     _ -> true,

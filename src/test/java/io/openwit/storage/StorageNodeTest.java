@@ -10,8 +10,8 @@ import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.UsualWays;
-import io.openwit.follower.handoff.flight.EpochNotice;
-import io.openwit.storage.sql.Visible;
+import io.openwit.follower.handoff.flight.EpochAnnouncer;
+import io.openwit.storage.sql.VisibleTenants;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -133,8 +133,8 @@ public class StorageNodeTest {
             put.batch(metadata("acme", id(1), 4), SealedLogs.of("acme", 4, "a"));
             put.batch(metadata("other", id(2), 3), SealedLogs.of("other", 3, "b"));
             assertThat(put.finish().isOk()).isTrue();
-            Visible acme = Visible.only(new TenantId("acme"));
-            Visible nobody = new Visible.Only(Set.of());
+            VisibleTenants acme = VisibleTenants.only(new TenantId("acme"));
+            VisibleTenants nobody = new VisibleTenants.Only(Set.of());
             for (int i = 0; i < 2; i++) {
                 assertThat(storage.json("select distinct tenant from logs", acme))
                         .isEqualTo("[\n{\"tenant\":\"acme\"}\n]\n");
@@ -173,10 +173,10 @@ public class StorageNodeTest {
         NodeId n1 = new NodeId("n1");
         try (RunningStorage storage = RunningStorage.start(RunningStorage.config(dir))) {
             HandoffConfig endpoint = UsualWays.flight(FlightEndpoint.parse("grpc://127.0.0.1:" + storage.node.port()));
-            assertThat(EpochNotice.ask(endpoint, n1, LIMIT)).hasValue(0);
-            new EpochNotice(endpoint, n1, 4, List.of()).run();
-            new EpochNotice(endpoint, n1, 2, List.of()).run();
-            assertThat(EpochNotice.ask(endpoint, n1, LIMIT)).hasValue(4);
+            assertThat(EpochAnnouncer.ask(endpoint, n1, LIMIT)).hasValue(0);
+            new EpochAnnouncer(endpoint, n1, 4, List.of()).run();
+            new EpochAnnouncer(endpoint, n1, 2, List.of()).run();
+            assertThat(EpochAnnouncer.ask(endpoint, n1, LIMIT)).hasValue(4);
         }
         try (RunningStorage storage = RunningStorage.start(RunningStorage.config(dir));
                 RawPut put = storage.put().schema(Signal.LOGS)) {

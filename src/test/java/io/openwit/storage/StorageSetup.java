@@ -5,8 +5,8 @@ import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.RetentionDays;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.tls.ServerTls;
+import io.openwit.config.ConfigOverrides;
 import io.openwit.config.ConfigReader;
-import io.openwit.config.Overrides;
 import io.openwit.storage.config.PeerConfig;
 import io.openwit.storage.config.RetentionConfig;
 import io.openwit.storage.config.StorageConfig;
@@ -48,7 +48,7 @@ public record StorageSetup(
 
     public static Config keys(List<String> sets) {
         try {
-            Overrides overrides = new Overrides(sets, Optional.empty(), Optional.empty());
+            ConfigOverrides overrides = new ConfigOverrides(sets, Optional.empty(), Optional.empty());
             return ConfigReader.read(Optional.empty(), overrides, _ -> null, _ -> List.of());
         } catch (ConfigException e) {
             throw new AssertionError(e);
@@ -81,8 +81,8 @@ public record StorageSetup(
         return new StorageSetup(dir, sets, retention, Optional.of(tight), tls, peers);
     }
 
-    public StorageSetup withTls(Optional<ServerTls> door) {
-        return new StorageSetup(dir, sets, retention, limits, door, peers);
+    public StorageSetup withTls(Optional<ServerTls> server) {
+        return new StorageSetup(dir, sets, retention, limits, server, peers);
     }
 
     public StorageSetup withPeers(PeerConfig reach) {

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.RetentionDays;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.simulation.SimulatedDisk;
@@ -13,16 +13,16 @@ import io.openwit.simulation.SimulatedDisk.Failure;
 import io.openwit.simulation.SimulatedDisk.Operation;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.config.RetentionConfig;
-import io.openwit.storage.files.Gaps;
-import io.openwit.storage.files.KnownBatches;
-import io.openwit.storage.files.LandedBatch;
-import io.openwit.storage.files.Store;
+import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.MissingRowGaps;
+import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.files.StoredBatchIndex;
 import io.openwit.storage.parquet.StoredBodies;
-import io.openwit.storage.receive.Lander;
-import io.openwit.storage.sql.NeededTimes;
+import io.openwit.storage.receive.StagingWriter;
 import io.openwit.storage.sql.QueryFailedException;
-import io.openwit.storage.sql.Snapshot;
-import io.openwit.storage.sql.Visible;
+import io.openwit.storage.sql.QuerySnapshot;
+import io.openwit.storage.sql.QueryTimeRange;
+import io.openwit.storage.sql.VisibleTenants;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -85,7 +85,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
     private SimulatedDisk left;
 
     /// A query that has its files, and reads them later.
-    private record Reader(Snapshot snapshot, List<String> bodies) {}
+    private record Reader(QuerySnapshot snapshot, List<String> bodies) {}
 
     /// @param counts receives how often each thing has happened
     StorageSimulation(long seed, Map<String, Integer> counts) {
@@ -125,7 +125,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
     private void next() throws Exception {
         switch (random.nextInt(24)) {
             case 0, 1, 2, 3, 4, 5 -> sendSome();
-            case 6, 7 -> process.lander.step();
+            case 6, 7 -> process.stagingWriter.step();
             case 8, 9, 10 -> interleaved(process.converter);
             case 11, 12, 13 -> interleaved(process.keeper);
             case 14 -> process.scrub.step();
@@ -150,12 +150,12 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
                 send(sent.get(random.nextInt(sent.size())), hasSecondNode && random.nextBoolean() ? "n2" : "n1");
             }
         }
-        process.lander.step();
+        process.stagingWriter.step();
     }
 
     private void send(Rows rows, String node) {
-        process.lander.offer(rows.from(node), verdict -> {
-            if (left == null && verdict instanceof Lander.Stored(KnownBatches.Copy copy)) {
+        process.stagingWriter.offer(rows.from(node), verdict -> {
+            if (left == null && verdict instanceof StagingWriter.Stored(StoredBatchIndex.Copy copy)) {
                 acknowledged.add(rows);
                 count("answer " + copy);
             }
@@ -198,7 +198,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
     }
 
     private boolean holdsLockOfQueries() {
-        Store store = process.store;
+        DiskStore store = process.store;
         return Stream.of(store.gaps, store.quarantine, store.checks, process.copies).anyMatch(Thread::holdsLock);
     }
 
@@ -220,7 +220,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
     }
 
     private void start() throws IOException {
-        if (left == null && process.lander.poisoned()) {
+        if (left == null && process.stagingWriter.poisoned()) {
             crash();
         }
         while (left != null) {
@@ -270,10 +270,10 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
     }
 
     private void query() {
-        Visible visible = random.nextBoolean() ? Visible.ALL : Visible.only(new TenantId(TENANTS.getLast()));
+        VisibleTenants visible = random.nextBoolean() ? VisibleTenants.ALL : VisibleTenants.only(new TenantId(TENANTS.getLast()));
         hasFailed = false;
         try {
-            Snapshot snapshot = process.snapshot(NeededTimes.ALL, visible);
+            QuerySnapshot snapshot = process.snapshot(QueryTimeRange.ALL, visible);
             readers.add(new Reader(snapshot, List.of()));
             List<String> bodies = process.bodies(snapshot);
             readers.set(readers.size() - 1, new Reader(snapshot, bodies));
@@ -293,7 +293,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
         return process.alarms().keySet().stream().anyMatch(alarm -> alarm.endsWith("-damaged"));
     }
 
-    private void check(List<String> bodies, Visible visible) {
+    private void check(List<String> bodies, VisibleTenants visible) {
         Set<String> known = new HashSet<>();
         Set<String> found = new HashSet<>(bodies);
         for (Rows rows : sent) {
@@ -309,7 +309,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
     }
 
     private boolean isDropped(Rows rows) {
-        LocalDate day = LandedBatch.dayOf(rows.time());
+        LocalDate day = StagedBatch.dayOf(rows.time());
         return day.isBefore(firstKept.getOrDefault(rows.tenant(), LocalDate.MIN))
                 || day.isBefore(firstKeptOf(rows.tenant()));
     }
@@ -327,7 +327,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
     private void endQueries() {
         for (Reader reader : readers) {
             hasFailed = false;
-            try (Snapshot snapshot = reader.snapshot) {
+            try (QuerySnapshot snapshot = reader.snapshot) {
                 assertThat(new HashSet<>(process.bodies(snapshot)).containsAll(reader.bodies)).isTrue();
             } catch (IOException e) {
                 if (left == null && !hasFailed && !hasDamageAlarm()) {
@@ -347,13 +347,13 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
         settle();
         process.scrubAll(clocks);
         if (!hasDamage) {
-            check(process.bodies(), Visible.ALL);
+            check(process.bodies(), VisibleTenants.ALL);
         }
         sent.forEach(rows -> send(rows, "n1"));
-        SteppedStore.drain(process.lander);
+        SteppedStore.drain(process.stagingWriter);
         process.store.closeSettledGaps(partition -> true);
         for (Path note : SteppedStore.files(disk, process.store.layout.quarantine())) {
-            if (note.toString().endsWith(Gaps.SUFFIX)) {
+            if (note.toString().endsWith(MissingRowGaps.SUFFIX)) {
                 // A batch that comes back from another node has another id, so storage cannot tell that it is back.
                 if (!hasSecondNode) {
                     assertThat(process.alarms().toString()).containsAnyOf("and then delete " + note, " more, each");
@@ -364,10 +364,10 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
         }
         settle();
         List<String> bodies = process.bodies();
-        check(bodies, Visible.ALL);
+        check(bodies, VisibleTenants.ALL);
         assertThat(sent).allMatch(rows -> isDropped(rows) || acknowledged.contains(rows));
         assertThat(process.store.catalogue.pendingRows()).isZero();
-        assertThat(SteppedStore.files(disk, process.store.layout.landing())).isEmpty();
+        assertThat(SteppedStore.files(disk, process.store.layout.staging())).isEmpty();
         // Other readers of the directory see the same rows.
         List<String> onDisk = new ArrayList<>();
         for (Path file : SteppedStore.files(disk, process.store.layout.parquet())) {
@@ -376,7 +376,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
         assertThat(onDisk).containsExactlyInAnyOrderElementsOf(bodies);
         // A size limit need not drop a day again after a full disk or damage has lost the record of its cut.
         Predicate<Rows> isGone = config.retention().limitsSize()
-                ? rows -> LandedBatch.dayOf(rows.time()).isBefore(firstKeptOf(rows.tenant()))
+                ? rows -> StagedBatch.dayOf(rows.time()).isBefore(firstKeptOf(rows.tenant()))
                 : this::isDropped;
         assertThat(sent).filteredOn(isGone).noneMatch(rows -> bodies.contains(rows.bodies().getFirst()));
         assertThat(process.store.catalogue.usage().bytesOfTenants().values().stream().mapToLong(each -> each).sum())
@@ -388,7 +388,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
     private void settle() {
         for (int round = 0; round < 3; round++) {
             clocks.advanceMillis(Duration.ofMinutes(16).toMillis());
-            List.of(process.lander, process.converter, process.keeper, process.keeper).forEach(SteppedStore::drain);
+            List.of(process.stagingWriter, process.converter, process.keeper, process.keeper).forEach(SteppedStore::drain);
         }
     }
 

@@ -10,7 +10,7 @@ import java.util.logging.Logger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// Landing, conversion, merge, retention and recovery with kills, power cuts, full and failing disks, and flipped bits.
+/// Staging, conversion, merge, retention and recovery with kills, power cuts, full and failing disks, and flipped bits.
 @Tag(Effort.SLOW)
 class StorageSimulationTest {
     private static final Logger LOG = Logger.getLogger("io.openwit");
@@ -39,7 +39,7 @@ class StorageSimulationTest {
         if (seeds >= 80) {
             assertThat(counts).containsKeys(
                     "kill", "power cut", "failed ENOSPC", "failed EIO", "flip in landing", "flip in parquet",
-                    "flip in known", "Converter", "ParquetKeeper", "answer AGAIN", "answer OTHER_NODE",
+                    "flip in known", "ParquetConverter", "ParquetHousekeeper", "answer AGAIN", "answer OTHER_NODE",
                     "query refused", "cut SIZE", "cut TENANT_SIZE");
             assertThat(counts.get("dropped")).isPositive();
         }

@@ -31,7 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// The logs, traces and metrics of the services `cart` and `checkout` in the last 30 minutes. `checkout` has been
-/// failing for ten minutes. Half of the rows are in Parquet, the other half are still in landing files.
+/// failing for ten minutes. Half of the rows are in Parquet, the other half are still in staging files.
 ///
 /// Each minute has for each service: a log record, a span of 10 ms (`cart`) or 200 ms (`checkout`), a point of the
 /// gauge `queue.length`, which is alternately the int 4 and the double 1.5, and a point of the counter `requests`,
@@ -146,7 +146,7 @@ public final class StoredIncident {
     private static ExportMetricsServiceRequest points(String service, long time, int ago) {
         List<Metric> metrics = new ArrayList<>();
         NumberDataPoint.Builder length = NumberDataPoint.newBuilder().setTimeUnixNano(time);
-        // Both kinds of number occur in Parquet and in landing files.
+        // Both kinds of number occur in Parquet and in staging files.
         metrics.add(Metric.newBuilder()
                 .setName("queue.length")
                 .setGauge(Gauge.newBuilder()

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.GivenRows;
-import io.openwit.wire.columnar.Sealer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -54,7 +54,7 @@ public final class StoredParquet {
                 GivenRows.append(columns, Map.of("time", time, "service_name", service, "body", "row " + row), time);
             }
             columns.endPart();
-            batches.add(columns.seal(new Sealer()));
+            batches.add(columns.seal(new BatchSealer()));
         }
         return file(home, Signal.LOGS, batches);
     }

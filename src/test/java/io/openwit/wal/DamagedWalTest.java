@@ -78,7 +78,7 @@ class DamagedWalTest {
             sent.add(name(first));
             sent.add(name(second));
         }
-        Follower handoff = wal.follower("handoff", true);
+        FollowerCursor handoff = wal.follower("handoff", true);
         for (int i = 0; i < PASSED; i++) {
             handoff.advance(requireNonNull(handoff.next()).end());
         }
@@ -100,7 +100,7 @@ class DamagedWalTest {
         telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         WalConfig config = new WalConfig(
                 dir, new NodeId("n1"), SEGMENT_BYTES, 64 * SEGMENT_BYTES, 0, true, Duration.ofSeconds(300), 0);
-        wal = open(config, new LostSectors(disk, dir, clocks), seed);
+        wal = open(config, new BadSectorDisk(disk, dir, clocks), seed);
     }
 
     /// Tries again while the disk cannot be read, as a node does.
@@ -143,12 +143,12 @@ class DamagedWalTest {
     private Started start(int seed) throws IOException {
         open(seed);
         List<String> rows = new ArrayList<>();
-        Follower fresh = wal.follower("fresh-" + seed, true);
+        FollowerCursor fresh = wal.follower("fresh-" + seed, true);
         for (Frame frame = fresh.next(); frame != null; frame = fresh.next()) {
             rows.add(name(frame));
         }
         int[] heads = new int[1];
-        new WalPast(wal).replay(Long.MAX_VALUE, WalPosition.BEGINNING, new WalPast.Listener() {
+        new WalStartupReplay(wal).replay(Long.MAX_VALUE, WalPosition.BEGINNING, new WalStartupReplay.Listener() {
             @Override
             public void frame(Frame frame) {
                 heads[0]++;
@@ -228,7 +228,7 @@ class DamagedWalTest {
 
     private List<Placed> groups(long number) throws IOException {
         List<Placed> groups = new ArrayList<>();
-        try (FrameWalk in = FrameWalk.overHeads(disk, whole.resolve(Segment.fileName(number)))) {
+        try (FrameIterator in = FrameIterator.overHeads(disk, whole.resolve(Segment.fileName(number)))) {
             long limit = in.reader().size();
             for (long at = in.nextGroupAt(); in.nextGroup(limit) != null; at = in.nextGroupAt()) {
                 List<Long> frames = new ArrayList<>();
@@ -354,10 +354,10 @@ class DamagedWalTest {
         });
 
         open(1);
-        Follower fresh = wal.follower("fresh", true);
+        FollowerCursor fresh = wal.follower("fresh", true);
         List<String> given = new ArrayList<>();
         assertThatThrownBy(() -> follow(fresh, given)).isInstanceOf(UnreadableSectorException.class);
-        clocks.pass(LostSectors.PATIENCE_NANOS - 1);
+        clocks.pass(BadSectorDisk.PATIENCE_NANOS - 1);
         assertThatThrownBy(() -> follow(fresh, given)).isInstanceOf(UnreadableSectorException.class);
         assertThat(telemetry.alarms().standing()).doesNotContainKey("wal-damaged");
         clocks.pass(1);
@@ -373,14 +373,14 @@ class DamagedWalTest {
     void aDiskThatComesBackHasLostNothing() throws IOException {
         harmed(_ -> {});
         open(1);
-        Follower fresh = wal.follower("fresh", true);
+        FollowerCursor fresh = wal.follower("fresh", true);
         List<String> given = new ArrayList<>();
         disk.loseSectors(Segment.fileName(1), BLOCK, Long.MAX_VALUE, () -> {});
         assertThatThrownBy(() -> follow(fresh, given)).isInstanceOf(UnreadableSectorException.class);
 
         // If the volume does not accept bytes either, the whole volume is away, and no sector is lost.
         disk.failWrites("probe.tmp"::equals);
-        clocks.pass(100 * LostSectors.PATIENCE_NANOS);
+        clocks.pass(100 * BadSectorDisk.PATIENCE_NANOS);
         assertThatThrownBy(() -> follow(fresh, given)).isInstanceOf(UnreadableSectorException.class);
         disk.failWrites(_ -> false);
         disk.findSectors();
@@ -394,16 +394,16 @@ class DamagedWalTest {
     void eachUnreadableSectorGetsItsOwnGracePeriod() throws IOException {
         harmed(_ -> {});
         open(1);
-        Follower fresh = wal.follower("fresh", true);
+        FollowerCursor fresh = wal.follower("fresh", true);
         List<String> given = new ArrayList<>();
         disk.loseSectors(Segment.fileName(1), 2 * BLOCK, 3 * BLOCK, () -> {});
         assertThatThrownBy(() -> follow(fresh, given)).isInstanceOf(UnreadableSectorException.class);
-        clocks.pass(LostSectors.PATIENCE_NANOS);
+        clocks.pass(BadSectorDisk.PATIENCE_NANOS);
         assertThat(fresh.next()).isNotNull();
 
         // The cable is loose for a moment, so no sector can be read.
         disk.loseSectors(Segment.fileName(1), BLOCK, Long.MAX_VALUE, () -> {});
-        Follower another = wal.follower("another", true);
+        FollowerCursor another = wal.follower("another", true);
         for (int tries = 0; tries < 3; tries++) {
             assertThatThrownBy(() -> follow(another, given)).isInstanceOf(UnreadableSectorException.class);
         }
@@ -476,7 +476,7 @@ class DamagedWalTest {
     void aRewindThatFailsLeavesNothingOut() throws IOException {
         harmed(_ -> {});
         open(1);
-        Follower fresh = wal.follower("fresh", true);
+        FollowerCursor fresh = wal.follower("fresh", true);
         List<String> given = new ArrayList<>();
         Frame first = requireNonNull(fresh.next());
         given.add(name(first));
@@ -502,7 +502,7 @@ class DamagedWalTest {
 
         for (int start = 1; start <= 2; start++) {
             open(start);
-            Follower fresh = wal.follower("fresh-" + start, true);
+            FollowerCursor fresh = wal.follower("fresh-" + start, true);
             List<String> given = new ArrayList<>();
             // The second start does not read the damaged segment itself, so the follower waits for the lost sector.
             for (int tries = 0; tries < 10 && given.size() < rest.size(); tries++) {
@@ -518,7 +518,7 @@ class DamagedWalTest {
         }
     }
 
-    private static void follow(Follower follower, List<String> given) throws IOException {
+    private static void follow(FollowerCursor follower, List<String> given) throws IOException {
         for (Frame frame = follower.next(); frame != null; frame = follower.next()) {
             given.add(name(frame));
         }
@@ -594,7 +594,7 @@ class DamagedWalTest {
         });
         for (int start = 1; start <= 2; start++) {
             open(start);
-            Follower handoff = wal.follower("handoff", true);
+            FollowerCursor handoff = wal.follower("handoff", true);
             List<String> rows = new ArrayList<>();
             for (Frame frame = handoff.next(); frame != null; frame = handoff.next()) {
                 rows.add(name(frame));
@@ -635,7 +635,7 @@ class DamagedWalTest {
     void aSegmentThatWasRecycledIsNotMissed() throws IOException {
         dir = whole;
         open(3);
-        Follower handoff = wal.follower("handoff", true);
+        FollowerCursor handoff = wal.follower("handoff", true);
         for (Frame frame = handoff.next(); frame != null; frame = handoff.next()) {
             handoff.advance(frame.end());
         }
@@ -663,7 +663,7 @@ class DamagedWalTest {
         harmed(folder -> {
             dir = folder;
             open(9);
-            Follower handoff = wal.follower("handoff", true);
+            FollowerCursor handoff = wal.follower("handoff", true);
             for (Frame frame = handoff.next(); frame != null; frame = handoff.next()) {
                 handoff.advance(frame.end());
             }
@@ -677,7 +677,7 @@ class DamagedWalTest {
         });
         for (int start = 1; start <= 2; start++) {
             open(start);
-            Follower handoff = wal.follower("handoff", true);
+            FollowerCursor handoff = wal.follower("handoff", true);
             assertThat(handoff.next()).isNull();
             if (start == 1) {
                 assertThat(telemetry.alarms().standing()).containsKey("wal-end-missing");
@@ -781,7 +781,7 @@ class DamagedWalTest {
             harmed(folder -> Files.write(folder.resolve("handoff.position"), content));
             for (int start = 1; start <= 2; start++) {
                 open(start);
-                Follower handoff = wal.follower("handoff", true);
+                FollowerCursor handoff = wal.follower("handoff", true);
                 List<String> rows = new ArrayList<>();
                 for (Frame frame = handoff.next(); frame != null; frame = handoff.next()) {
                     rows.add(name(frame));
@@ -806,7 +806,7 @@ class DamagedWalTest {
             int at = slot * 4096 + 16;
             harmed(folder -> flip(folder.resolve("handoff.position"), at));
             open(slot);
-            Follower handoff = wal.follower("handoff", true);
+            FollowerCursor handoff = wal.follower("handoff", true);
             List<String> rows = new ArrayList<>();
             for (Frame frame = handoff.next(); frame != null; frame = handoff.next()) {
                 rows.add(name(frame));

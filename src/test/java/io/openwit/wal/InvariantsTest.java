@@ -68,7 +68,7 @@ class InvariantsTest {
 
     @Test
     void aFollowerStaysWithinWhatIsForced() throws IOException {
-        Follower follower = wal.follower("f", true);
+        FollowerCursor follower = wal.follower("f", true);
         WalPosition unforced = wal.append(wal.stamp(), List.of(ENTRY));
 
         assertStopped("but the WAL ends at", () -> follower.advance(unforced));
@@ -80,7 +80,7 @@ class InvariantsTest {
     /// The archive adds its lag to its durable position to find the end of a gap.
     @Test
     void theLagFromTheDurablePositionEndsWithinTheWal() throws IOException {
-        Follower follower = wal.follower("f", true);
+        FollowerCursor follower = wal.follower("f", true);
         assertThat(follower.next()).isNull();
         follower.commit();
         wal.append(wal.stamp(), List.of(ENTRY));

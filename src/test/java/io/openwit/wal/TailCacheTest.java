@@ -55,7 +55,7 @@ class TailCacheTest {
 
     @Test
     void aFollowerThatKeepsUpReadsNoGroupFromAFileAcrossSegments() throws IOException {
-        Follower follower = open(TAIL_BYTES);
+        FollowerCursor follower = open(TAIL_BYTES);
         long before = disk.bytesRead();
         long segment = 0;
 
@@ -72,7 +72,7 @@ class TailCacheTest {
 
     @Test
     void aFollowerThatFallsOutOfTheTailReadsTheFilesAndComesBack() throws IOException {
-        Follower follower = open(TAIL_BYTES);
+        FollowerCursor follower = open(TAIL_BYTES);
 
         expect(follower, writeRound());
         long fromFiles = readFrom("file");
@@ -85,7 +85,7 @@ class TailCacheTest {
 
     @Test
     void aFollowerGoesBackToBatchesInsideAndOutsideOfTheTail() throws IOException {
-        Follower follower = open(TAIL_BYTES);
+        FollowerCursor follower = open(TAIL_BYTES);
         List<Batch> written = writeRound();
         List<Frame> frames = new ArrayList<>();
         for (Batch batch : written) {
@@ -102,7 +102,7 @@ class TailCacheTest {
 
     @Test
     void smallGroupsAndGroupsLargerThanAChunkBypassTheTail() throws IOException {
-        Follower follower = open(TAIL_BYTES);
+        FollowerCursor follower = open(TAIL_BYTES);
 
         expect(follower, write(TailCache.CHUNK_BYTES / TailCache.LARGE_GROUP_SHARE / 2));
         expect(follower, write(TailCache.CHUNK_BYTES));
@@ -112,7 +112,7 @@ class TailCacheTest {
 
     @Test
     void lentRowsStayWholeWhileTheWriterGoesOn() throws IOException {
-        Follower follower = open(TAIL_BYTES);
+        FollowerCursor follower = open(TAIL_BYTES);
         List<Batch> first = write(LARGE);
         ByteBuffer lent = expect(follower, first).lentRows();
 
@@ -123,7 +123,7 @@ class TailCacheTest {
 
     @Test
     void groupsBypassTheTailWhileRowsAreLeftInAllChunks() throws IOException {
-        Follower follower = open(TailCache.CHUNK_BYTES);
+        FollowerCursor follower = open(TailCache.CHUNK_BYTES);
         List<Batch> first = write(LARGE);
         ByteBuffer left = expect(follower, first).lentRows();
         follower.leaveRows();
@@ -141,7 +141,7 @@ class TailCacheTest {
 
     @Test
     void aGroupIsNotDeliveredBeforeItsForceOrAfterAFailedOne() throws IOException {
-        Follower follower = open(TAIL_BYTES);
+        FollowerCursor follower = open(TAIL_BYTES);
         expect(follower, write(LARGE));
         disk.failForces(FaultDisk.segments());
 
@@ -154,7 +154,7 @@ class TailCacheTest {
 
     @Test
     void aGroupThatAFullDiskHasRefusedIsNeverDelivered() throws IOException {
-        Follower follower = open(TAIL_BYTES);
+        FollowerCursor follower = open(TAIL_BYTES);
         List<Batch> accepted = new ArrayList<>(write(LARGE));
 
         disk.fillUp(FaultDisk.segments());
@@ -169,7 +169,7 @@ class TailCacheTest {
 
     @Test
     void damageInAFileIsFoundWhenItsBatchHasLeftTheTail() throws IOException {
-        Follower follower = open(TAIL_BYTES);
+        FollowerCursor follower = open(TAIL_BYTES);
         List<Batch> written = writeRound();
         try (FileChannel file = FileChannel.open(dir.resolve(Segment.fileName(1)), WRITE)) {
             file.write(ByteBuffer.allocate(16), LARGE / 2);
@@ -191,7 +191,7 @@ class TailCacheTest {
         disk.crash();
 
         assertThat(new WalVerifier(disk, dir).verify().damages()).isEmpty();
-        Follower follower = open(tailBytes);
+        FollowerCursor follower = open(tailBytes);
         expect(follower, written);
         assertThat(follower.next()).isNull();
         assertThat(telemetry.alarms().standing()).isEmpty();
@@ -199,7 +199,7 @@ class TailCacheTest {
 
     @Test
     void followersOnThreadsOfTheirOwnReadWhatWasWritten() throws Exception {
-        List<Follower> followers = List.of(open(TAIL_BYTES), wal.follower("archive", true));
+        List<FollowerCursor> followers = List.of(open(TAIL_BYTES), wal.follower("archive", true));
         List<Batch> planned = new ArrayList<>();
         for (int i = 0; i < 80; i++) {
             planned.add(TestBatches.ofBytes("planned " + i, 1 + random.nextInt(600_000)));
@@ -207,7 +207,7 @@ class TailCacheTest {
         ExecutorService threads = Executors.newCachedThreadPool();
         try {
             List<Future<?>> readers = new ArrayList<>();
-            for (Follower follower : followers) {
+            for (FollowerCursor follower : followers) {
                 readers.add(threads.submit(() -> follow(follower, planned)));
             }
             for (Batch batch : planned) {
@@ -223,7 +223,7 @@ class TailCacheTest {
         assertThat(telemetry.alarms().standing()).isEmpty();
     }
 
-    private static int follow(Follower follower, List<Batch> planned) throws IOException {
+    private static int follow(FollowerCursor follower, List<Batch> planned) throws IOException {
         int read = 0;
         while (read < planned.size() && !Thread.currentThread().isInterrupted()) {
             Frame frame = follower.next();
@@ -236,7 +236,7 @@ class TailCacheTest {
         return read;
     }
 
-    private Follower open(long tailBytes) throws IOException {
+    private FollowerCursor open(long tailBytes) throws IOException {
         WalConfig config = new WalConfig(
                 dir, new NodeId("n1"), SEGMENT_BYTES, 16 * SEGMENT_BYTES, 0, true, Duration.ofMinutes(5), tailBytes);
         wal = Wal.open(config, disk, clocks, random, telemetry, () -> 0);
@@ -268,7 +268,7 @@ class TailCacheTest {
     }
 
     /// @return the last frame
-    private static Frame expect(Follower follower, List<Batch> expected) throws IOException {
+    private static Frame expect(FollowerCursor follower, List<Batch> expected) throws IOException {
         Frame frame = null;
         for (Batch batch : expected) {
             frame = requireNonNull(follower.next());

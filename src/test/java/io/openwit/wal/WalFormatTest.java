@@ -72,7 +72,7 @@ class WalFormatTest {
                 new WalConfig(dir, new NodeId("n1"), 64 << 10, 128 << 10, 0, true, Duration.ofSeconds(300), 0);
         Wal wal = Wal.open(
                 config, new FileDisk(), clocks, new Random(1), new Telemetry(clocks, OpenTelemetry.noop()), () -> 0);
-        Follower handoff = wal.follower("handoff", true);
+        FollowerCursor handoff = wal.follower("handoff", true);
         clocks.pass(1_000_000);
         wal.append(wal.stamp(), List.of(new Wal.Entry(batch(1, 2), new long[0], 0, rows("rows 1, 2")),
                 new Wal.Entry(batch(2, 3), new long[] {0b01}, 1, rows("rows 2, 3"))));

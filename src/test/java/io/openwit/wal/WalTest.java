@@ -77,7 +77,7 @@ class WalTest {
         disk.crash();
     }
 
-    private static List<Frame> all(Follower follower) throws IOException {
+    private static List<Frame> all(FollowerCursor follower) throws IOException {
         List<Frame> frames = new ArrayList<>();
         for (Frame frame = follower.next(); frame != null; frame = follower.next()) {
             frames.add(frame);
@@ -89,7 +89,7 @@ class WalTest {
         return UTF_8.decode(frame.rows()).toString().trim();
     }
 
-    private static List<String> texts(Follower follower) throws IOException {
+    private static List<String> texts(FollowerCursor follower) throws IOException {
         List<String> texts = new ArrayList<>();
         for (Frame frame : all(follower)) {
             texts.add(text(frame));
@@ -118,18 +118,18 @@ class WalTest {
 
     // --- the size of segments
 
-    private Follower openLarge() throws IOException {
+    private FollowerCursor openLarge() throws IOException {
         open(new WalConfig(dir, NODE, 32 << 20, 1 << 30, 0, true, Duration.ofSeconds(300), 0));
         return wal.follower("handoff", true);
     }
 
     /// Appends batches of 1 MiB, which the given followers pass.
-    private void load(int batches, long millisApart, Follower... followers) throws IOException {
+    private void load(int batches, long millisApart, FollowerCursor... followers) throws IOException {
         for (int i = 0; i < batches; i++) {
             keepHouse();
             clocks.pass(millisApart * 1_000_000);
             append(TestBatches.of("x".repeat(1 << 20)));
-            for (Follower follower : followers) {
+            for (FollowerCursor follower : followers) {
                 follower.advance(all(follower).getLast().end());
                 follower.commit();
             }
@@ -144,7 +144,7 @@ class WalTest {
 
     @Test
     void segmentsAreLargeOnlyAroundHeavyLoad() throws IOException {
-        Follower follower = openLarge();
+        FollowerCursor follower = openLarge();
 
         load(30, 1_000, follower);
         assertThat(mebibytesOfFiles()).containsExactly(8L, 8L);
@@ -160,7 +160,7 @@ class WalTest {
 
     @Test
     void segmentsAreLargeForABacklog() throws IOException {
-        Follower follower = openLarge();
+        FollowerCursor follower = openLarge();
 
         load(24, 1_000);
 
@@ -170,7 +170,7 @@ class WalTest {
 
     @Test
     void segmentsAreLargeForAGroupThatNeedsIt() throws IOException {
-        Follower follower = openLarge();
+        FollowerCursor follower = openLarge();
         keepHouse();
 
         append(TestBatches.of("x".repeat(9 << 20)));
@@ -181,7 +181,7 @@ class WalTest {
 
     @Test
     void segmentsAreRecycledSmallIfTheVolumeLosesItsRoom() throws IOException {
-        Follower follower = openLarge();
+        FollowerCursor follower = openLarge();
         keepHouse();
         disk.usableBytes(1 << 20);
 
@@ -203,7 +203,7 @@ class WalTest {
                 new Wal.Entry(first.header(), new long[] {0b010}, 1, first.rows()),
                 TestBatches.entry(TestBatches.of("d"))));
 
-        Follower follower = wal.follower("handoff", true);
+        FollowerCursor follower = wal.follower("handoff", true);
         Frame frame = requireNonNull(follower.next());
 
         assertThat(frame.id()).hasToString("n1-" + String.format("%08x", wal.incarnation()) + "-1-1");
@@ -225,7 +225,7 @@ class WalTest {
     void aMistakeWhileABatchIsReadPassesOverNone() throws IOException {
         open();
         append(TestBatches.of("a"), TestBatches.of("b"));
-        Follower follower = wal.follower("handoff", true);
+        FollowerCursor follower = wal.follower("handoff", true);
 
         assertThatThrownBy(() -> follower.next(_ -> {
             throw new IllegalStateException("played");
@@ -253,7 +253,7 @@ class WalTest {
     @Test
     void nothingIsReadBeforeItIsForced() throws IOException {
         open();
-        Follower follower = wal.follower("handoff", true);
+        FollowerCursor follower = wal.follower("handoff", true);
         wal.append(wal.stamp(), List.of(TestBatches.entry(TestBatches.of("a"))));
 
         assertThat(follower.next()).isNull();
@@ -265,7 +265,7 @@ class WalTest {
     @Test
     void aFollowerGoesOverSegmentsAndFindsRowsOfAnyOfThem() throws IOException {
         open();
-        Follower follower = wal.follower("handoff", true);
+        FollowerCursor follower = wal.follower("handoff", true);
         for (int i = 0; i < 12; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
@@ -282,7 +282,7 @@ class WalTest {
     @Test
     void aFollowerCanBeRewoundToAnyFrame() throws IOException {
         open();
-        Follower follower = wal.follower("handoff", true);
+        FollowerCursor follower = wal.follower("handoff", true);
         for (int i = 0; i < 30; i++) {
             append(TestBatches.ofBytes("a" + i, 20_000), TestBatches.of("b" + i));
         }
@@ -315,7 +315,7 @@ class WalTest {
     @Test
     void aRestartReplaysFromTheFollowersPosition() throws IOException {
         open();
-        Follower follower = wal.follower("handoff", true);
+        FollowerCursor follower = wal.follower("handoff", true);
         append(TestBatches.of("a"));
         append(TestBatches.of("b"), TestBatches.of("c"));
         follower.next();
@@ -333,7 +333,7 @@ class WalTest {
     @Test
     void aFrameAdvancedPastButNotCommittedIsReplayedAfterACrash() throws IOException {
         open();
-        Follower follower = wal.follower("handoff", true);
+        FollowerCursor follower = wal.follower("handoff", true);
         append(TestBatches.of("a"));
         follower.advance(follower.next().end());
         crash();
@@ -374,7 +374,7 @@ class WalTest {
 
         open();
 
-        Follower follower = wal.follower("handoff", true);
+        FollowerCursor follower = wal.follower("handoff", true);
         assertThat(texts(follower)).containsExactly("a", "b");
         assertThat(new WalVerifier(disk, dir).verify().segments().getLast().copies()).isEqualTo(1);
 
@@ -398,7 +398,7 @@ class WalTest {
         crash();
         damage(file(1), lastGroupOf(file(1)) + GroupHeader.BYTES + 20);
         open();
-        Follower follower = wal.follower("handoff", true);
+        FollowerCursor follower = wal.follower("handoff", true);
         Frame copy = follower.next();
         assertThat(text(copy)).isEqualTo("a");
 
@@ -447,7 +447,7 @@ class WalTest {
     @Test
     void aFollowerThatCommittedAFrameIsNotGivenItsCopyAfterACrash() throws IOException {
         open();
-        Follower follower = wal.follower("handoff", true);
+        FollowerCursor follower = wal.follower("handoff", true);
         append(TestBatches.of("a"));
         follower.advance(follower.next().end());
         follower.commit();
@@ -553,7 +553,7 @@ class WalTest {
 
             open();
 
-            Follower follower = wal.follower("handoff", true);
+            FollowerCursor follower = wal.follower("handoff", true);
             assertThat(texts(follower)).as("cut at %d", cut).containsExactly("a", "b");
             if (cut > from + 8) {
                 assertThat(telemetry.metrics().walTailBytesDiscarded.get()).as("cut at %d", cut).isPositive();
@@ -583,7 +583,7 @@ class WalTest {
 
         open();
 
-        Follower handoff = wal.follower("handoff", true);
+        FollowerCursor handoff = wal.follower("handoff", true);
         Frame first = requireNonNull(handoff.next(frame -> frame.position().bytes() > 8192));
         assertThat(first.position().bytes()).isLessThan(8192);
         assertThatThrownBy(first::rows).isInstanceOf(IOException.class);
@@ -656,7 +656,7 @@ class WalTest {
     @Test
     void aSegmentDeletedUnderARunningNodeIsAlarmed() throws IOException {
         open();
-        Follower follower = wal.follower("handoff", true);
+        FollowerCursor follower = wal.follower("handoff", true);
         for (int i = 0; i < 12; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
@@ -673,7 +673,7 @@ class WalTest {
     @Test
     void theRoomOfADeletedSegmentIsGivenBack() throws IOException {
         open();
-        Follower follower = wal.follower("handoff", true);
+        FollowerCursor follower = wal.follower("handoff", true);
         for (int i = 0; i < 12; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
@@ -817,7 +817,7 @@ class WalTest {
         static Replayed of(Wal wal, WalPosition framesFrom) throws IOException {
             int[] frames = new int[1];
             List<String> parts = new ArrayList<>();
-            new WalPast(wal).replay(Long.MAX_VALUE, framesFrom, new WalPast.Listener() {
+            new WalStartupReplay(wal).replay(Long.MAX_VALUE, framesFrom, new WalStartupReplay.Listener() {
                 @Override
                 public void frame(Frame frame) {
                     frames[0]++;
@@ -856,14 +856,14 @@ class WalTest {
     @Test
     void headsThatAreLostWithTheirSegmentAreAlarmed() throws IOException {
         open();
-        Follower handoff = wal.follower("handoff", true);
+        FollowerCursor handoff = wal.follower("handoff", true);
         for (int i = 0; i < 8; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
         handoff.advance(all(handoff).getLast().end());
         handoff.commit();
         keepHouse();
-        Follower metastore = wal.follower("metastore", false);
+        FollowerCursor metastore = wal.follower("metastore", false);
         damage(dir.resolve("000001.heads"), 20);
 
         assertThat(all(metastore)).hasSize(8 - 4);
@@ -873,7 +873,7 @@ class WalTest {
     @Test
     void aDamagedPositionFileBeginsAtTheOldestSegment() throws IOException {
         open();
-        Follower follower = wal.follower("handoff", true);
+        FollowerCursor follower = wal.follower("handoff", true);
         append(TestBatches.of("a"));
         follower.advance(follower.next().end());
         follower.commit();
@@ -889,7 +889,7 @@ class WalTest {
     @Test
     void aLogThatIsShorterThanAFollowerGivesNoPositionTwice() throws IOException {
         open();
-        Follower follower = wal.follower("handoff", true);
+        FollowerCursor follower = wal.follower("handoff", true);
         for (int i = 0; i < 6; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
@@ -910,8 +910,8 @@ class WalTest {
     @Test
     void aSegmentIsRecycledOnlyBehindTheFollowersThatNeedItsRows() throws IOException {
         open();
-        Follower handoff = wal.follower("handoff", true);
-        Follower archive = wal.follower("archive", true);
+        FollowerCursor handoff = wal.follower("handoff", true);
+        FollowerCursor archive = wal.follower("archive", true);
         wal.follower("metastore", false);
         for (int i = 0; i < 8; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
@@ -949,7 +949,7 @@ class WalTest {
     @Test
     void segmentsRecycledWhileAFollowerWasReleasedAreNotDamage() throws IOException {
         open();
-        Follower archive = wal.follower("archive", true);
+        FollowerCursor archive = wal.follower("archive", true);
         append(TestBatches.ofBytes("archived", 60_000));
         archive.advance(all(archive).getLast().end());
         archive.commit();
@@ -957,7 +957,7 @@ class WalTest {
 
         open();
         wal.followers().release("archive");
-        Follower handoff = wal.follower("handoff", true);
+        FollowerCursor handoff = wal.follower("handoff", true);
         for (int i = 0; i < 12; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
@@ -981,7 +981,7 @@ class WalTest {
     @Test
     void headersOutliveTheirSegment() throws IOException {
         open();
-        Follower handoff = wal.follower("handoff", true);
+        FollowerCursor handoff = wal.follower("handoff", true);
         for (int i = 0; i < 8; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
@@ -991,7 +991,7 @@ class WalTest {
         keepHouse();
         assertThat(file(1)).doesNotExist();
 
-        Follower metastore = wal.follower("metastore", false);
+        FollowerCursor metastore = wal.follower("metastore", false);
         assertThat(requireNonNull(metastore.next()).header().encoded())
                 .isEqualTo(TestBatches.ofBytes("row 0", 60_000).header().encoded());
         metastore.rewind(frames.getFirst().position());
@@ -1006,8 +1006,8 @@ class WalTest {
     @Test
     void aFollowerWithoutRowsGoesOnWhenItsSegmentIsRecycledUnderIt() throws IOException {
         open();
-        Follower handoff = wal.follower("handoff", true);
-        Follower metastore = wal.follower("metastore", false);
+        FollowerCursor handoff = wal.follower("handoff", true);
+        FollowerCursor metastore = wal.follower("metastore", false);
         for (int i = 0; i < 8; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
@@ -1032,8 +1032,8 @@ class WalTest {
     @Test
     void headsAreDroppedBehindTheWindowAndTheMetastore() throws IOException {
         open();
-        Follower handoff = wal.follower("handoff", true);
-        Follower metastore = wal.follower("metastore", false);
+        FollowerCursor handoff = wal.follower("handoff", true);
+        FollowerCursor metastore = wal.follower("metastore", false);
         for (int i = 0; i < 8; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
@@ -1075,8 +1075,8 @@ class WalTest {
     @Test
     void headsThatOnlyAFollowerWithoutRowsNeedsYieldWhereRoomIsShort() throws IOException {
         open();
-        Follower handoff = wal.follower("handoff", true);
-        Follower metastore = wal.follower("metastore", false); // never moves, because Postgres is away
+        FollowerCursor handoff = wal.follower("handoff", true);
+        FollowerCursor metastore = wal.follower("metastore", false); // never moves, because Postgres is away
         for (int i = 0; i < 8; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
@@ -1104,7 +1104,7 @@ class WalTest {
     @Test
     void aRecycledFileShowsNothingOfItsFormerLife() throws IOException {
         open();
-        Follower handoff = wal.follower("handoff", true);
+        FollowerCursor handoff = wal.follower("handoff", true);
         int appended = 0;
         for (int round = 0; round < 20; round++) {
             append(TestBatches.ofBytes("row " + appended++, 60_000));
@@ -1129,7 +1129,7 @@ class WalTest {
     @Test
     void restartsOfAnIdleNodeDoNotPileUpSegments() throws IOException {
         open();
-        Follower handoff = wal.follower("handoff", true);
+        FollowerCursor handoff = wal.follower("handoff", true);
         append(TestBatches.of("a"));
         handoff.advance(handoff.next().end());
         handoff.commit();
@@ -1150,7 +1150,7 @@ class WalTest {
     @Test
     void aFullLogRefusesAndGoesOnWhenAFollowerHasPassed() throws IOException {
         open(new WalConfig(dir, NODE, SEGMENT_BYTES, 3 * SEGMENT_BYTES, 0, true, Duration.ofSeconds(300), 0));
-        Follower handoff = wal.follower("handoff", true);
+        FollowerCursor handoff = wal.follower("handoff", true);
         int rows = 0;
         while (wal.room().whyNone(60_000) == null) {
             append(TestBatches.ofBytes("row " + rows++, 60_000));
@@ -1174,8 +1174,8 @@ class WalTest {
     @Test
     void theUsedShareFollowsTheSlowestFollowerAndIsNearlyWholeBeforeTheWalRefuses() throws IOException {
         open(new WalConfig(dir, NODE, SEGMENT_BYTES, 5 * SEGMENT_BYTES - 4096, 0, true, Duration.ofSeconds(300), 0));
-        Follower handoff = wal.follower("handoff", true);
-        Follower archive = wal.follower("archive", true);
+        FollowerCursor handoff = wal.follower("handoff", true);
+        FollowerCursor archive = wal.follower("archive", true);
         List<Double> shares = new ArrayList<>();
         while (wal.room().whyNone(20_000) == null) {
             shares.add(wal.room().usedShare());
@@ -1275,7 +1275,7 @@ class WalTest {
         open();
         append(TestBatches.of("a"));
         append(TestBatches.of("b"));
-        Follower follower = wal.follower("handoff", true);
+        FollowerCursor follower = wal.follower("handoff", true);
 
         Thread.currentThread().interrupt();
         List<String> read = texts(follower);
@@ -1372,7 +1372,7 @@ class WalTest {
         for (int i = 0; i < 8; i++) {
             append(TestBatches.ofBytes("row " + i, 59_000));
         }
-        Follower handoff = wal.follower("handoff", true);
+        FollowerCursor handoff = wal.follower("handoff", true);
         handoff.advance(all(handoff).getLast().end());
         keepHouse();
         wal.close();

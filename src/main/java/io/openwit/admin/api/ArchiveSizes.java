@@ -1,7 +1,7 @@
 package io.openwit.admin.api;
 
+import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminRoute;
-import io.openwit.admin.Question;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.NodeId;
@@ -27,7 +27,7 @@ public record ArchiveSizes(Wiring wiring, Optional<Function<NodeId, ArchiveTable
             String node, long days, long bytes, Optional<List<String>> outputsWithGaps, Optional<Boolean> inBucket) {}
 
     @Override
-    public Size answer(Question question) throws IOException {
+    public Size answer(AdminRequest question) throws IOException {
         NodeId node = wiring.get(NodeSettings.NODE_ID_KEY);
         NodeId chosen = ClusterPage.named(question.given("node").orElse(""), node);
         if (chosen.equals(node)) {

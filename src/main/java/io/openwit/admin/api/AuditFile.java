@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.openwit.base.model.Chore;
 import io.openwit.base.model.FailureText;
+import io.openwit.base.stepper.IdleStepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.BufferedOutputStream;
@@ -24,7 +24,7 @@ import java.util.Set;
 
 /// Writes the audit events of this process to `audit.jsonl`, one JSON line each. A full file becomes `audit.1.jsonl`,
 /// after the newest lines of each kind from the one before. Owned by one thread.
-public final class AuditFile implements Chore {
+public final class AuditFile implements IdleStepper {
     static final String NAME = "audit.jsonl";
     static final String OLD_NAME = "audit.1.jsonl";
 

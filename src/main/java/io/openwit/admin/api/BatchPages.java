@@ -1,9 +1,9 @@
 package io.openwit.admin.api;
 
 import io.openwit.admin.AdminPath;
+import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminServer;
 import io.openwit.admin.PageJson;
-import io.openwit.admin.Question;
 import io.openwit.admin.RouteException;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.BatchId;
@@ -74,14 +74,14 @@ public final class BatchPages {
         routes.add(AdminPath.BATCHES, this::search);
     }
 
-    private Page find(Question question) throws IOException, RouteException {
+    private Page find(AdminRequest question) throws IOException, RouteException {
         BatchId id = BatchId.parse(question.id());
         return page(one.of(id)
                 .filter(batch -> question.viewer().maySee(batch.tenant()))
                 .orElseThrow(() -> RouteException.unknown("batch " + id + " is not known (yet)")));
     }
 
-    private Listing search(Question wanted) throws IOException {
+    private Listing search(AdminRequest wanted) throws IOException {
         Set<String> unknown = new TreeSet<>(wanted.parameters().keySet());
         unknown.removeAll(SEARCHED);
         if (!unknown.isEmpty()) {
@@ -106,7 +106,7 @@ public final class BatchPages {
         }
     }
 
-    private static <T> Optional<T> value(Question wanted, String name, Function<String, T> parser) {
+    private static <T> Optional<T> value(AdminRequest wanted, String name, Function<String, T> parser) {
         String text = wanted.given(name).orElse(null);
         try {
             return Optional.ofNullable(text).map(parser);

@@ -1,8 +1,8 @@
 package io.openwit.admin.api;
 
 import io.openwit.admin.AdminPath;
+import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminServer;
-import io.openwit.admin.Question;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.Sighting;
 import io.openwit.base.model.DrainOrder;
@@ -13,9 +13,9 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RoutingPlan;
 import io.openwit.base.model.RoutingTable;
 import io.openwit.base.telemetry.Audit;
-import io.openwit.cluster.Drain;
+import io.openwit.cluster.DrainState;
 import io.openwit.cluster.control.ControlStore;
-import io.openwit.cluster.control.Routing;
+import io.openwit.cluster.control.RoutingPlanner;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -40,7 +40,7 @@ public record ClusterPage(
         NodeId node,
         Supplier<ClusterView> view,
         Predicate<NodeId> outOfReach,
-        Drain drain,
+        DrainState drain,
         Optional<ControlStore> store,
         Runnable wake,
         Audit audit) {
@@ -61,15 +61,15 @@ public record ClusterPage(
 
     private Members members() {
         ClusterView seen = view.get();
-        RoutingPlan plan = Routing.plan(seen);
+        RoutingPlan plan = RoutingPlanner.plan(seen);
         Optional<String> leader = seen.alive().stream()
                 .filter(member -> plan.term() > 0 && member.plan().equals(plan))
                 .map(member -> member.node().value())
                 .findFirst();
         // Gateways may know more: they also avoid nodes that fail their requests.
-        Map<NodeId, Routing.Fitness> usable = Routing.fitness(seen, plan, Set.of());
+        Map<NodeId, RoutingPlanner.Fitness> usable = RoutingPlanner.fitness(seen, plan, Set.of());
         usable.keySet().removeIf(outOfReach);
-        List<String> working = Routing.table(usable).map(RoutingTable::nodes).orElse(List.of());
+        List<String> working = RoutingPlanner.table(usable).map(RoutingTable::nodes).orElse(List.of());
         return new Members(node.value(), leader.orElse(null), plan.term(),
                 seen.members().stream().map(sighting -> shown(sighting, plan, working)).toList());
     }
@@ -104,14 +104,14 @@ public record ClusterPage(
                 member.waiting(),
                 Math.round(sharePercent * 10) / 10.0,
                 Instant.ofEpochSecond(0, sighting.heardNanos()).truncatedTo(ChronoUnit.SECONDS).toString(),
-                new TreeMap<>(member.doors()),
+                new TreeMap<>(member.ports()),
                 member.epoch(),
                 member.program(),
                 awaited.isEmpty() ? Optional.empty() : Optional.of(awaited));
     }
 
     /// Empties a node, or lets it take work again. Does not wait until it is empty.
-    private Members drain(Question question, boolean wanted) throws IOException {
+    private Members drain(AdminRequest question, boolean wanted) throws IOException {
         ClusterView seen = view.get();
         NodeId chosen = named(question.body(), node);
         if (wanted || !isKnown(seen, chosen)) {

@@ -1,6 +1,6 @@
 package io.openwit.admin.api;
 
-import io.openwit.base.deadletter.InputLetter;
+import io.openwit.base.deadletter.InputDeadLetter;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Refusal;
@@ -8,15 +8,15 @@ import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.door.BodyReader;
-import io.openwit.door.kafka.KafkaRecord;
-import io.openwit.door.kafka.TopicRule;
 import io.openwit.gateway.Encoding;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.access.Caller;
-import io.openwit.gateway.limits.BodyRefusedException;
+import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
+import io.openwit.source.BodyReader;
+import io.openwit.source.kafka.KafkaRecord;
+import io.openwit.source.kafka.TopicRule;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -49,7 +49,7 @@ final class InputRedrive {
     }
 
     /// @param id of the letter
-    CompletableFuture<Outcome> send(String id, InputLetter letter) {
+    CompletableFuture<Outcome> send(String id, InputDeadLetter letter) {
         Gateway to = gateway;
         byte[] value = letter.payload().value();
         if (to == null) {
@@ -66,11 +66,11 @@ final class InputRedrive {
                 body.write(value, 0, value.length);
                 BodyReader.unpackValue(body);
                 return to.submit(request.apply(body)).outcome().whenComplete((_, _) -> body.close());
-            } catch (BodyRefusedException | IllegalArgumentException e) {
+            } catch (BodyRejectedException | IllegalArgumentException e) {
                 body.close();
                 throw e;
             }
-        } catch (BodyRefusedException e) {
+        } catch (BodyRejectedException e) {
             return CompletableFuture.completedFuture(e.outcome());
         } catch (IllegalArgumentException e) {
             return refused(String.valueOf(e.getMessage()));
@@ -85,7 +85,7 @@ final class InputRedrive {
     ///
     /// @throws IllegalArgumentException the letter does not tell its tenant, signal or encoding; the message says what
     ///     is missing
-    Function<RequestBody, ExportRequest> request(String id, InputLetter letter) {
+    Function<RequestBody, ExportRequest> request(String id, InputDeadLetter letter) {
         SourceRange record = letter.record();
         String encoding = letter.payload().encoding();
         if (record != null && (encoding == null || letter.rows() == 0)) {

@@ -1,13 +1,13 @@
 package io.openwit.admin.api;
 
 import io.openwit.admin.AdminPath;
+import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminRoute;
-import io.openwit.admin.Question;
 import io.openwit.admin.RouteException;
 import io.openwit.base.keys.Config;
-import io.openwit.door.kafka.KafkaSettings;
-import io.openwit.door.kafka.KafkaStatus;
-import io.openwit.door.kafka.PartitionStatus;
+import io.openwit.source.kafka.KafkaSettings;
+import io.openwit.source.kafka.KafkaStatus;
+import io.openwit.source.kafka.PartitionStatus;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -27,7 +27,7 @@ public record KafkaPages(Config config, Supplier<Optional<KafkaStatus>> source) 
             @Nullable Long end, @Nullable Long lag, @Nullable Instant pausedSince, @Nullable String pausedWhy) {}
 
     @Override
-    public Record answer(Question question) throws RouteException {
+    public Record answer(AdminRequest question) throws RouteException {
         KafkaStatus status = source.get().orElseThrow(AdminPath.KAFKA::missing);
         String reading = status.partitions().isEmpty() ? "waiting" : "reading";
         return new Page(

@@ -1,7 +1,7 @@
 package io.openwit.admin.api;
 
+import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminRoute;
-import io.openwit.admin.Question;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.gateway.rules.SeenSchemas;
@@ -16,7 +16,7 @@ public record SchemaPage(BiFunction<TenantId, Signal, SeenSchemas.Schema> schema
     private record Key(String key, String type, Map<String, Long> types, long conflicts) {}
 
     @Override
-    public Record answer(Question question) {
+    public Record answer(AdminRequest question) {
         try {
             TenantId tenant = question.viewer().tenant()
                     .or(() -> question.given("tenant").map(TenantId::new))

@@ -19,7 +19,7 @@ import java.util.function.LongConsumer;
 /// Rows move in one direction, and the node deletes them in one place only when the next place has them:
 ///
 /// ```
-/// input letters ─► WAL ─► dead letters ─► landing files ─► Parquet ─► merged Parquet
+/// input letters ─► WAL ─► dead letters ─► staging files ─► Parquet ─► merged Parquet
 ///                     └─► archive, outputs
 /// ```
 ///
@@ -35,7 +35,7 @@ import java.util.function.LongConsumer;
 public record Backup(Disk disk, Clocks clocks, boolean acceptsDamage, int maxOpenFiles, LongConsumer progress) {
     /// Names at the top of a data directory that are not copied, or not as plain files.
     private static final Set<String> NOT_PLAIN = Set.of(
-            DataDirectory.LOCK, DirectoryId.FILE, "tmp", "postgres-binaries", "postgres", "wal", "storage", "archive");
+            DataDirectory.LOCK, DataDirectoryId.FILE, "tmp", "postgres-binaries", "postgres", "wal", "storage", "archive");
 
     /// A complete backup.
     ///
@@ -51,9 +51,9 @@ public record Backup(Disk disk, Clocks clocks, boolean acceptsDamage, int maxOpe
         BackupDirectory backup = new BackupDirectory(disk, realPath(directory));
         refuseWrongDirectories(data, backup.root());
         try (Closeable _ = backup.claim()) {
-            Manifest present = backup.settle();
+            BackupManifest present = backup.settle();
             Instant began = Instant.ofEpochSecond(clocks.wallNanos() / 1_000_000_000L);
-            Manifest next = new Manifest(DirectoryId.of(disk, data), began, new TreeMap<>(), new TreeMap<>());
+            BackupManifest next = new BackupManifest(DataDirectoryId.of(disk, data), began, new TreeMap<>(), new TreeMap<>());
             if (backup.isComplete() && !List.of(next.source(), data.toString()).contains(present.source())) {
                 throw new BackupRefusedException(backup.root() + " has the backup of another data directory than "
                         + data + "; a node that was restored, or has lost its disk, needs a new backup directory");
@@ -71,10 +71,10 @@ public record Backup(Disk disk, Clocks clocks, boolean acceptsDamage, int maxOpe
         }
     }
 
-    private Summary replace(Path data, BackupDirectory backup, Manifest present, Manifest next) throws IOException {
+    private Summary replace(Path data, BackupDirectory backup, BackupManifest present, BackupManifest next) throws IOException {
         backup.begin();
         try (FileCopy bytes = new FileCopy(disk, backup.root(), progress);
-                Copier copier = new Copier(disk, clocks, data, backup, present, next, bytes, maxOpenFiles)) {
+                BackupFileCollector copier = new BackupFileCollector(disk, clocks, data, backup, present, next, bytes, maxOpenFiles)) {
             takeAll(data, copier);
             copier.finish();
             List<String> damages = copier.damages();
@@ -87,20 +87,20 @@ public record Backup(Disk disk, Clocks clocks, boolean acceptsDamage, int maxOpe
         }
     }
 
-    private void takeAll(Path data, Copier copier) throws IOException {
+    private void takeAll(Path data, BackupFileCollector copier) throws IOException {
         Optional<String> start = lastStart(data);
         // A redrive moves input letters to the WAL, and then marks them as done in place.
         copier.takeTree(data.resolve("deadletter"), file -> file.toString().endsWith(".jsonl"));
         copier.flush();
-        WalCopy wal = new WalCopy(disk, copier, data.resolve("wal"));
-        try (PostgresCopy postgres = PostgresCopy.begin(disk, clocks, copier, data.resolve("postgres"))) {
+        WalBackup wal = new WalBackup(disk, copier, data.resolve("wal"));
+        try (PostgresBackup postgres = PostgresBackup.begin(disk, clocks, copier, data.resolve("postgres"))) {
             wal.takeHeads();
             postgres.end();
         }
         wal.take();
         copier.takeTree(data, path -> !NOT_PLAIN.contains(data.relativize(path).toString()));
-        new StorageCopy(disk, copier, data.resolve("storage")).take();
-        new ArchiveCopy(disk, copier, data.resolve("archive")).take();
+        new StorageBackup(disk, copier, data.resolve("storage")).take();
+        new ArchiveBackup(disk, copier, data.resolve("archive")).take();
         if (!lastStart(data).equals(start)) {
             // A start repairs files and may rename followers, which the order above does not cover.
             throw new IOException("the node was started during the backup; run the backup again");

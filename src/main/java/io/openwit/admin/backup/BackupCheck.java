@@ -1,6 +1,6 @@
 package io.openwit.admin.backup;
 
-import io.openwit.admin.backup.Manifest.Entry;
+import io.openwit.admin.backup.BackupManifest.Entry;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.FailureText;
@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.LongConsumer;
 
-/// The result of comparing every byte of a backup with the checksums in its [Manifest].
+/// The result of comparing every byte of a backup with the checksums in its [BackupManifest].
 ///
 /// @param damages a line for each file that is missing or has changed
 public record BackupCheck(Instant began, int files, long bytes, List<String> damages) {
@@ -36,7 +36,7 @@ public record BackupCheck(Instant began, int files, long bytes, List<String> dam
         }
     }
 
-    private static BackupCheck compare(Disk disk, Path directory, Manifest manifest, LongConsumer progress) {
+    private static BackupCheck compare(Disk disk, Path directory, BackupManifest manifest, LongConsumer progress) {
         ByteBuffer buffer = ByteBuffer.allocateDirect(FileCopy.CHUNK_BYTES);
         List<String> damages = new ArrayList<>();
         long bytes = 0;

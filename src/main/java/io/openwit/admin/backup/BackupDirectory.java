@@ -3,7 +3,7 @@ package io.openwit.admin.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
-import io.openwit.admin.backup.Manifest.Entry;
+import io.openwit.admin.backup.BackupManifest.Entry;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.process.DataDirectory;
@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// The directory of a backup: a data directory with a [Manifest]. It holds one complete backup at every moment after
-/// the first, whenever the process is killed.
+/// The directory of a backup: a data directory with a [BackupManifest]. It holds one complete backup at every moment
+/// after the first, whenever the process is killed.
 ///
 /// ```
 /// backup.manifest       lists the complete backup
@@ -96,12 +96,12 @@ final class BackupDirectory {
 
     /// Finishes or undoes an interrupted backup.
     ///
-    /// @return the complete backup, or [Manifest#empty]
+    /// @return the complete backup, or [BackupManifest#empty]
     /// @throws BackupRefusedException the backup is mixed with the files of a node
-    Manifest settle() throws IOException {
-        Manifest present = read();
+    BackupManifest settle() throws IOException {
+        BackupManifest present = read();
         if (disk.exists(committed)) {
-            Manifest next = Manifest.read(committed);
+            BackupManifest next = BackupManifest.read(committed);
             apply(present, next);
             present = next;
         }
@@ -109,8 +109,8 @@ final class BackupDirectory {
         return present;
     }
 
-    Manifest read() throws IOException {
-        return disk.exists(manifest) ? Manifest.read(manifest) : Manifest.empty();
+    BackupManifest read() throws IOException {
+        return disk.exists(manifest) ? BackupManifest.read(manifest) : BackupManifest.empty();
     }
 
     /// Prepares for [#staged] files.
@@ -125,7 +125,7 @@ final class BackupDirectory {
     }
 
     /// Replaces the present backup. The content of all staged and appended files must be forced.
-    void commit(Manifest present, Manifest next) throws IOException {
+    void commit(BackupManifest present, BackupManifest next) throws IOException {
         Path draft = staging.resolve("manifest" + Disk.DRAFT_SUFFIX);
         next.write(disk, draft);
         disk.syncDirectory(staging);
@@ -141,7 +141,7 @@ final class BackupDirectory {
     }
 
     /// Can be repeated after an interruption at any point. Deletes first, in case the disk is full.
-    private void apply(Manifest present, Manifest next) throws IOException {
+    private void apply(BackupManifest present, BackupManifest next) throws IOException {
         // The commit must be durable before the present backup changes.
         disk.syncDirectory(staging);
         Set<Path> changed = new TreeSet<>();
@@ -187,7 +187,7 @@ final class BackupDirectory {
     }
 
     /// Removes what an unfinished backup has added.
-    private void tidy(Manifest present) throws IOException {
+    private void tidy(BackupManifest present) throws IOException {
         refuseStrangers(present);
         for (Map.Entry<String, Entry> file : present.files().entrySet()) {
             Path path = root.resolve(file.getKey());
@@ -211,7 +211,7 @@ final class BackupDirectory {
 
     /// Finds the files of an earlier release that has run on the backup, or of a node over which the backup was copied.
     /// An operator's own files are allowed at the top.
-    private void refuseStrangers(Manifest present) throws IOException {
+    private void refuseStrangers(BackupManifest present) throws IOException {
         for (String directory : present.directories().keySet()) {
             Path path = root.resolve(directory);
             for (String name : disk.exists(path) ? disk.list(path) : List.<String>of()) {

@@ -1,6 +1,6 @@
 package io.openwit.admin.backup;
 
-import io.openwit.admin.backup.Manifest.Entry;
+import io.openwit.admin.backup.BackupManifest.Entry;
 import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 /// An open file of the node. It stays readable when the node deletes or replaces it, and what the node appends later
 /// is left out. The pin ends with the process, so a killed backup leaves nothing behind.
 ///
-/// The first bytes are read at once, because the node rewrites them in place: the header of a landing file, which must
+/// The first bytes are read at once, because the node rewrites them in place: the header of a staging file, which must
 /// not claim more than [#length], and the control file of Postgres.
 record PinnedFile(DiskFile file, ByteBuffer head, long length) implements Closeable {
     private static final int HEAD_BYTES = 512;
@@ -22,14 +22,14 @@ record PinnedFile(DiskFile file, ByteBuffer head, long length) implements Closea
         try {
             // A read beside a write can mix old and new bytes, so two reads have to agree.
             ByteBuffer head = head(file);
-            for (int attempt = 0; attempt < Copier.MAX_ATTEMPTS; attempt++) {
+            for (int attempt = 0; attempt < BackupFileCollector.MAX_ATTEMPTS; attempt++) {
                 ByteBuffer again = head(file);
                 if (again.equals(head)) {
                     return new PinnedFile(file, head, Math.min(maxLength, file.size()));
                 }
                 head = again;
             }
-            throw Copier.restless(path);
+            throw BackupFileCollector.restless(path);
         } catch (IOException | RuntimeException e) {
             file.close();
             throw e;

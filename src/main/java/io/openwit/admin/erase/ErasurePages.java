@@ -1,12 +1,12 @@
 package io.openwit.admin.erase;
 
 import io.openwit.admin.AdminPath;
+import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminServer;
-import io.openwit.admin.Question;
-import io.openwit.base.erase.Bucket;
 import io.openwit.base.erase.Eraser;
 import io.openwit.base.erase.Erasure;
-import io.openwit.base.erase.Erasures;
+import io.openwit.base.erase.ErasureBucket;
+import io.openwit.base.erase.ErasureRunner;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.NodeId;
@@ -24,17 +24,17 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// The erasures of this node, for the admin address. Thread-safe.
-public record ErasurePages(NodeId node, Erasures erasures, Neighbours neighbours) {
+public record ErasurePages(NodeId node, ErasureRunner erasures, ErasurePeers neighbours) {
     private static final String ERASING = "it is being erased";
 
-    /// What an erasure would delete, and the [Neighbours] that may have rows of the tenant.
+    /// What an erasure would delete, and the [ErasurePeers] that may have rows of the tenant.
     ///
     /// @param places what each place of the node has of the tenant, or null
     /// @param watch goes back with the order; null from an older node
     /// @param storage the name of the node's storage, as its senders know it
     public record Plan(
             String node, Map<String, @Nullable String> places, @Nullable String watch, List<String> turnedOff,
-            @Nullable String storage, List<String> senders, List<Neighbours.Endpoint> endpoints, List<String> outputs,
+            @Nullable String storage, List<String> senders, List<ErasurePeers.Endpoint> endpoints, List<String> outputs,
             List<String> cutOff) {}
 
     /// How far the tenant's last erasure has come.
@@ -53,7 +53,7 @@ public record ErasurePages(NodeId node, Erasures erasures, Neighbours neighbours
         routes.add(AdminPath.ERASE_STATE, question -> state(tenantOf(question)));
     }
 
-    private static TenantId tenantOf(Question question) {
+    private static TenantId tenantOf(AdminRequest question) {
         List<String> tenants = question.parameters().getOrDefault("tenant", List.of());
         if (tenants.size() != 1) {
             throw new IllegalArgumentException("the parameter `tenant` must name one tenant");
@@ -61,7 +61,7 @@ public record ErasurePages(NodeId node, Erasures erasures, Neighbours neighbours
         return new TenantId(tenants.getFirst());
     }
 
-    private static boolean isHeld(Question question) {
+    private static boolean isHeld(AdminRequest question) {
         return question.given("hold").orElse("").equals("true");
     }
 
@@ -75,7 +75,7 @@ public record ErasurePages(NodeId node, Erasures erasures, Neighbours neighbours
                 turnedOff(erasures.buckets().names()),
                 neighbours.storage().map(StorageNode::startName).orElse(null),
                 neighbours.senders().stream().map(NodeId::value).sorted().toList(),
-                neighbours.endpoints().stream().map(Neighbours::identify).toList(),
+                neighbours.endpoints().stream().map(ErasurePeers::identify).toList(),
                 neighbours.outputs(),
                 neighbours.cutOff());
     }
@@ -93,7 +93,7 @@ public record ErasurePages(NodeId node, Erasures erasures, Neighbours neighbours
     }
 
     /// Begins an erasure, and does not wait for its end.
-    private State order(TenantId tenant, Question question) throws IOException {
+    private State order(TenantId tenant, AdminRequest question) throws IOException {
         List<BatchId> cuts = new ArrayList<>();
         Set<NodeId> takingPart = new HashSet<>();
         for (String line : question.body().lines().map(String::strip).filter(line -> !line.isEmpty()).toList()) {
@@ -106,7 +106,7 @@ public record ErasurePages(NodeId node, Erasures erasures, Neighbours neighbours
         String id = question.given("order").orElse("");
         String client = question.client().replaceFirst("^/", "");
         erasures.order(
-                new Erasures.Order(tenant, id, client, cuts, takingPart, isHeld(question), neighbours.senders()),
+                new ErasureRunner.Order(tenant, id, client, cuts, takingPart, isHeld(question), neighbours.senders()),
                 question.given("watch").orElse(""));
         return state(tenant);
     }
@@ -135,7 +135,7 @@ public record ErasurePages(NodeId node, Erasures erasures, Neighbours neighbours
         Set<String> owed = last.map(Erasure::owed).orElse(Set.of());
         for (String name : new TreeSet<>(owed)) {
             if (erasures.buckets().whyOutOfReach(name).isEmpty()) {
-                unfinished.put(erasures.buckets().findTurnedOn(name).map(Bucket::toString).orElse(name),
+                unfinished.put(erasures.buckets().findTurnedOn(name).map(ErasureBucket::toString).orElse(name),
                         waits.getOrDefault(name, ERASING));
             }
         }

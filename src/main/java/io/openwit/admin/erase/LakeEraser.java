@@ -2,8 +2,8 @@ package io.openwit.admin.erase;
 
 import io.openwit.base.erase.Eraser;
 import io.openwit.base.erase.Erasure;
-import io.openwit.base.erase.Place;
-import io.openwit.base.model.Erased;
+import io.openwit.base.erase.ErasurePlace;
+import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.StorageErasure;
 import io.openwit.storage.StorageNode;
@@ -15,12 +15,12 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Erases a tenant in a storage with a lake: first on its disk, which publishes the landed rows, then in the tables,
+/// Erases a tenant in a storage with a lake: first on its disk, which publishes the staged rows, then in the tables,
 /// and last in the copies that queries have downloaded.
-public record LakeEraser(StorageNode storage, LakeErasure.Parts lake, Erased erased) implements Eraser {
+public record LakeEraser(StorageNode storage, LakeErasure.Parts lake, ErasedTenants erased) implements Eraser {
     @Override
-    public Place place() {
-        return Place.STORAGE;
+    public ErasurePlace place() {
+        return ErasurePlace.STORAGE;
     }
 
     @Override

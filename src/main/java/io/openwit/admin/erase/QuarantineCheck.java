@@ -2,7 +2,7 @@ package io.openwit.admin.erase;
 
 import io.openwit.base.erase.Eraser;
 import io.openwit.base.erase.Erasure;
-import io.openwit.base.erase.Place;
+import io.openwit.base.erase.ErasurePlace;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.StorageNode;
 import java.io.IOException;
@@ -14,8 +14,8 @@ import java.util.Optional;
 /// because they may be the last copy of another tenant's rows.
 public record QuarantineCheck(StorageNode storage) implements Eraser {
     @Override
-    public Place place() {
-        return Place.QUARANTINE;
+    public ErasurePlace place() {
+        return ErasurePlace.QUARANTINE;
     }
 
     @Override

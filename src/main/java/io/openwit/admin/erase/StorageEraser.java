@@ -2,27 +2,27 @@ package io.openwit.admin.erase;
 
 import io.openwit.base.erase.Eraser;
 import io.openwit.base.erase.Erasure;
-import io.openwit.base.erase.Place;
+import io.openwit.base.erase.ErasurePlace;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.StorageNode;
 import io.openwit.storage.files.StoredTenant;
 import java.io.IOException;
 import java.util.Optional;
 
-/// Erases the landed rows, the Parquet files and the gaps of a tenant, and what quarantine has under its name.
+/// Erases the staged rows, the Parquet files and the gaps of a tenant, and what quarantine has under its name.
 public record StorageEraser(StorageNode storage) implements Eraser {
     @Override
-    public Place place() {
-        return Place.STORAGE;
+    public ErasurePlace place() {
+        return ErasurePlace.STORAGE;
     }
 
     @Override
     public Optional<String> describe(TenantId tenant) throws IOException {
         StoredTenant.Size size = storage.sizeOf(tenant);
-        return size.files() + size.landedRows() == 0
+        return size.files() + size.stagedRows() == 0
                 ? Optional.empty()
                 : Optional.of("Parquet files: " + size.files() + ", bytes: " + size.bytes()
-                        + ", rows that are not yet Parquet: " + size.landedRows());
+                        + ", rows that are not yet Parquet: " + size.stagedRows());
     }
 
     @Override

@@ -2,12 +2,12 @@ package io.openwit.admin.erase;
 
 import io.openwit.base.erase.Eraser;
 import io.openwit.base.erase.Erasure;
-import io.openwit.base.erase.Erasures;
-import io.openwit.base.erase.Place;
+import io.openwit.base.erase.ErasurePlace;
+import io.openwit.base.erase.ErasureRunner;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.Errands;
 import io.openwit.base.model.TenantId;
-import io.openwit.follower.copy.CopySweeper;
+import io.openwit.base.stepper.TaskMailbox;
+import io.openwit.follower.copy.WalCopySweeper;
 import io.openwit.wal.Wal;
 import io.openwit.wal.ingest.IngestNode;
 import java.io.IOException;
@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param writer runs tasks between the groups of the WAL's writer
 /// @param copy empty without a copy of the WAL
-public record WalEraser(IngestNode node, Errands writer, Optional<CopySweeper> copy)
+public record WalEraser(IngestNode node, TaskMailbox writer, Optional<WalCopySweeper> copy)
         implements
             Eraser,
-            Erasures.Intake {
+            ErasureRunner.Intake {
     @Override
     public BatchId lastId() throws IOException {
         return writer.call(node.wal()::lastId);
@@ -34,8 +34,8 @@ public record WalEraser(IngestNode node, Errands writer, Optional<CopySweeper> c
     }
 
     @Override
-    public Place place() {
-        return Place.WAL;
+    public ErasurePlace place() {
+        return ErasurePlace.WAL;
     }
 
     /// The WAL has no index of tenants.

@@ -4,9 +4,9 @@ import io.openwit.base.model.TenantId;
 import java.io.IOException;
 import java.util.Optional;
 
-/// Erases tenants in one [Place].
+/// Erases tenants in one [ErasurePlace].
 public interface Eraser {
-    Place place();
+    ErasurePlace place();
 
     /// What the place has of a tenant, in words; empty if it has nothing, or cannot tell. Thread-safe.
     Optional<String> describe(TenantId tenant) throws IOException;
@@ -14,8 +14,8 @@ public interface Eraser {
     /// Prepares the work, and changes nothing. The work may have been done before, in part or whole.
     Work begin(Erasure erasure);
 
-    /// As [#begin], for the place's [Bucket] alone, which was turned off when the rest was erased. The tenant is not
-    /// paused, and the bucket may have its later rows.
+    /// As [#begin], for the place's [ErasureBucket] alone, which was turned off when the rest was erased. The tenant is
+    /// not paused, and the bucket may have its later rows.
     default Work beginInBucket(Erasure erasure) {
         throw new IllegalStateException("the place has no bucket: " + place().label());
     }

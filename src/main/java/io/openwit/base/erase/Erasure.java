@@ -42,7 +42,7 @@ public record Erasure(
         Set<NodeId> takingPart,
         Set<NodeId> absent,
         Set<String> owed,
-        Set<Place> done) {
+        Set<ErasurePlace> done) {
     static final String KIND = "erasure";
 
     /// The client of an erasure that a restored backup repeats.
@@ -68,11 +68,11 @@ public record Erasure(
     }
 
     public boolean isFinished() {
-        return done.size() == Place.values().length && owed.isEmpty();
+        return done.size() == ErasurePlace.values().length && owed.isEmpty();
     }
 
-    Erasure with(Place erased) {
-        Set<Place> more = new HashSet<>(done);
+    Erasure with(ErasurePlace erased) {
+        Set<ErasurePlace> more = new HashSet<>(done);
         more.add(erased);
         return new Erasure(tenant, orderId, ordered, client, cuts, takingPart, absent, owed, more);
     }
@@ -102,7 +102,7 @@ public record Erasure(
         Set<NodeId> takingPart = new HashSet<>();
         Set<NodeId> absent = new HashSet<>();
         Set<String> owed = new HashSet<>();
-        Set<Place> done = new HashSet<>();
+        Set<ErasurePlace> done = new HashSet<>();
         for (String line : lines.subList(2, lines.size())) {
             String[] words = line.split(" ", -1);
             switch (words[0]) {
@@ -114,7 +114,7 @@ public record Erasure(
                 case "with" -> takingPart.add(new NodeId(words[1]));
                 case "without" -> absent.add(new NodeId(words[1]));
                 case "owed" -> owed.add(words[1]);
-                case "done" -> done.add(Place.ofLabel(words[1]));
+                case "done" -> done.add(ErasurePlace.ofLabel(words[1]));
                 default -> throw new IllegalArgumentException("unknown line: " + words[0]);
             }
         }

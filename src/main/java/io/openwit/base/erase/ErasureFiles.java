@@ -1,6 +1,6 @@
 package io.openwit.base.erase;
 
-import io.openwit.base.disk.CheckedText;
+import io.openwit.base.disk.ChecksummedText;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.TenantId;
@@ -46,7 +46,7 @@ final class ErasureFiles {
     }
 
     private Optional<Erasure> read(TenantId tenant) throws IOException {
-        return CheckedText.read(disk, fileOf(tenant), Erasure.KIND, lines -> Erasure.parse(tenant, lines));
+        return ChecksummedText.read(disk, fileOf(tenant), Erasure.KIND, lines -> Erasure.parse(tenant, lines));
     }
 
     /// Null if the tenant was never erased. It runs for each batch, and so allocates nothing.
@@ -81,7 +81,7 @@ final class ErasureFiles {
     /// Records progress. It takes effect only when it is durable.
     void save(Erasure erasure) throws IOException {
         disk.createDirectories(directory);
-        disk.replace(fileOf(erasure.tenant()), CheckedText.encode(Erasure.KIND, erasure.lines()));
+        disk.replace(fileOf(erasure.tenant()), ChecksummedText.encode(Erasure.KIND, erasure.lines()));
         erasures.put(erasure.tenant(), erasure);
     }
 

@@ -1,6 +1,6 @@
 package io.openwit.base.erase;
 
-import io.openwit.base.disk.CheckedText;
+import io.openwit.base.disk.ChecksummedText;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
@@ -13,7 +13,8 @@ import java.util.List;
 import java.util.function.BiPredicate;
 import java.util.logging.Logger;
 
-/// The erasures of an ingest node in one [Bucket], from which its restored backup or its replacement learns of them.
+/// The erasures of an ingest node in one [ErasureBucket], from which its restored backup or its replacement learns of
+/// them.
 ///
 /// ```
 /// URL/erasures/ID/TENANT/CUT    a copy of the file of the Erasure, named by UsedBuckets.id and the node's own cut
@@ -36,16 +37,16 @@ public record ErasureNotes(ObjectStore store, ObjectUrl directory, NodeId node) 
         if (cut != null) {
             store.put(
                     directory.resolve(erasure.tenant() + "/" + cut),
-                    ObjectContent.of(CheckedText.encode(Erasure.KIND, erasure.lines()).array()));
+                    ObjectContent.of(ChecksummedText.encode(Erasure.KIND, erasure.lines()).array()));
         }
     }
 
     /// Reads the notes of the erasures that the node lacks, in no particular order.
-    public List<Note> readUnknown(Erasures known) throws IOException {
+    public List<Note> readUnknown(ErasureRunner known) throws IOException {
         List<Note> notes = new ArrayList<>();
         for (Name name : list(store, directory, node)) {
             if (!known.has(name.tenant, name.cut)) {
-                notes.add(new Note(name.url, CheckedText.decode(
+                notes.add(new Note(name.url, ChecksummedText.decode(
                         store.readAll(name.url), name.url.toString(), Erasure.KIND,
                         lines -> Erasure.parse(name.tenant, lines))));
             }

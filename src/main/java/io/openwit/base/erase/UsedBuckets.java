@@ -2,7 +2,7 @@ package io.openwit.base.erase;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.base.disk.CheckedText;
+import io.openwit.base.disk.ChecksummedText;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import java.io.IOException;
@@ -19,10 +19,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.logging.Logger;
 
-/// Each [Bucket] that this data directory has ever used. An erasure is finished only when it has reached all of them.
+/// Each [ErasureBucket] that this data directory has ever used. An erasure is finished only when it has reached all of
+/// them.
 ///
 /// ```
-/// DATA_DIR/buckets/lake-1a2b3c4d    a CheckedText with the URL; the operator deletes it to give the bucket up
+/// DATA_DIR/buckets/lake-1a2b3c4d    a ChecksummedText with the URL; the operator deletes it to give the bucket up
 /// DATA_DIR/buckets/id               see [#id]
 /// ```
 ///
@@ -36,18 +37,18 @@ public final class UsedBuckets {
     private final Path directory;
 
     /// By the name of the file.
-    private final Map<String, Bucket> known = new ConcurrentSkipListMap<>();
+    private final Map<String, ErasureBucket> known = new ConcurrentSkipListMap<>();
 
-    private final Map<Bucket, ErasureNotes> turnedOn = new ConcurrentHashMap<>();
+    private final Map<ErasureBucket, ErasureNotes> turnedOn = new ConcurrentHashMap<>();
     private String id = "";
 
     public UsedBuckets(Disk disk, Path directory) throws IOException {
         this.disk = disk;
         this.directory = directory;
         for (String name : disk.exists(directory) ? disk.list(directory) : List.<String>of()) {
-            for (Bucket.Kind kind : Bucket.Kind.values()) {
+            for (ErasureBucket.Kind kind : ErasureBucket.Kind.values()) {
                 if (name.matches(kind.label() + "-[0-9a-f]{8}")) {
-                    known.put(name, new Bucket(kind, read(name).orElse(Bucket.UNKNOWN)));
+                    known.put(name, new ErasureBucket(kind, read(name).orElse(ErasureBucket.UNKNOWN)));
                 }
             }
         }
@@ -57,7 +58,7 @@ public final class UsedBuckets {
     ///
     /// @param traces the buckets that the other files of the directory tell of; they count only at the first call
     /// @param origin names this data directory, or the one whose backup it is
-    public void record(List<Bucket> configured, List<Bucket> traces, String origin) throws IOException {
+    public void record(List<ErasureBucket> configured, List<ErasureBucket> traces, String origin) throws IOException {
         Optional<String> recorded = read(ID);
         id = recorded.orElse(hash(origin));
         if (recorded.isEmpty()) {
@@ -74,10 +75,10 @@ public final class UsedBuckets {
         return id;
     }
 
-    private void add(Bucket bucket) {
+    private void add(ErasureBucket bucket) {
         if (!known.containsValue(bucket)) {
             String name = known.entrySet().stream()
-                    .filter(each -> each.getValue().equals(new Bucket(bucket.kind(), Bucket.UNKNOWN)))
+                    .filter(each -> each.getValue().equals(new ErasureBucket(bucket.kind(), ErasureBucket.UNKNOWN)))
                     .map(Map.Entry::getKey).findFirst()
                     .orElse(bucket.kind().label() + "-" + hash(bucket.url()).substring(0, 8));
             known.put(name, bucket);
@@ -91,7 +92,7 @@ public final class UsedBuckets {
 
     private Optional<String> read(String name) throws IOException {
         try {
-            return CheckedText.read(disk, directory.resolve(name), KIND, lines -> lines.get(0));
+            return ChecksummedText.read(disk, directory.resolve(name), KIND, lines -> lines.get(0));
         } catch (DamagedFileException e) {
             LOG.warning(e.getMessage() + "; the configuration takes its place");
             return Optional.empty();
@@ -102,14 +103,14 @@ public final class UsedBuckets {
     private void write(String name, String line) {
         try {
             disk.createDirectories(directory);
-            disk.replace(directory.resolve(name), CheckedText.encode(KIND, List.of(line)));
+            disk.replace(directory.resolve(name), ChecksummedText.encode(KIND, List.of(line)));
         } catch (IOException e) {
             LOG.warning(directory.resolve(name) + " is not written before the next start: " + e.getMessage());
         }
     }
 
     /// Notes that the erasers of this process reach a recorded bucket.
-    public void turnOn(Bucket bucket, ErasureNotes notes) {
+    public void turnOn(ErasureBucket bucket, ErasureNotes notes) {
         turnedOn.put(bucket, notes);
     }
 
@@ -122,11 +123,11 @@ public final class UsedBuckets {
     }
 
     /// Empty if the bucket is turned off, or given up.
-    public Optional<Bucket> findTurnedOn(String name) {
+    public Optional<ErasureBucket> findTurnedOn(String name) {
         return Optional.ofNullable(known.get(name)).filter(turnedOn::containsKey);
     }
 
-    ErasureNotes notesIn(Bucket bucket) {
+    ErasureNotes notesIn(ErasureBucket bucket) {
         return Objects.requireNonNull(turnedOn.get(bucket));
     }
 

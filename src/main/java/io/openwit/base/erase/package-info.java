@@ -1,5 +1,5 @@
-/// The erasures of tenants on one node: their record, and the loop that drives the [Eraser] of each [Place], also across
-/// a crash. Read [Erasures] first.
+/// The erasures of tenants on one node: their record, and the loop that drives the [Eraser] of each [ErasurePlace],
+/// also across a crash. Read [ErasureRunner] first.
 @NullMarked
 package io.openwit.base.erase;
 

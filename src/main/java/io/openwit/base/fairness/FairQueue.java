@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Source: Goyal, Vin and Cheng, "Start-time Fair Queuing".
 public final class FairQueue<T> {
-    private final FairTurns turns = new FairTurns();
+    private final FairTurnCounter turns = new FairTurnCounter();
     private final PriorityQueue<Waiting<T>> queue = new PriorityQueue<>();
 
     /// How many items of each tenant wait.

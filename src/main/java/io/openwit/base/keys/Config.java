@@ -1,7 +1,7 @@
 package io.openwit.base.keys;
 
+import io.openwit.base.model.ClasspathText;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.ResourceText;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ public final class Config extends Settings {
     /// The keys that the first release knew. Some later checks only warn about a configuration that has no other keys,
     /// because it has to keep working.
     private static final Set<String> FIRST_RELEASE_KEYS =
-            Set.copyOf(ResourceText.read("/config/keys-of-first-release.txt").lines().toList());
+            Set.copyOf(ClasspathText.read("/config/keys-of-first-release.txt").lines().toList());
 
     private final Optional<Path> file;
     private final boolean fileHasKeys;

@@ -1,10 +1,10 @@
 package io.openwit.base.keys;
 
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import java.util.List;
 
 /// A configuration that cannot be used. The program ends with exit code 2.
-public final class ConfigException extends MistakenFileException {
+public final class ConfigException extends InvalidFileException {
     private final Config readable;
 
     /// @param mistakes one line each: where, and what; at least one

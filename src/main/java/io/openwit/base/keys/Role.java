@@ -6,7 +6,7 @@ import java.util.Locale;
 public enum Role {
     /// All parts in one process, with an embedded Postgres and storage.
     STANDALONE,
-    /// The doors and the gateway, which sends batches to ingest nodes.
+    /// The ports and the gateway, which sends batches to ingest nodes.
     GATEWAY,
     /// The WAL and its followers.
     INGEST,

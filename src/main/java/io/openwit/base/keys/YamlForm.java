@@ -5,7 +5,7 @@ import io.openwit.base.keys.YamlValue.Field;
 import io.openwit.base.keys.YamlValue.Fields;
 import io.openwit.base.keys.YamlValue.Items;
 import io.openwit.base.keys.YamlValue.Text;
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.util.ArrayList;
@@ -134,10 +134,10 @@ public final class YamlForm {
         return List.copyOf(mistakes);
     }
 
-    /// @throws MistakenFileException there are mistakes
-    public void failIfMistaken() throws MistakenFileException {
+    /// @throws InvalidFileException there are mistakes
+    public void failIfMistaken() throws InvalidFileException {
         if (!mistakes.isEmpty()) {
-            throw new MistakenFileException(mistakes);
+            throw new InvalidFileException(mistakes);
         }
     }
 }

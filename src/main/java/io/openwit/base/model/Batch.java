@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
 ///     schema message is left out; `header.signal()` and `header.schemaVersion()` identify it. Between the gateway and
 ///     storage, the rows are opened only to drop duplicates. Read the buffer through [ByteBuffer#duplicate], because
 ///     other threads and the header may share it
-/// @param storedElsewhere the rows that another ingest node has recognised ([Recogniser]). The node that takes the
+/// @param storedElsewhere the rows that another ingest node has recognised ([DuplicateLookup]). The node that takes the
 ///     batch counts them as duplicates
 public record Batch(BatchHeader header, ByteBuffer rows, RowMask storedElsewhere) {
     /// A batch of which no other ingest node is known to have a row.

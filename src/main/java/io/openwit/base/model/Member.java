@@ -6,7 +6,7 @@ import java.util.Set;
 /// One start of a node, as the other nodes of the cluster know it.
 ///
 /// @param epoch rises with every start of the node, so the member with the higher epoch replaces the other one
-/// @param doors maps the name of each open door, such as `bulk`, to the HOST:PORT at which other nodes reach it
+/// @param ports maps the name of each open port, such as `bulk`, to the HOST:PORT at which other nodes reach it
 /// @param capacity free share of the node's fullest buffer, such as its WAL, from 0 (full) to [#IDLE]
 /// @param waiting requests that wait in the node. A draining node with 0 has nothing left, and may be stopped
 /// @param plan the newest plan of this member; [RoutingPlan#NONE] unless it leads the control plane
@@ -16,7 +16,7 @@ public record Member(
         NodeId node,
         long epoch,
         Set<MemberRole> roles,
-        Map<String, String> doors,
+        Map<String, String> ports,
         MemberState state,
         int capacity,
         int waiting,
@@ -32,6 +32,6 @@ public record Member(
                     + " capacity=" + capacity + " waiting=" + waiting + " protocol=" + protocol);
         }
         roles = Set.copyOf(roles);
-        doors = Map.copyOf(doors);
+        ports = Map.copyOf(ports);
     }
 }

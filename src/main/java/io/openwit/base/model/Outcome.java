@@ -3,7 +3,7 @@ package io.openwit.base.model;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// What happened to a batch or to a whole request. Each door converts it to the answer of its transport in one switch.
+/// What happened to a batch or to a whole request. Each port converts it to the answer of its transport in one switch.
 public sealed interface Outcome {
     /// Each row is forced to the short-term WAL, repeats a row that is, or is counted as rejected.
     ///

@@ -8,7 +8,7 @@ import io.grpc.Status;
 import io.grpc.StatusOr;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.util.NetUtil;
-import io.openwit.base.net.Proxies.Via;
+import io.openwit.base.net.ProxyChooser.Via;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Begins gRPC channels to all names that [Hosts] takes, and through proxies.
+/// Begins gRPC channels to all names that [HostParser] takes, and through proxies.
 public final class GrpcChannels {
     private GrpcChannels() {}
 

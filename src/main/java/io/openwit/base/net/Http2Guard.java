@@ -15,9 +15,9 @@ import io.netty.handler.codec.http2.Http2Headers;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Reads the nine bytes that begin each frame of HTTP/2, before the decoder gets them. It tells [HeadDeadline] where
-/// the heads are, and ends a connection that floods frames or sends a block of headers that is too large to keep. Only
-/// the event loop of the connection uses it.
+/// Reads the nine bytes that begin each frame of HTTP/2, before the decoder gets them. It tells [RequestHeadDeadline]
+/// where the heads are, and ends a connection that floods frames or sends a block of headers that is too large to keep.
+/// Only the event loop of the connection uses it.
 ///
 /// The preface and everything but the payload of DATA count as heads.
 ///
@@ -37,8 +37,8 @@ public final class Http2Guard extends ChannelInboundHandlerAdapter {
     private static final int PREFACE_BYTES = 24;
 
     private final Http2ConnectionHandler http2;
-    private final HeadDeadline deadline;
-    private final LargeHeaders largeHeaders;
+    private final RequestHeadDeadline deadline;
+    private final HeaderSizeLimiter largeHeaders;
     private final boolean countsPings;
 
     /// Bytes until the next frame.
@@ -68,17 +68,17 @@ public final class Http2Guard extends ChannelInboundHandlerAdapter {
         HEADERS
     }
 
-    /// Also puts [LargeHeaders] before the listener of `http2`. The server has to announce
-    /// [LargeHeaders#ANNOUNCED_BYTES].
+    /// Also puts [HeaderSizeLimiter] before the listener of `http2`. The server has to announce
+    /// [HeaderSizeLimiter#ANNOUNCED_BYTES].
     ///
     /// @param tooLarge makes the answer to a request whose headers are too large
     /// @param countsPings false for gRPC, whose clients ping after each answer, and whose server limits pings itself
     public Http2Guard(
-            Http2ConnectionHandler http2, HeadDeadline deadline, Supplier<Http2Headers> tooLarge, boolean countsPings) {
+            Http2ConnectionHandler http2, RequestHeadDeadline deadline, Supplier<Http2Headers> tooLarge, boolean countsPings) {
         this.http2 = http2;
         this.deadline = deadline;
         this.countsPings = countsPings;
-        largeHeaders = new LargeHeaders(http2, tooLarge);
+        largeHeaders = new HeaderSizeLimiter(http2, tooLarge);
         http2.decoder().frameListener(largeHeaders);
     }
 

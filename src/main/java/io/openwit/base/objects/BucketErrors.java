@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Throwables;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.net.Hosts;
-import io.openwit.base.net.Proxies;
+import io.openwit.base.net.HostParser;
+import io.openwit.base.net.ProxyChooser;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -68,7 +68,7 @@ final class BucketErrors {
             };
         };
         if (advice.isPresent()) {
-            return new ObjectsRefusedException(answer + "; " + advice.get(), e);
+            return new ObjectStoreRejectedException(answer + "; " + advice.get(), e);
         }
         return new IOException(answer, e);
     }
@@ -100,7 +100,7 @@ final class BucketErrors {
     }
 
     private static String through(BucketConfig config) {
-        return Proxies.OF_PROCESS.forUrl(config.endpoint().orElse(URI.create("https://s3.amazonaws.com")))
+        return ProxyChooser.OF_PROCESS.forUrl(config.endpoint().orElse(URI.create("https://s3.amazonaws.com")))
                 .map(proxy -> "; sent through " + proxy).orElse("");
     }
 
@@ -119,21 +119,21 @@ final class BucketErrors {
         }
         String message = String.valueOf(e.getMessage());
         if (message.startsWith("Unable to load region")) {
-            return new ObjectsRefusedException(failure + "its region is unknown; set object_store.region", e);
+            return new ObjectStoreRejectedException(failure + "its region is unknown; set object_store.region", e);
         }
         // The SDK's own messages about a file of credentials may quote its lines.
         boolean isOfFile = Stream.of(cause.getStackTrace())
                 .anyMatch(frame -> frame.getClassName().contains("Profile"));
         if (isOfFile && config.credentialsFile().isPresent()) {
-            return new ObjectsRefusedException(failure + config.credentialsFile().get() + " must be readable, and have"
+            return new ObjectStoreRejectedException(failure + config.credentialsFile().get() + " must be readable, and have"
                     + " the lines `[default]`, `aws_access_key_id = …` and `aws_secret_access_key = …`", e);
         }
         if (message.startsWith("Unable to load credentials")) {
-            return new ObjectsRefusedException(failure + "there are no keys; set object_store.credentials_file", e);
+            return new ObjectStoreRejectedException(failure + "there are no keys; set object_store.credentials_file", e);
         }
         String at = config.endpoint().map(URI::toString).orElse("S3");
         boolean lacksBucketHost = cause instanceof UnknownHostException
-                && config.endpoint().filter(url -> reason.contains("." + Hosts.of(url))).isPresent();
+                && config.endpoint().filter(url -> reason.contains("." + HostParser.of(url))).isPresent();
         return new IOException(failure + at + ": " + reason + through(config)
                 + (lacksBucketHost ? "; most stores need object_store.path_style: true" : ""), e);
     }

@@ -16,7 +16,7 @@ import java.util.Set;
 /// Objects in buckets and directories. Thread-safe.
 ///
 /// Each call has a time limit. A call that fails may have had its effect all the same, and a delayed one may have it
-/// later. A failure that only an operator can end is an [ObjectsRefusedException].
+/// later. A failure that only an operator can end is an [ObjectStoreRejectedException].
 public interface ObjectStore extends Closeable {
     /// An object in a listing.
     record Listed(ObjectUrl url, long bytes, Instant modified) {}
@@ -73,16 +73,16 @@ public interface ObjectStore extends Closeable {
         put(probe, ObjectContent.of(content));
         try (InputStream in = read(probe, 0)) {
             if (!Arrays.equals(in.readNBytes(content.length + 1), content)) {
-                throw new ObjectsRefusedException(probe + " was written, but is read with other bytes" + advice, null);
+                throw new ObjectStoreRejectedException(probe + " was written, but is read with other bytes" + advice, null);
             }
         } catch (NoSuchFileException e) {
-            throw new ObjectsRefusedException(probe + " was written, but cannot be found" + advice, e);
+            throw new ObjectStoreRejectedException(probe + " was written, but cannot be found" + advice, e);
         }
         Set<ObjectUrl> listed = new HashSet<>();
         list(probes, object -> listed.add(object.url()));
         delete(probe);
         if (!listed.contains(probe)) {
-            throw new ObjectsRefusedException(probe + " was written, but the store does not list it" + advice, null);
+            throw new ObjectStoreRejectedException(probe + " was written, but the store does not list it" + advice, null);
         }
     }
 

@@ -9,7 +9,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileDisk;
-import io.openwit.base.natives.LoadFailure;
+import io.openwit.base.natives.NativeLoadFailure;
 import io.openwit.base.system.OperatingSystem;
 import java.io.Closeable;
 import java.io.IOException;
@@ -39,7 +39,7 @@ import java.util.stream.Stream;
 /// DIR/lock        held while a process uses the directory
 /// DIR/password    mode 0600
 /// DIR/data/       the cluster; created as data.new and renamed, so that an incomplete one is never used
-/// DIR/epoch       see EpochNote
+/// DIR/epoch       see EpochFile
 /// DIR/server.log  the server's log since its last start
 /// DIR/command.log the output of the last initdb or pg_ctl
 /// ```
@@ -373,7 +373,7 @@ public final class EmbeddedPostgresServer implements AutoCloseable {
         }
         if (process.exitValue() != 0) {
             String words = tail(said);
-            String advice = LoadFailure.missingLibrary(words).map(what -> "; " + what).orElse("");
+            String advice = NativeLoadFailure.missingLibrary(words).map(what -> "; " + what).orElse("");
             throw new IOException(command.getFirst() + " failed with " + process.exitValue() + ": " + words + advice);
         }
     }

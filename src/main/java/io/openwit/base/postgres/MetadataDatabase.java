@@ -48,7 +48,7 @@ public final class MetadataDatabase implements AutoCloseable {
 
     private final String absence;
     private final HikariDataSource pool;
-    private final OpenCalls calls = new OpenCalls();
+    private final OpenPostgresCalls calls = new OpenPostgresCalls();
 
     /// The database that takes all calls in place of this one; null except after [#later].
     private final @Nullable Future<MetadataDatabase> starting;
@@ -146,7 +146,7 @@ public final class MetadataDatabase implements AutoCloseable {
     }
 
     /// The calls that wait for Postgres. There are none while Postgres starts.
-    public OpenCalls calls() {
+    public OpenPostgresCalls calls() {
         return starting != null && starting.state() == Future.State.SUCCESS ? starting.resultNow().calls() : calls;
     }
 
@@ -198,11 +198,11 @@ public final class MetadataDatabase implements AutoCloseable {
         // After a failover, the connections of the pool may lead to a server that has become a standby.
         pool.getHikariPoolMXBean().softEvictConnections();
         // A connection outside the pool. The pool reports a time-out where Postgres has given the reason for a refusal.
-        try (OpenCalls.Call call = calls.begin(); Connection connection = logIn(server, call)) {
+        try (OpenPostgresCalls.Call call = calls.begin(); Connection connection = logIn(server, call)) {
             new Migrations(connection, shown()).run();
             connection.commit();
         } catch (SQLException e) {
-            if (Rights.INSUFFICIENT_PRIVILEGE.equals(e.getSQLState())) {
+            if (PostgresPrivileges.INSUFFICIENT_PRIVILEGE.equals(e.getSQLState())) {
                 throw new MetastoreConfigException("Postgres at " + shown() + " rejects the tables: " + oneLine(e));
             }
             IOException failure = unreachable(e);
@@ -212,7 +212,7 @@ public final class MetadataDatabase implements AutoCloseable {
     }
 
     /// Opens a connection and begins its transaction.
-    private Connection logIn(PostgresAddress server, OpenCalls.Call call)
+    private Connection logIn(PostgresAddress server, OpenPostgresCalls.Call call)
             throws SQLException, MetastoreConfigException {
         try {
             Connection connection = call.connect(server::connect);
@@ -229,7 +229,7 @@ public final class MetadataDatabase implements AutoCloseable {
                 throw e;
             }
         } catch (SQLException e) {
-            Optional<MetastoreConfigException> refusal = LoginRefusal.of(e, server);
+            Optional<MetastoreConfigException> refusal = LoginFailure.of(e, server);
             if (refusal.isPresent()) {
                 throw refusal.get();
             }
@@ -243,7 +243,7 @@ public final class MetadataDatabase implements AutoCloseable {
     public Optional<MetastoreConfigException> missingRightsForDays() throws IOException {
         return ask(connection -> {
             try {
-                new Rights(connection, shown()).require(Rights.Use.DAYS);
+                new PostgresPrivileges(connection, shown()).require(PostgresPrivileges.Use.DAYS);
                 return Optional.empty();
             } catch (MetastoreConfigException e) {
                 return Optional.of(e);
@@ -288,7 +288,7 @@ public final class MetadataDatabase implements AutoCloseable {
             return await(starting).transaction(statements, silentSeconds);
         }
         PostgresAddress server = requireAddress();
-        try (OpenCalls.Call call = calls.begin(); Connection connection = call.connect(pool::getConnection)) {
+        try (OpenPostgresCalls.Call call = calls.begin(); Connection connection = call.connect(pool::getConnection)) {
             try {
                 begin(connection, server, silentSeconds);
                 T answer = statements.run(connection);

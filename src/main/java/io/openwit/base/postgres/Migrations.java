@@ -2,7 +2,7 @@ package io.openwit.base.postgres;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.base.model.ResourceText;
+import io.openwit.base.model.ClasspathText;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -29,13 +29,13 @@ final class Migrations {
 
     private final Connection connection;
     private final String shown;
-    private final Rights rights;
+    private final PostgresPrivileges rights;
 
     /// @param shown the address of Postgres, for messages
     Migrations(Connection connection, String shown) {
         this.connection = connection;
         this.shown = shown;
-        rights = new Rights(connection, shown);
+        rights = new PostgresPrivileges(connection, shown);
     }
 
     /// Takes no lock and changes nothing if the tables are up to date.
@@ -54,12 +54,12 @@ final class Migrations {
         }
         int version = version();
         if (version < SCRIPTS.size()) {
-            rights.require(Rights.Use.MIGRATION);
+            rights.require(PostgresPrivileges.Use.MIGRATION);
             migrateFrom(version);
         }
         if (!exists("openwit_drains")) {
-            rights.require(Rights.Use.NEW_TABLES);
-            Sql.execute(connection, ResourceText.read("/db/control.sql"));
+            rights.require(PostgresPrivileges.Use.NEW_TABLES);
+            Sql.execute(connection, ClasspathText.read("/db/control.sql"));
         }
     }
 
@@ -68,7 +68,7 @@ final class Migrations {
         if (!exists(HISTORY)) {
             return 0;
         }
-        rights.require(Rights.Use.ROWS);
+        rights.require(PostgresPrivileges.Use.ROWS);
         String highest = "select max(split_part(version, '.', 1)::int) from " + HISTORY + " where success";
         int version = Sql.of(connection, highest).one(row -> row.getInt(1));
         if (version > SCRIPTS.size()) {
@@ -95,7 +95,7 @@ final class Migrations {
                    success        boolean       not null)""");
         for (int next = version + 1; next <= SCRIPTS.size(); next++) {
             String name = SCRIPTS.get(next - 1);
-            String script = ResourceText.read("/db/migration/" + name);
+            String script = ClasspathText.read("/db/migration/" + name);
             Sql.execute(connection, script);
             record(next, name, script);
         }

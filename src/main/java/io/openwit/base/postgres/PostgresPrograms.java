@@ -9,7 +9,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.natives.CodeDirectory;
+import io.openwit.base.natives.NativeLibraryDirectory;
 import io.openwit.base.natives.Platform;
 import io.openwit.base.system.OperatingSystem;
 import java.io.BufferedInputStream;
@@ -69,7 +69,7 @@ public final class PostgresPrograms {
     /// @throws IOException no directory is fit; the message says what to do
     public static Path chooseCache(Path own) throws IOException {
         List<String> problems = new ArrayList<>();
-        for (Path cache : Stream.concat(CodeDirectory.userCache().stream(), Stream.of(own)).toList()) {
+        for (Path cache : Stream.concat(NativeLibraryDirectory.userCache().stream(), Stream.of(own)).toList()) {
             Optional<String> problem = problem(cache);
             if (problem.isEmpty()) {
                 return cache;
@@ -90,7 +90,7 @@ public final class PostgresPrograms {
     }
 
     private static Optional<String> problem(Path cache) throws IOException {
-        return CodeDirectory.own(cache).problem(Files.isDirectory(cache.resolve(homeName())) ? 0 : UNPACKED_BYTES);
+        return NativeLibraryDirectory.own(cache).problem(Files.isDirectory(cache.resolve(homeName())) ? 0 : UNPACKED_BYTES);
     }
 
     /// In a directory that all users share, another user could have prepared programs under this name.

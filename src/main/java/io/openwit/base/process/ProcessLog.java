@@ -26,7 +26,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// The log of this process on standard error, one line per record: `2026-11-24T14:00:00.123Z INFO wal.Wal segment
-/// closed: …`, or a [JsonLine].
+/// closed: …`, or a [JsonLogFormatter].
 public final class ProcessLog {
     /// Keeps a reference, because the log manager forgets unreferenced loggers together with their levels.
     private static final Logger OURS = Logger.getLogger("io.openwit");
@@ -89,12 +89,12 @@ public final class ProcessLog {
     public static void writeJson(String node) {
         Handler installed = json;
         if (installed != null) {
-            installed.setFormatter(new JsonLine(node));
+            installed.setFormatter(new JsonLogFormatter(node));
             return;
         }
         // The handler keeps the stream that is standard error at this moment.
-        json = install(new JsonLine(node));
-        System.setErr(new PrintStream(new LoggedLines(Logger.getLogger("stderr")), true, UTF_8));
+        json = install(new JsonLogFormatter(node));
+        System.setErr(new PrintStream(new LoggingOutputStream(Logger.getLogger("stderr")), true, UTF_8));
         Thread.setDefaultUncaughtExceptionHandler(
                 (_, thrown) -> OURS.log(Level.SEVERE, "a thread has ended with an exception", thrown));
     }
@@ -157,8 +157,8 @@ public final class ProcessLog {
         @Override
         public String format(LogRecord record) {
             return time(record) + ' ' + record.getLevel().getName() + ' ' + logger(record) + ' '
-                    + TerminalText.line(message(record).replaceAll("[\\r\\n]+", " ")) + '\n'
-                    + TerminalText.lines(stackTrace(record));
+                    + TerminalEscaper.line(message(record).replaceAll("[\\r\\n]+", " ")) + '\n'
+                    + TerminalEscaper.lines(stackTrace(record));
         }
 
         static String time(LogRecord record) {

@@ -1,6 +1,6 @@
 package io.openwit.base.process;
 
-import io.openwit.base.natives.CodeDirectory;
+import io.openwit.base.natives.NativeLibraryDirectory;
 import io.openwit.base.natives.UnpackedLibraries;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +30,7 @@ public final class TemporaryDirectory {
     /// Finds directories on the data volume.
     @FunctionalInterface
     public interface InData<E extends Exception> {
-        List<CodeDirectory> find() throws E;
+        List<NativeLibraryDirectory> find() throws E;
     }
 
     private TemporaryDirectory() {}
@@ -42,17 +42,17 @@ public final class TemporaryDirectory {
     /// @throws CommandException the JVM cannot be started again
     public static <E extends Exception> Optional<String> settle(InData<E> inData)
             throws CommandException, InterruptedException, E {
-        CodeDirectory current = CodeDirectory.existing(Path.of(System.getProperty(PROPERTY)));
+        NativeLibraryDirectory current = NativeLibraryDirectory.existing(Path.of(System.getProperty(PROPERTY)));
         new UnpackedLibraries(current.path()).removeAbandoned(Instant.now());
         if (current.problem(WANTED_BYTES.getFirst()).isEmpty()) {
             return Optional.empty();
         }
-        List<CodeDirectory> candidates =
+        List<NativeLibraryDirectory> candidates =
                 Boolean.getBoolean(MOVED) ? List.of(current) : candidates(current, inData.find());
         Set<String> problems = new LinkedHashSet<>();
         for (long bytes : WANTED_BYTES) {
             problems.clear();
-            for (CodeDirectory candidate : candidates) {
+            for (NativeLibraryDirectory candidate : candidates) {
                 Optional<String> problem = candidate.problem(bytes);
                 if (problem.isEmpty()) {
                     if (!candidate.equals(current)) {
@@ -75,7 +75,7 @@ public final class TemporaryDirectory {
 
     /// The data directories that a command other than `run` may use: those that contain one of its arguments, that of
     /// the environment, and the default one.
-    public static List<CodeDirectory> near(List<String> arguments) {
+    public static List<NativeLibraryDirectory> near(List<String> arguments) {
         Stream<String> usual =
                 Stream.concat(Stream.ofNullable(System.getenv("OPENWIT_NODE__DATA_DIR")), Stream.of("data"));
         return Stream.concat(arguments.stream().map(argument -> argument.replaceFirst("^--[\\w-]+=", "")), usual)
@@ -86,20 +86,20 @@ public final class TemporaryDirectory {
     }
 
     /// The command may run as another user than the node, which could not write to a directory that the command made.
-    private static CodeDirectory withoutCreating(Path data) {
+    private static NativeLibraryDirectory withoutCreating(Path data) {
         Path temporary = DataDirectory.temporary(data);
-        return CodeDirectory.existing(Files.isDirectory(temporary) ? temporary : data);
+        return NativeLibraryDirectory.existing(Files.isDirectory(temporary) ? temporary : data);
     }
 
-    private static List<CodeDirectory> candidates(CodeDirectory current, List<CodeDirectory> inData) {
-        List<CodeDirectory> candidates = new ArrayList<>(List.of(current));
+    private static List<NativeLibraryDirectory> candidates(NativeLibraryDirectory current, List<NativeLibraryDirectory> inData) {
+        List<NativeLibraryDirectory> candidates = new ArrayList<>(List.of(current));
         Optional.ofNullable(System.getenv("TMPDIR"))
                 .filter(name -> !name.isEmpty())
-                .ifPresent(name -> candidates.add(CodeDirectory.existing(Path.of(name))));
+                .ifPresent(name -> candidates.add(NativeLibraryDirectory.existing(Path.of(name))));
         candidates.addAll(inData);
-        CodeDirectory.userCache().ifPresent(cache -> candidates.add(CodeDirectory.own(cache.resolve("tmp"))));
+        NativeLibraryDirectory.userCache().ifPresent(cache -> candidates.add(NativeLibraryDirectory.own(cache.resolve("tmp"))));
         // Files in /dev/shm count as memory, so it comes last.
-        Stream.of("/tmp", "/var/tmp", "/dev/shm").map(Path::of).map(CodeDirectory::existing).forEach(candidates::add);
+        Stream.of("/tmp", "/var/tmp", "/dev/shm").map(Path::of).map(NativeLibraryDirectory::existing).forEach(candidates::add);
         return candidates;
     }
 

@@ -5,7 +5,7 @@ import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.keys.Role;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
@@ -23,7 +23,7 @@ import java.util.random.RandomGenerator;
 /// What every component of a node needs.
 ///
 /// @param virtualThreads runs each task on a thread of its own, without a limit
-/// @param tls of the doors, and of the connections to other nodes
+/// @param tls of the ports, and of the connections to other nodes
 /// @param random thread-safe and unpredictable
 /// @param fatal ends the process with exit code 3 and logs the reason; does not return
 public record Wiring(
@@ -33,10 +33,10 @@ public record Wiring(
         Telemetry telemetry,
         Executor virtualThreads,
         SecureRandom random,
-        Loops loops,
-        Doors doors,
+        StepperThreads loops,
+        ListenAddresses ports,
         NodeTls tls,
-        StopWatch stopWatch,
+        ShutdownDeadline stopWatch,
         Consumer<String> fatal) {
     public <T> T get(ConfigKey<T> key) {
         return config.get(key);
@@ -56,13 +56,13 @@ public record Wiring(
     }
 
     /// A new group of loops, each of which gets [#stopTimeout] to end.
-    public Loops.Group threads() {
+    public StepperThreads.Group threads() {
         return loops.group(this::stopTimeout);
     }
 
     /// Reads a file of the operator, and starts a thread that reads it again when it changes, until the node stops.
     public <T> Supplier<T> watch(String thread, Alarm alarm, Path file, ReloadedFiles.Loader<T> loader)
-            throws MistakenFileException {
+            throws InvalidFileException {
         ReloadedFiles<T> content = ReloadedFiles.open(alarm, List.of(file), loader, clocks, telemetry);
         loops.start(thread, content);
         return content::current;

@@ -1,10 +1,10 @@
 package io.openwit.base.reload;
 
 import io.openwit.base.job.Job;
-import io.openwit.base.model.Chore;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.model.Stepper;
+import io.openwit.base.stepper.IdleStepper;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.IOException;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// [#current] is thread-safe. One thread calls the methods of [Stepper].
 ///
 /// @param <T> what is made from the files; immutable
-public final class ReloadedFiles<T> implements Chore {
+public final class ReloadedFiles<T> implements IdleStepper {
     /// Interval between two checks of the files.
     public static final long CHECK_NANOS = 1_000_000_000L;
 
@@ -62,8 +62,8 @@ public final class ReloadedFiles<T> implements Chore {
     public interface Loader<T> {
         /// @param contents the bytes of each file, in the order given to [#open]
         /// @param before the content that is in force; empty at the start
-        /// @throws MistakenFileException the files have mistakes; the exception has all of them
-        T load(List<byte[]> contents, Optional<T> before) throws MistakenFileException;
+        /// @throws InvalidFileException the files have mistakes; the exception has all of them
+        T load(List<byte[]> contents, Optional<T> before) throws InvalidFileException;
     }
 
     /// Attributes of a file that show a change.
@@ -72,15 +72,15 @@ public final class ReloadedFiles<T> implements Chore {
     /// Reads the files for the first time.
     ///
     /// @param alarm stands while the changed files are refused
-    /// @throws MistakenFileException a file cannot be read or has mistakes
+    /// @throws InvalidFileException a file cannot be read or has mistakes
     public static <T> ReloadedFiles<T> open(
             Alarm alarm, List<Path> files, Loader<T> loader, Clocks clocks, Telemetry telemetry)
-            throws MistakenFileException {
+            throws InvalidFileException {
         return new ReloadedFiles<>(alarm, files, loader, clocks, telemetry);
     }
 
     private ReloadedFiles(Alarm alarm, List<Path> files, Loader<T> loader, Clocks clocks, Telemetry telemetry)
-            throws MistakenFileException {
+            throws InvalidFileException {
         this.alarm = alarm;
         this.files = List.copyOf(files);
         this.loader = loader;
@@ -134,7 +134,7 @@ public final class ReloadedFiles<T> implements Chore {
             telemetry.alarms().clear(alarm, names());
             telemetry.audit().fileReloaded(names(), "");
             LOG.log(Level.INFO, "file read again: {0}", names());
-        } catch (MistakenFileException e) {
+        } catch (InvalidFileException e) {
             String before = mistake;
             mistake = String.valueOf(e.getMessage());
             if (!mistake.equals(before)) {
@@ -150,7 +150,7 @@ public final class ReloadedFiles<T> implements Chore {
         return files.stream().map(Path::toString).collect(Collectors.joining(", "));
     }
 
-    private static List<Stamp> stamps(List<Path> files) throws MistakenFileException {
+    private static List<Stamp> stamps(List<Path> files) throws InvalidFileException {
         List<Stamp> stamps = new ArrayList<>();
         List<String> mistakes = new ArrayList<>();
         for (Path file : files) {
@@ -166,26 +166,26 @@ public final class ReloadedFiles<T> implements Chore {
             }
         }
         if (!mistakes.isEmpty()) {
-            throw new MistakenFileException(mistakes);
+            throw new InvalidFileException(mistakes);
         }
         return stamps;
     }
 
     /// Reads a file once.
     ///
-    /// @throws MistakenFileException the file cannot be read, or is too large
-    public static byte[] read(Path file) throws MistakenFileException {
+    /// @throws InvalidFileException the file cannot be read, or is too large
+    public static byte[] read(Path file) throws InvalidFileException {
         stamps(List.of(file));
         return contents(List.of(file)).getFirst();
     }
 
-    private static List<byte[]> contents(List<Path> files) throws MistakenFileException {
+    private static List<byte[]> contents(List<Path> files) throws InvalidFileException {
         List<byte[]> contents = new ArrayList<>();
         for (Path file : files) {
             try {
                 contents.add(Files.readAllBytes(file));
             } catch (IOException e) {
-                throw new MistakenFileException(unreadable(file, e));
+                throw new InvalidFileException(unreadable(file, e));
             }
         }
         return contents;

@@ -1,8 +1,8 @@
 package io.openwit.base.telemetry;
 
-import static io.openwit.base.telemetry.Severity.CRITICAL;
-import static io.openwit.base.telemetry.Severity.INFO;
-import static io.openwit.base.telemetry.Severity.WARNING;
+import static io.openwit.base.telemetry.AlarmSeverity.CRITICAL;
+import static io.openwit.base.telemetry.AlarmSeverity.INFO;
+import static io.openwit.base.telemetry.AlarmSeverity.WARNING;
 
 import java.util.Arrays;
 
@@ -469,18 +469,18 @@ public enum Alarm {
 
     private final String label;
     private final String placeholder;
-    private final Severity severity;
+    private final AlarmSeverity severity;
     private final String meaning;
     private final String remedy;
 
-    Alarm(String label, Severity severity, String meaning, String remedy) {
+    Alarm(String label, AlarmSeverity severity, String meaning, String remedy) {
         this(label, "", severity, meaning, remedy);
     }
 
     /// An alarm whose name ends with its subject.
     ///
     /// @param placeholder stands for the subject in documents
-    Alarm(String prefix, String placeholder, Severity severity, String meaning, String remedy) {
+    Alarm(String prefix, String placeholder, AlarmSeverity severity, String meaning, String remedy) {
         this.label = prefix;
         this.placeholder = placeholder;
         this.severity = severity;
@@ -521,7 +521,7 @@ public enum Alarm {
         return placeholder.isEmpty();
     }
 
-    public Severity severity() {
+    public AlarmSeverity severity() {
         return severity;
     }
 

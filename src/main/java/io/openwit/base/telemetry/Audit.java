@@ -1,8 +1,8 @@
 package io.openwit.base.telemetry;
 
-import io.openwit.base.model.Chore.Rest;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Wakeup;
+import io.openwit.base.stepper.IdleStepper.Rest;
+import io.openwit.base.stepper.Wakeup;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -16,7 +16,7 @@ import java.util.function.Predicate;
 /// reloaded files, drains and erasures. They wait here until a thread of the node writes them to the audit file.
 /// Thread-safe.
 ///
-/// In a flood of refusals, [RefusalWindow] chooses those that get a line, and further lines count the others.
+/// In a flood of refusals, [AuditRateLimiter] chooses those that get a line, and further lines count the others.
 /// No event contains a token or a payload.
 public final class Audit {
     /// Most lines that wait. Further ones are only counted.
@@ -50,13 +50,13 @@ public final class Audit {
     private final Wakeup wakeup = new Wakeup();
 
     /// Guarded by itself. A thread may lock [#waiting] while it holds this lock.
-    private final Map<Place, RefusalWindow> windows = new LinkedHashMap<>();
+    private final Map<Place, AuditRateLimiter> windows = new LinkedHashMap<>();
 
     /// Guarded by itself.
     private final Deque<String> waiting = new ArrayDeque<>();
 
-    /// A kind of refusal at a door.
-    private record Place(String event, String door) {}
+    /// A kind of refusal at a port.
+    private record Place(String event, String server) {}
 
     Audit(Clocks clocks, Metrics metrics) {
         this.clocks = clocks;
@@ -65,25 +65,25 @@ public final class Audit {
 
     /// A client was refused.
     ///
-    /// @param door such as `grpc`, `http`, `bulk`, `flight` or `admin`
+    /// @param server such as `grpc`, `http`, `bulk`, `flight` or `admin`
     /// @param client address of the client
     /// @param reason as in the answer to the client
-    public void accessRefused(String door, String client, String reason) {
-        refused(new Place(ACCESS_REFUSED, door), address(client), reason);
+    public void accessRefused(String server, String client, String reason) {
+        refused(new Place(ACCESS_REFUSED, server), address(client), reason);
     }
 
-    /// A client and a door could not agree on TLS. The door is as in [#accessRefused].
+    /// A client and a port could not agree on TLS. The port is as in [#accessRefused].
     ///
     /// @param reason in plain words
-    public void handshakeRefused(String door, String client, String reason) {
-        refused(new Place(HANDSHAKE_REFUSED, door), address(client), reason);
+    public void handshakeRefused(String server, String client, String reason) {
+        refused(new Place(HANDSHAKE_REFUSED, server), address(client), reason);
     }
 
     /// A tenant has reached one of its quotas.
     ///
     /// @param quota such as `bytes_per_second`
-    public void quotaReached(String tenant, String quota, String door) {
-        add(MAX_WAITING_FOR_CLIENTS, QUOTA_REACHED, "tenant", tenant, "quota", quota, "door", door);
+    public void quotaReached(String tenant, String quota, String server) {
+        add(MAX_WAITING_FOR_CLIENTS, QUOTA_REACHED, "tenant", tenant, "quota", quota, "door", server);
     }
 
     /// The files of the operator were read again.
@@ -156,18 +156,18 @@ public final class Audit {
         String shortened = reason.substring(0, Math.min(reason.length(), MAX_REASON_CHARS));
         boolean getsLine;
         synchronized (windows) {
-            getsLine = windows.computeIfAbsent(place, _ -> new RefusalWindow(clocks.monotonicNanos()))
+            getsLine = windows.computeIfAbsent(place, _ -> new AuditRateLimiter(clocks.monotonicNanos()))
                     .add(host(client), shortened);
         }
         if (getsLine) {
-            add(MAX_WAITING_FOR_CLIENTS, place.event, "door", place.door, "client", client, "reason", shortened);
+            add(MAX_WAITING_FOR_CLIENTS, place.event, "door", place.server, "client", client, "reason", shortened);
         } else {
             metrics.auditDropped.inc();
             metrics.auditEvents.labelValues(place.event).inc();
         }
     }
 
-    private void endWindows(Predicate<RefusalWindow> isOver) {
+    private void endWindows(Predicate<AuditRateLimiter> isOver) {
         synchronized (windows) {
             windows.entrySet().removeIf(each -> {
                 if (!isOver.test(each.getValue())) {
@@ -181,7 +181,7 @@ public final class Audit {
 
     /// The metrics have counted these refusals already, so a line that finds no room changes no metric.
     private void addCount(Place place, String host, String reason, long count) {
-        StringBuilder line = begin(place.event, "door", place.door, "client", host, "reason", reason);
+        StringBuilder line = begin(place.event, "door", place.server, "client", host, "reason", reason);
         offer(MAX_WAITING_FOR_CLIENTS, line.append(",\"count\":").append(count));
     }
 

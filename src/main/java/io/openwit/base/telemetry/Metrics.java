@@ -92,7 +92,7 @@ public final class Metrics {
     private final List<Runnable> samplers = new ArrayList<>();
 
     /// Counts and reads the six figures of the rows in the gateway.
-    public final Balances balances = new Balances(this);
+    public final TenantRowCounters balances = new TenantRowCounters(this);
 
     public final Counter rowsReceived = counter(
             "openwit_rows_received_total", "rows",
@@ -122,7 +122,7 @@ public final class Metrics {
             "openwit_rows_in_flight", "rows",
             "Rows that the gateway has received and that are not yet accepted, duplicate, rejected or throttled",
             TENANT);
-    public final Counter rowsMended = counter(
+    public final Counter rowsCorrected = counter(
             "openwit_rows_mended_total", "rows",
             "Rows that were kept although their content had a flaw; a row counts once for each reason",
             TENANT,
@@ -570,10 +570,10 @@ public final class Metrics {
         figure("jvm_threads_current", "threads", "Threads of the JVM, without virtual ones",
                 () -> ManagementFactory.getThreadMXBean().getThreadCount());
         cpu("process_cpu_seconds_total", "CPU time of the process, without that of the embedded Postgres");
-        figure("process_resident_memory_bytes", "bytes", "Resident memory of the process", JvmReadings::residentBytes);
-        figure("process_open_fds", "files", "Open files and sockets", JvmReadings::openFiles);
+        figure("process_resident_memory_bytes", "bytes", "Resident memory of the process", JvmMetrics::residentBytes);
+        figure("process_open_fds", "files", "Open files and sockets", JvmMetrics::openFiles);
         figure("process_max_fds", "files", "Limit for open files and sockets",
-                () -> JvmReadings.ofSystem(UnixOperatingSystemMXBean::getMaxFileDescriptorCount));
+                () -> JvmMetrics.ofSystem(UnixOperatingSystemMXBean::getMaxFileDescriptorCount));
         figure("process_start_time_seconds", "seconds", "Start of the JVM, since 1970",
                 () -> ManagementFactory.getRuntimeMXBean().getStartTime() / 1e3);
     }
@@ -684,14 +684,14 @@ public final class Metrics {
     private void cpu(String name, String help) {
         define(name, "counter", "seconds", help);
         CounterWithCallback.builder().name(name).help(help)
-                .callback(series -> series.call(JvmReadings.cpuNanos() / 1e9))
+                .callback(series -> series.call(JvmMetrics.cpuNanos() / 1e9))
                 .register(registry);
     }
 
     private void collections(String name, String help) {
         String[] labelNames = define(name, "summary", "seconds", help, new Label("gc", "the name of the collector"));
         SummaryWithCallback.builder().name(name).help(help).labelNames(labelNames)
-                .callback(JvmReadings::collections)
+                .callback(JvmMetrics::collections)
                 .register(registry);
     }
 

@@ -29,7 +29,7 @@ public final class Spans {
     /// Most links from a batch to its requests, and from a request to its batches.
     public static final int MAX_LINKS = 32;
 
-    /// The header by which a door knows the requests of [SpanExport] before it has read their bodies.
+    /// The header by which a port knows the requests of [SpanExport] before it has read their bodies.
     static final String OWN_HEADER = "openwit-own-spans";
 
     /// The instrumentation scope of all spans.
@@ -99,9 +99,9 @@ public final class Spans {
     }
 
     /// Begins the trace of a request, if it is sampled. The node alone decides that, so a client cannot raise the
-    /// cost of tracing. The door ends the trace with its answer.
+    /// cost of tracing. The port ends the trace with its answer.
     ///
-    /// @param source the door
+    /// @param source the port
     /// @param header returns the value of a header for its name in lower case; null if it is absent
     public RequestTrace request(String source, Function<String, @Nullable String> header) {
         if (!isOn() || ThreadLocalRandom.current().nextDouble() >= ratio || header.apply(OWN_HEADER) != null) {
@@ -126,8 +126,8 @@ public final class Spans {
     }
 
     /// The mark for the origin of a batch that is being sealed.
-    public OriginMark mark(boolean hasSampledRequest) {
-        return hasSampledRequest ? OriginMark.TRACED : isOn() ? OriginMark.UNTRACED : OriginMark.NONE;
+    public BatchSamplingMark mark(boolean hasSampledRequest) {
+        return hasSampledRequest ? BatchSamplingMark.TRACED : isOn() ? BatchSamplingMark.UNTRACED : BatchSamplingMark.NONE;
     }
 
     /// @param id null if the batch has none
@@ -143,7 +143,7 @@ public final class Spans {
         if (!isOn() || name == null) {
             return BatchTrace.NONE;
         }
-        boolean isSampled = switch (origin.isEmpty() ? OriginMark.NONE : OriginMark.of(name)) {
+        boolean isSampled = switch (origin.isEmpty() ? BatchSamplingMark.NONE : BatchSamplingMark.of(name)) {
             case TRACED -> true;
             case UNTRACED -> false;
             // No gateway has looked at these rows, so spans among them may be those of this node.

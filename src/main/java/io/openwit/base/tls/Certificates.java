@@ -3,12 +3,12 @@ package io.openwit.base.tls;
 import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.grpc.util.AdvancedTlsX509TrustManager;
 import io.openwit.base.job.Job;
-import io.openwit.base.model.Chore;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.model.Stepper;
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.stepper.IdleStepper;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.ServerTls.ClientCertificates;
@@ -31,12 +31,12 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.X509TrustManager;
 
 /// The certificates of this process. Their files are read again when they change, and an alarm is raised before a
-/// certificate ends. Doors with the same files share them. Clients whose certificates have ended, or whose CA has been
+/// certificate ends. Ports with the same files share them. Clients whose certificates have ended, or whose CA has been
 /// removed, lose their sessions and their connections.
 ///
 /// Call [#server] and [#client] before the first step. One thread calls the methods of [Stepper].
-public final class Certificates implements Chore {
-    /// Interval at which doors with CAs forget their sessions, and check the certificates of their open connections.
+public final class Certificates implements IdleStepper {
+    /// Interval at which ports with CAs forget their sessions, and check the certificates of their open connections.
     private static final Duration RECHECK = Duration.ofSeconds(10);
 
     private final Clocks clocks;
@@ -44,8 +44,8 @@ public final class Certificates implements Chore {
     private final Map<List<Path>, Shown> shown = new HashMap<>();
     private final Map<Path, Trusted> trusted = new HashMap<>();
     private final Set<Shown> shownAsClient = new HashSet<>();
-    private final List<CheckingDoor> checkingDoors = new ArrayList<>();
-    private final List<Chore> reloads = new ArrayList<>();
+    private final List<CheckingSource> checkingSources = new ArrayList<>();
+    private final List<IdleStepper> reloads = new ArrayList<>();
     private final Job recheck;
 
     /// A certificate with its key, and what shows it in handshakes.
@@ -54,8 +54,8 @@ public final class Certificates implements Chore {
     /// The CAs of a file, and what checks certificates with them.
     private record Trusted(AdvancedTlsX509TrustManager check, Supplier<List<X509Certificate>> authorities) {}
 
-    /// A door that asks its clients for certificates.
-    private record CheckingDoor(ForgetfulContext sessions, CertifiedClients clients) {}
+    /// A port that asks its clients for certificates.
+    private record CheckingSource(ResettableSslContext sessions, CertificateConnections clients) {}
 
     public Certificates(Clocks clocks, Telemetry telemetry) {
         this.clocks = clocks;
@@ -63,27 +63,27 @@ public final class Certificates implements Chore {
         recheck = Job.every(RECHECK, clocks, this::recheckClients).after(RECHECK);
     }
 
-    /// The TLS of a door.
+    /// The TLS of a port.
     ///
-    /// @param clients what the door does about certificates of its clients, if the files name a CA
-    /// @throws MistakenFileException the files have mistakes
-    public ServerTls server(TlsFiles files, ClientCertificates clients) throws MistakenFileException {
+    /// @param clients what the port does about certificates of its clients, if the files name a CA
+    /// @throws InvalidFileException the files have mistakes
+    public ServerTls server(TlsFiles files, ClientCertificates clients) throws InvalidFileException {
         Optional<AdvancedTlsX509KeyManager> keys = keys(files);
         Optional<Trusted> trust = trust(files);
         Supplier<SSLContext> contexts = () -> ClientTls.context(keys, trust.map(Trusted::check));
         if (trust.isEmpty()) {
-            return new ServerTls(contexts.get(), ClientCertificates.UNUSED, new CertifiedClients(List::of, clocks));
+            return new ServerTls(contexts.get(), ClientCertificates.UNUSED, new CertificateConnections(List::of, clocks));
         }
-        CheckingDoor door = new CheckingDoor(
-                new ForgetfulContext(contexts), new CertifiedClients(trust.get().authorities(), clocks));
-        checkingDoors.add(door);
-        return new ServerTls(door.sessions().context(), clients, door.clients());
+        CheckingSource listener = new CheckingSource(
+                new ResettableSslContext(contexts), new CertificateConnections(trust.get().authorities(), clocks));
+        checkingSources.add(listener);
+        return new ServerTls(listener.sessions().context(), clients, listener.clients());
     }
 
     /// The TLS of a client.
     ///
-    /// @throws MistakenFileException the files have mistakes
-    public ClientTls client(TlsFiles files) throws MistakenFileException {
+    /// @throws InvalidFileException the files have mistakes
+    public ClientTls client(TlsFiles files) throws InvalidFileException {
         if (files.certificate().isPresent()) {
             shownAsClient.add(shown(files));
         }
@@ -92,23 +92,23 @@ public final class Certificates implements Chore {
 
     /// The check of servers that [#client] uses, for a library that asks for it. Empty if the files name no CA.
     ///
-    /// @throws MistakenFileException the files have mistakes
-    public Optional<X509TrustManager> trustManager(TlsFiles files) throws MistakenFileException {
+    /// @throws InvalidFileException the files have mistakes
+    public Optional<X509TrustManager> trustManager(TlsFiles files) throws InvalidFileException {
         return trust(files).map(Trusted::check);
     }
 
-    private Optional<AdvancedTlsX509KeyManager> keys(TlsFiles files) throws MistakenFileException {
+    private Optional<AdvancedTlsX509KeyManager> keys(TlsFiles files) throws InvalidFileException {
         return files.certificate().isPresent() ? Optional.of(shown(files).keys()) : Optional.empty();
     }
 
-    private Shown shown(TlsFiles files) throws MistakenFileException {
+    private Shown shown(TlsFiles files) throws InvalidFileException {
         Path certificate = files.certificate().orElseThrow();
         List<Path> both = List.of(certificate, files.key().orElseThrow());
         Shown known = shown.get(both);
         if (known == null) {
             AdvancedTlsX509KeyManager keys = new AdvancedTlsX509KeyManager();
             known = new Shown(certificate, keys, reloaded(both, (contents, _) -> {
-                Identity identity = Identity.of(
+                TlsIdentity identity = TlsIdentity.of(
                         () -> new PemFile(both.get(0), contents.get(0)),
                         () -> new PemFile(both.get(1), contents.get(1)));
                 show(identity, keys);
@@ -120,7 +120,7 @@ public final class Certificates implements Chore {
         return known;
     }
 
-    private Optional<Trusted> trust(TlsFiles files) throws MistakenFileException {
+    private Optional<Trusted> trust(TlsFiles files) throws InvalidFileException {
         if (files.authorities().isEmpty()) {
             return Optional.empty();
         }
@@ -141,20 +141,20 @@ public final class Certificates implements Chore {
         return Optional.of(known);
     }
 
-    private <T> Supplier<T> reloaded(List<Path> files, ReloadedFiles.Loader<T> loader) throws MistakenFileException {
+    private <T> Supplier<T> reloaded(List<Path> files, ReloadedFiles.Loader<T> loader) throws InvalidFileException {
         ReloadedFiles<T> opened = ReloadedFiles.open(Alarm.CERTIFICATE_FILE, files, loader, clocks, telemetry);
         reloads.add(opened);
         return opened::current;
     }
 
     /// Shows a certificate in handshakes.
-    static AdvancedTlsX509KeyManager keys(Identity identity) {
+    static AdvancedTlsX509KeyManager keys(TlsIdentity identity) {
         AdvancedTlsX509KeyManager keys = new AdvancedTlsX509KeyManager();
         show(identity, keys);
         return keys;
     }
 
-    private static void show(Identity identity, AdvancedTlsX509KeyManager keys) {
+    private static void show(TlsIdentity identity, AdvancedTlsX509KeyManager keys) {
         keys.updateIdentityCredentials(identity.key(), identity.chain().certificates().toArray(X509Certificate[]::new));
     }
 
@@ -204,10 +204,10 @@ public final class Certificates implements Chore {
     }
 
     private void recheckClients() {
-        for (CheckingDoor door : checkingDoors) {
+        for (CheckingSource listener : checkingSources) {
             // The sessions go first, so that a client that connects again shows the certificate that it has by then.
-            door.sessions().forgetSessions();
-            door.clients().dismissInvalid();
+            listener.sessions().forgetSessions();
+            listener.clients().dismissInvalid();
         }
     }
 }

@@ -11,7 +11,7 @@ import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.List;
@@ -37,11 +37,11 @@ public record ClientTls(SSLContext context) {
 
     /// Reads the files once, for a command.
     ///
-    /// @throws MistakenFileException the files have mistakes
-    public static ClientTls of(TlsFiles files) throws MistakenFileException {
+    /// @throws InvalidFileException the files have mistakes
+    public static ClientTls of(TlsFiles files) throws InvalidFileException {
         List<String> mistakes = files.mistakes();
         if (!mistakes.isEmpty()) {
-            throw new MistakenFileException(mistakes);
+            throw new InvalidFileException(mistakes);
         }
         return new ClientTls(context(
                 files.identity().map(Certificates::keys), files.trusted().map(Certificates::check)));
@@ -51,8 +51,8 @@ public record ClientTls(SSLContext context) {
     ///
     /// @param certificate the file from which the node reads its certificate
     /// @param own the certificate and key to show, if any
-    /// @throws MistakenFileException the files have mistakes
-    public static ClientTls pinned(Path certificate, TlsFiles own) throws MistakenFileException {
+    /// @throws InvalidFileException the files have mistakes
+    public static ClientTls pinned(Path certificate, TlsFiles own) throws InvalidFileException {
         return new ClientTls(context(
                 own.identity().map(Certificates::keys),
                 Optional.of(new PinnedCertificates(PemFile.read(certificate).certificates()))));

@@ -2,7 +2,7 @@ package io.openwit.base.tls;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
@@ -52,8 +52,8 @@ final class PemFile {
         }
     }
 
-    /// @throws MistakenFileException the file cannot be read
-    static PemFile read(Path file) throws MistakenFileException {
+    /// @throws InvalidFileException the file cannot be read
+    static PemFile read(Path file) throws InvalidFileException {
         return new PemFile(file, ReloadedFiles.read(file));
     }
 
@@ -63,8 +63,8 @@ final class PemFile {
 
     /// All certificates in the file, in their order; at least one.
     ///
-    /// @throws MistakenFileException there is none, or one is damaged
-    List<X509Certificate> certificates() throws MistakenFileException {
+    /// @throws InvalidFileException there is none, or one is damaged
+    List<X509Certificate> certificates() throws InvalidFileException {
         List<X509Certificate> certificates = new ArrayList<>();
         List<String> mistakes = new ArrayList<>();
         for (Block block : blocks) {
@@ -80,7 +80,7 @@ final class PemFile {
             mistakes.add(file + ": has no certificate" + instead("x509"));
         }
         if (!mistakes.isEmpty()) {
-            throw new MistakenFileException(mistakes);
+            throw new InvalidFileException(mistakes);
         }
         return certificates;
     }
@@ -92,25 +92,25 @@ final class PemFile {
 
     /// The first private key in the file.
     ///
-    /// @throws MistakenFileException there is none, or it is encrypted, damaged or of an unknown kind
-    PrivateKey privateKey() throws MistakenFileException {
+    /// @throws InvalidFileException there is none, or it is encrypted, damaged or of an unknown kind
+    PrivateKey privateKey() throws InvalidFileException {
         for (Block block : blocks) {
             if (!block.label.endsWith("PRIVATE KEY")) {
                 continue;
             }
             // OpenSSL writes "Proc-Type: 4,ENCRYPTED" into blocks of its older formats.
             if (block.label.startsWith("ENCRYPTED") || block.text.contains("ENCRYPTED")) {
-                throw new MistakenFileException(place(block)
+                throw new InvalidFileException(place(block)
                         + "the key is encrypted: write it without a passphrase, with openssl pkey -in " + file
                         + " -out NEW_FILE");
             }
             try {
                 return PrivateKeyFormat.decode(block.label, Base64.getMimeDecoder().decode(block.text));
             } catch (IllegalArgumentException e) {
-                throw new MistakenFileException(place(block) + e.getMessage());
+                throw new InvalidFileException(place(block) + e.getMessage());
             }
         }
-        throw new MistakenFileException(file + ": has no private key" + instead("pkey"));
+        throw new InvalidFileException(file + ": has no private key" + instead("pkey"));
     }
 
     private String place(Block block) {

@@ -14,7 +14,7 @@ import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
-import io.openwit.base.net.GrpcPort;
+import io.openwit.base.net.GrpcServerLimits;
 import io.openwit.base.telemetry.Audit;
 import java.util.Arrays;
 import java.util.List;
@@ -33,7 +33,7 @@ import org.eclipse.jetty.server.SslConnectionFactory;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.jspecify.annotations.Nullable;
 
-/// The TLS of one door. Thread-safe.
+/// The TLS of one port. Thread-safe.
 public final class ServerTls {
     static final String[] PROTOCOLS = {"TLSv1.3", "TLSv1.2"};
 
@@ -48,7 +48,7 @@ public final class ServerTls {
     private static final Pattern WEAK_CIPHERS = Pattern.compile("(TLS_RSA|SSL)_.*|.*_(MD5|SHA)|.*_(NULL|anon)_.*");
 
     static {
-        // A second handshake of TLS 1.2 could replace a certificate that the door has checked. Netty has no setting for
+        // A second handshake of TLS 1.2 could replace a certificate that the port has checked. Netty has no setting for
         // this, and the JDK reads the property at the first handshake of a server.
         System.setProperty("jdk.tls.rejectClientInitiatedRenegotiation", "true");
     }
@@ -58,11 +58,11 @@ public final class ServerTls {
 
     private final SSLContext context;
     private final ClientCertificates clients;
-    private final CertifiedClients certified;
+    private final CertificateConnections certified;
 
-    /// What a door does about certificates of its clients. A certificate of an unknown CA always ends the handshake.
+    /// What a port does about certificates of its clients. A certificate of an unknown CA always ends the handshake.
     public enum ClientCertificates {
-        /// The door does not ask for one.
+        /// The port does not ask for one.
         UNUSED,
         /// A client may have one.
         ASKED,
@@ -73,7 +73,7 @@ public final class ServerTls {
     private record Found(Optional<String> name) {}
 
     /// @param context takes new certificates over by itself
-    ServerTls(SSLContext context, ClientCertificates clients, CertifiedClients certified) {
+    ServerTls(SSLContext context, ClientCertificates clients, CertificateConnections certified) {
         this.context = context;
         this.clients = clients;
         this.certified = certified;
@@ -89,36 +89,36 @@ public final class ServerTls {
 
     /// For a gRPC server.
     ///
-    /// @param door the name of the door in the audit file, which gets the refused handshakes
-    public ServerCredentials forGrpc(String door, Audit audit) {
-        Handshakes handshakes = new Handshakes(door, audit, certified);
+    /// @param listener the name of the port in the audit file, which gets the refused handshakes
+    public ServerCredentials forGrpc(String listener, Audit audit) {
+        HandshakeListener handshakes = new HandshakeListener(listener, audit, certified);
         // gRPC's public interfaces show only connections whose handshake has succeeded.
-        return GrpcPort.atFirstBytes(
+        return GrpcServerLimits.atFirstBytes(
                 NettySslContextServerCredentials.create(netty(Http2SecurityUtil.CIPHERS, ClientTls.HTTP2)),
-                (_, first) -> () -> NettyLink.watch(first.channel(), handshakes, true));
+                (_, first) -> () -> NettyTlsConnection.watch(first.channel(), handshakes, true));
     }
 
-    /// As [#forGrpc(String, Audit)], for a door that may have no TLS.
-    public static ServerCredentials forGrpc(Optional<ServerTls> tls, String door, Audit audit) {
-        return tls.map(its -> its.forGrpc(door, audit)).orElseGet(InsecureServerCredentials::create);
+    /// As [#forGrpc(String, Audit)], for a port that may have no TLS.
+    public static ServerCredentials forGrpc(Optional<ServerTls> tls, String listener, Audit audit) {
+        return tls.map(its -> its.forGrpc(listener, audit)).orElseGet(InsecureServerCredentials::create);
     }
 
     /// For a Netty server of HTTP/1.1 and HTTP/2.
     ///
-    /// @param door the name of the door in the audit file, which gets the refused handshakes
+    /// @param listener the name of the port in the audit file, which gets the refused handshakes
     /// @param computations runs the slow steps of handshakes
-    public NettyTls forNetty(String door, Audit audit, Executor computations) {
+    public NettyTls forNetty(String listener, Audit audit, Executor computations) {
         List<String> ciphers = Arrays.stream(context.getDefaultSSLParameters().getCipherSuites())
                 .filter(WEAK_CIPHERS.asMatchPredicate().negate())
                 .toList();
         SslContext settings = netty(ciphers, HTTP);
-        Handshakes handshakes = new Handshakes(door, audit, certified);
+        HandshakeListener handshakes = new HandshakeListener(listener, audit, certified);
         return channel -> {
             HandshakeTasks tasks = new HandshakeTasks(channel, computations);
             SslHandler tls = settings.newHandler(channel.alloc(), tasks);
             tls.setHandshakeTimeoutMillis(0);
             channel.pipeline().addLast(tasks, tls);
-            NettyLink.watch(channel, handshakes, false);
+            NettyTlsConnection.watch(channel, handshakes, false);
             return tls;
         };
     }
@@ -136,8 +136,8 @@ public final class ServerTls {
     /// For a Jetty server.
     ///
     /// @param next the protocol inside TLS
-    /// @param door the name of the door in the audit file, which gets the refused handshakes
-    public ConnectionFactory forJetty(String next, String door, Audit audit) {
+    /// @param listener the name of the port in the audit file, which gets the refused handshakes
+    public ConnectionFactory forJetty(String next, String listener, Audit audit) {
         SslContextFactory.Server settings = new SslContextFactory.Server();
         settings.setSslContext(context);
         settings.setWantClientAuth(clients == ClientCertificates.ASKED);
@@ -145,7 +145,7 @@ public final class ServerTls {
         SslConnectionFactory encrypted = new SslConnectionFactory(settings, next);
         // It would refuse clients that name the server differently than its certificate does.
         encrypted.setEnsureSecureRequestCustomizer(false);
-        encrypted.addBean(new WatchedJettyTls(new Handshakes(door, audit, certified)));
+        encrypted.addBean(new WatchedJettyTls(new HandshakeListener(listener, audit, certified)));
         return encrypted;
     }
 

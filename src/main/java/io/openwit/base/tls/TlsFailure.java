@@ -1,7 +1,7 @@
 package io.openwit.base.tls;
 
 import io.netty.handler.ssl.NotSslRecordException;
-import io.openwit.base.net.Hosts;
+import io.openwit.base.net.HostParser;
 import java.io.IOException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
@@ -42,7 +42,7 @@ public final class TlsFailure {
                         + "): connect to a name that it has");
             }
             if (message.startsWith("Illegal given domain name") && message.contains("_")) {
-                return Optional.of("the server's address " + Hosts.NOT_FOR_TLS);
+                return Optional.of("the server's address " + HostParser.NOT_FOR_TLS);
             }
             if (message.contains(ALERT + "certificate")
                     || message.contains(ALERT + "bad_certificate")) {
@@ -55,11 +55,11 @@ public final class TlsFailure {
         return Optional.empty();
     }
 
-    /// Says why a door and a client do not agree on TLS.
+    /// Says why a port and a client do not agree on TLS.
     ///
-    /// @param failure of the handshake at the door
+    /// @param failure of the handshake at the port
     /// @return empty if the client has just gone
-    static Optional<String> wordsOfDoor(Throwable failure) {
+    static Optional<String> wordsOfSource(Throwable failure) {
         Throwable root = failure;
         boolean isOfCertificate = false;
         boolean isOfTls = false;

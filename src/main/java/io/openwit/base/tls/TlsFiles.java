@@ -1,8 +1,8 @@
 package io.openwit.base.tls;
 
-import static io.openwit.base.reload.MistakenFileException.collect;
+import static io.openwit.base.reload.InvalidFileException.collect;
 
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import javax.net.ssl.KeyManager;
 
-/// The PEM files of one door or of one client. A certificate needs its key.
+/// The PEM files of one port or of one client. A certificate needs its key.
 ///
 /// @param certificate the certificate, and those that signed it
 /// @param key the private key of the certificate
@@ -28,9 +28,9 @@ public record TlsFiles(Optional<Path> certificate, Optional<Path> key, Optional<
 
     /// Shows a certificate, for a client whose library makes the connections. Reads the files once.
     ///
-    /// @throws MistakenFileException the files have mistakes
-    public static KeyManager keyManager(Path certificate, Path key) throws MistakenFileException {
-        return Certificates.keys(Identity.of(() -> PemFile.read(certificate), () -> PemFile.read(key)));
+    /// @throws InvalidFileException the files have mistakes
+    public static KeyManager keyManager(Path certificate, Path key) throws InvalidFileException {
+        return Certificates.keys(TlsIdentity.of(() -> PemFile.read(certificate), () -> PemFile.read(key)));
     }
 
     /// One line about a certificate of the chain that ends soon, or has ended; empty if there is none.
@@ -46,21 +46,21 @@ public record TlsFiles(Optional<Path> certificate, Optional<Path> key, Optional<
     /// Empty without a certificate, or if its files have a mistake.
     private Optional<String> finding(Function<CertificateChain, Optional<String>> check) {
         try {
-            return identity().map(Identity::chain).flatMap(check).map(words -> certificate.get() + ": " + words);
-        } catch (MistakenFileException e) {
+            return identity().map(TlsIdentity::chain).flatMap(check).map(words -> certificate.get() + ": " + words);
+        } catch (InvalidFileException e) {
             return Optional.empty(); // reported by [#mistakes]
         }
     }
 
-    Optional<Identity> identity() throws MistakenFileException {
+    Optional<TlsIdentity> identity() throws InvalidFileException {
         if (certificate.isEmpty() || key.isEmpty()) {
             return Optional.empty();
         }
         return Optional.of(
-                Identity.of(() -> PemFile.read(certificate.get()), () -> PemFile.read(key.get())));
+                TlsIdentity.of(() -> PemFile.read(certificate.get()), () -> PemFile.read(key.get())));
     }
 
-    Optional<List<X509Certificate>> trusted() throws MistakenFileException {
+    Optional<List<X509Certificate>> trusted() throws InvalidFileException {
         return authorities.isEmpty()
                 ? Optional.empty()
                 : Optional.of(PemFile.read(authorities.get()).certificates());

@@ -10,9 +10,9 @@ import io.openwit.base.keys.Settings;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// The keys for the TLS of one door or of one client. The section `tls` stands in for those that are not set.
+/// The keys for the TLS of one port or of one client. The section `tls` stands in for those that are not set.
 ///
-/// @param authorities the file of the CAs that are trusted: `client_ca_path` of a door, `ca_path` of a client
+/// @param authorities the file of the CAs that are trusted: `client_ca_path` of a port, `ca_path` of a client
 public record TlsKeys(
         ConfigKey<Optional<Boolean>> enabled,
         ConfigKey<Optional<Path>> certificate,
@@ -26,14 +26,14 @@ public record TlsKeys(
         return new TlsFiles(values.get(certificate), values.get(key), values.get(authorities));
     }
 
-    /// The keys below `section` for the TLS of a door.
+    /// The keys below `section` for the TLS of a port.
     ///
     /// @param certified what a client certificate is good for
-    public static TlsKeys ofDoor(KeySection keys, String section, String door, String certified) {
+    public static TlsKeys ofSource(KeySection keys, String section, String server, String certified) {
         return new TlsKeys(
-                usesTls(keys, section + ".enabled", "whether " + door + " uses TLS"),
+                usesTls(keys, section + ".enabled", "whether " + server + " uses TLS"),
                 keys.key(section + ".cert_path", optional(PATH), Optional.empty(),
-                        "PEM file with the certificate of " + door + ", and those that signed it; read again when it"
+                        "PEM file with the certificate of " + server + ", and those that signed it; read again when it"
                                 + " changes; by default tls.cert_path"),
                 keys.key(section + ".key_path", optional(PATH), Optional.empty(),
                         "PEM file with the private key of " + section + ".cert_path; read again when it changes"),

@@ -9,7 +9,7 @@ import io.openwit.base.keys.KeySection;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// The keys for the section `tls`, which stands in for the [TlsKeys] of each door and client.
+/// The keys for the section `tls`, which stands in for the [TlsKeys] of each port and client.
 public final class TlsSettings {
     public static final KeySection SECTION = new KeySection();
 

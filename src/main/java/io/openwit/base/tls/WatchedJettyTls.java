@@ -7,11 +7,11 @@ import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.ssl.SslHandshakeListener;
 
-/// Passes the handshakes of a Jetty server to [Handshakes]. Thread-safe.
+/// Passes the handshakes of a Jetty server to [HandshakeListener]. Thread-safe.
 final class WatchedJettyTls implements SslHandshakeListener {
-    private final Handshakes handshakes;
+    private final HandshakeListener handshakes;
 
-    WatchedJettyTls(Handshakes handshakes) {
+    WatchedJettyTls(HandshakeListener handshakes) {
         this.handshakes = handshakes;
     }
 
@@ -34,7 +34,7 @@ final class WatchedJettyTls implements SslHandshakeListener {
         }
     }
 
-    private record JettyLink(EndPoint socket, SocketAddress client) implements Handshakes.Link {
+    private record JettyLink(EndPoint socket, SocketAddress client) implements HandshakeListener.Link {
         @Override
         public void cut() {
             socket.close();

@@ -1,6 +1,6 @@
-/// Certificates: reads the PEM files of doors and clients, and reads them again when they change.
+/// Certificates: reads the PEM files of ports and clients, and reads them again when they change.
 ///
-/// Each door and each client has one [ServerTls] or [ClientTls] for its whole life. A new certificate counts for new
+/// Each port and each client has one [ServerTls] or [ClientTls] for its whole life. A new certificate counts for new
 /// connections. An open connection is closed only if the certificate of its client becomes invalid.
 @NullMarked
 package io.openwit.base.tls;

@@ -6,15 +6,15 @@ import com.sun.management.ThreadMXBean;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.bytes.Bytes;
-import io.openwit.wire.otlp.find.Sensitive;
-import io.openwit.wire.otlp.rules.Normalisation;
-import io.openwit.wire.otlp.rules.Redaction;
-import io.openwit.wire.otlp.rules.RowRules;
-import io.openwit.wire.otlp.rules.RowSchema;
-import io.openwit.wire.otlp.rules.RowSchema.Declared;
-import io.openwit.wire.otlp.rules.RowSchema.Type;
-import io.openwit.wire.otlp.rules.RowSchema.Unknown;
-import io.openwit.wire.otlp.rules.SeenKey;
+import io.openwit.wire.redact.SensitiveKind;
+import io.openwit.wire.rules.Normalisation;
+import io.openwit.wire.rules.Redaction;
+import io.openwit.wire.rules.RowRules;
+import io.openwit.wire.rules.RowSchema;
+import io.openwit.wire.rules.RowSchema.Declared;
+import io.openwit.wire.rules.RowSchema.Type;
+import io.openwit.wire.rules.RowSchema.Unknown;
+import io.openwit.wire.rules.SeenKey;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.HashMap;
@@ -69,7 +69,7 @@ public record DecodeBench(Duration time, Consumer<String> progress) {
         double rules = nanosOfRules(signal, requests, DecodeBench::rules);
         table.add("  more with 20 declared and 20 renamed attributes", "%.0f ns of CPU time a row", rules)
                 .target("<= 60 ns", rules <= 60);
-        Normalisation all = Normalisation.NONE.with(Optional.empty(), Redaction.of(Set.of(Sensitive.values())));
+        Normalisation all = Normalisation.NONE.with(Optional.empty(), Redaction.of(Set.of(SensitiveKind.values())));
         double redaction = nanosOfRules(signal, requests, _ -> new RowRules(Optional.empty(), false, all));
         table.add("  more with all built-in kinds of redact", "%,.0f ns of CPU time a row", redaction)
                 .target("<= 1,000 ns", redaction <= 1_000);

@@ -8,13 +8,13 @@ import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
-import io.openwit.base.telemetry.JvmReadings;
+import io.openwit.base.telemetry.JvmMetrics;
 import io.openwit.cli.demo.BrokerProcess;
 import io.openwit.cli.demo.RandomLoad;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.LoadRun;
-import io.openwit.node.KafkaDoor;
+import io.openwit.node.KafkaComponent;
 import io.openwit.node.NodeRuntime;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// the two clients.
 ///
 /// Only the node runs in this process while it is measured. The topics are filled before, and the load over HTTP comes
-/// from another process. The endpoint answers every batch and forgets it. Each door has a new node in each round, and
+/// from another process. The endpoint answers every batch and forgets it. Each source has a new node in each round, and
 /// the cheapest round counts, because other processes and the compiler can only add to the cost.
 public final class KafkaBench extends Benchmark {
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
@@ -53,14 +53,14 @@ public final class KafkaBench extends Benchmark {
 
     private final Class<?> program;
 
-    private enum Door {
+    private enum Source {
         HTTP("OTLP/HTTP"),
         LIBRDKAFKA("Kafka, librdkafka"),
         JAVA("Kafka, Java client");
 
         private final String label;
 
-        Door(String label) {
+        Source(String label) {
             this.label = label;
         }
     }
@@ -70,12 +70,12 @@ public final class KafkaBench extends Benchmark {
     /// @param nanos when the last of the rows was forced
     /// @param cpuNanos of this process
     /// @param bytes allocated on the heap
-    /// @param doorBytes the part of `bytes` that the thread that reads Kafka has allocated
-    private record Reading(long rows, long nanos, long cpuNanos, long bytes, long doorBytes) {
+    /// @param sourceBytes the part of `bytes` that the thread that reads Kafka has allocated
+    private record Reading(long rows, long nanos, long cpuNanos, long bytes, long sourceBytes) {
         static Reading now(long rows, long nanos) {
             return new Reading(
-                    rows, nanos, (long) JvmReadings.cpuNanos(), THREADS.getTotalThreadAllocatedBytes(),
-                    LinuxProcess.allocatedBy(KafkaDoor.LOOP));
+                    rows, nanos, (long) JvmMetrics.cpuNanos(), THREADS.getTotalThreadAllocatedBytes(),
+                    LinuxProcess.allocatedBy(KafkaComponent.LOOP));
         }
 
         Reading since(Reading begin) {
@@ -84,7 +84,7 @@ public final class KafkaBench extends Benchmark {
                     nanos - begin.nanos,
                     cpuNanos - begin.cpuNanos,
                     bytes - begin.bytes,
-                    doorBytes - begin.doorBytes);
+                    sourceBytes - begin.sourceBytes);
         }
 
         double rowsPerCpuSecond() {
@@ -100,14 +100,14 @@ public final class KafkaBench extends Benchmark {
 
     public BenchTable run() throws CommandException, ConfigException, IOException, InterruptedException {
         progress("starting a Kafka broker");
-        Map<Door, Reading> costs = new EnumMap<>(Door.class);
+        Map<Source, Reading> costs = new EnumMap<>(Source.class);
         try (BrokerProcess broker = new BrokerProcess(Files.createDirectory(directory.resolve("broker")), "");
-                AnsweringEndpoint storage = new AnsweringEndpoint()) {
+                DiscardingFlightServer storage = new DiscardingFlightServer()) {
             for (int round = 1; round <= ROUNDS; round++) {
-                for (Door door : Door.values()) {
-                    progress(door.label + ", round " + round + " of " + ROUNDS);
-                    Reading cost = measure(door, round, broker, storage);
-                    costs.merge(door, cost,
+                for (Source source : Source.values()) {
+                    progress(source.label + ", round " + round + " of " + ROUNDS);
+                    Reading cost = measure(source, round, broker, storage);
+                    costs.merge(source, cost,
                             (one, other) -> one.rowsPerCpuSecond() > other.rowsPerCpuSecond() ? one : other);
                 }
             }
@@ -115,17 +115,17 @@ public final class KafkaBench extends Benchmark {
         return table(costs);
     }
 
-    private static BenchTable table(Map<Door, Reading> costs) {
+    private static BenchTable table(Map<Source, Reading> costs) {
         BenchTable table = new BenchTable(format(
                 "a node that sends to a Flight server that only answers; logs, %,d per request", ROWS_PER_REQUEST));
-        double http = requireNonNull(costs.get(Door.HTTP)).rowsPerCpuSecond();
-        costs.forEach((door, cost) -> {
-            table.add(door.label, "%,.0f rows/s", cost.rows * 1e9 / cost.nanos);
+        double http = requireNonNull(costs.get(Source.HTTP)).rowsPerCpuSecond();
+        costs.forEach((source, cost) -> {
+            table.add(source.label, "%,.0f rows/s", cost.rows * 1e9 / cost.nanos);
             String cpu = format(
                     "%,.0f rows per CPU second, %.2f µs a row",
                     cost.rowsPerCpuSecond(), cost.cpuNanos / 1e3 / cost.rows);
             long bytes = cost.bytes / cost.rows;
-            if (door == Door.HTTP) {
+            if (source == Source.HTTP) {
                 table.add("  CPU of the node", cpu);
                 table.add("  allocated on its heap", "%d B a row", bytes);
                 return;
@@ -134,26 +134,26 @@ public final class KafkaBench extends Benchmark {
             table.add("  CPU of the node", cpu + format(", %.0f %% of HTTP's", share * 100))
                     .target(format("%.0f %%", SHARE_OF_HTTP * 100), share >= SHARE_OF_HTTP);
             table.add("  allocated on its heap", "%d B a row, %d of them by the consumer",
-                    bytes, cost.doorBytes / cost.rows);
-            if (door == Door.LIBRDKAFKA) {
+                    bytes, cost.sourceBytes / cost.rows);
+            if (source == Source.LIBRDKAFKA) {
                 table.target(BYTES_A_ROW + " B", bytes <= BYTES_A_ROW);
             }
         });
         return table;
     }
 
-    private Reading measure(Door door, int round, BrokerProcess broker, AnsweringEndpoint storage)
+    private Reading measure(Source source, int round, BrokerProcess broker, DiscardingFlightServer storage)
             throws CommandException, ConfigException, IOException, InterruptedException {
-        String name = door.name().toLowerCase(Locale.ROOT) + "-" + round;
-        List<String> settings = new ArrayList<>(List.of(AnsweringEndpoint.asStorage(storage.port())));
-        if (door != Door.HTTP) {
+        String name = source.name().toLowerCase(Locale.ROOT) + "-" + round;
+        List<String> settings = new ArrayList<>(List.of(DiscardingFlightServer.asStorage(storage.port())));
+        if (source != Source.HTTP) {
             fill(broker, new TenantId(name));
             settings.addAll(broker.asSource(name, "otlp_{signal}_" + name));
-            settings.add("ingestion.kafka.client=" + door.name().toLowerCase(Locale.ROOT));
+            settings.add("ingestion.kafka.client=" + source.name().toLowerCase(Locale.ROOT));
         }
-        try (WholeNode node = new WholeNode(directory.resolve(name), settings)) {
+        try (BenchNode node = new BenchNode(directory.resolve(name), settings)) {
             node.start();
-            if (door != Door.HTTP) {
+            if (source != Source.HTTP) {
                 return watch(node.runtime(), null);
             }
             Process load = node.loadFromProcess(

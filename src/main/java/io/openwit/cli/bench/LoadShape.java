@@ -7,7 +7,7 @@ import java.util.stream.IntStream;
 
 /// A kind of client, as `bench peers` imitates it. A process gets the shapes in the order of these constants.
 public enum LoadShape {
-    /// [#LARGE] from the moment at which the doors open.
+    /// [#LARGE] from the moment at which the sources open.
     COLD(1_000, 8, "large, just started"),
     LARGE(1_000, 8, "1,000 rows a request"),
     GZIP(1_000, 8, "large, compressed"),

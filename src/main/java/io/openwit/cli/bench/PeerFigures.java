@@ -33,8 +33,8 @@ record PeerFigures(String name, Map<LoadShape, List<Sample>> samples, List<Durat
         samples.computeIfAbsent(shape, _ -> new ArrayList<>()).add(sample);
     }
 
-    void addStart(Duration untilOpenDoors) {
-        starts.add(untilOpenDoors);
+    void addStart(Duration untilOpenSources) {
+        starts.add(untilOpenSources);
     }
 
     List<LoadShape> shapes() {

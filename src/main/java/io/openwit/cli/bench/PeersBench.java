@@ -25,8 +25,8 @@ public final class PeersBench extends Benchmark {
     private final PeersPlan plan;
     private final Path script;
 
-    private record Entry(Contender contender, PeerFigures figures) {
-        Entry(Contender contender) {
+    private record Entry(BenchedProgram contender, PeerFigures figures) {
+        Entry(BenchedProgram contender) {
             this(contender, new PeerFigures(contender.name()));
         }
     }
@@ -50,10 +50,10 @@ public final class PeersBench extends Benchmark {
 
     public PeersReport run() throws CommandException, IOException, InterruptedException {
         directory.require(BYTES_PER_SECOND * plan.shapes().size() * plan.warm().plus(plan.time()).toSeconds());
-        Entry openWit = new Entry(new Contender.OpenWit(script, plan));
+        Entry openWit = new Entry(new BenchedProgram.OpenWit(script, plan));
         Optional<Entry> peer = plan.peer().map(Entry::new);
         List<Entry> entries = Stream.concat(peer.stream(), Stream.of(openWit)).toList();
-        try (AnsweringEndpoint sink = new AnsweringEndpoint()) {
+        try (DiscardingFlightServer sink = new DiscardingFlightServer()) {
             for (Entry entry : entries) {
                 rehearse(entry.contender(), sink);
             }
@@ -71,20 +71,20 @@ public final class PeersBench extends Benchmark {
     }
 
     /// Warms up the load generator, the sink and the page cache with a process whose figures do not count.
-    private void rehearse(Contender contender, AnsweringEndpoint sink)
+    private void rehearse(BenchedProgram contender, DiscardingFlightServer sink)
             throws CommandException, IOException, InterruptedException {
         progress("warming up the load generator with " + contender.name());
-        try (ContenderProcess process = start(contender, sink)) {
-            process.awaitDoor(plan.protocol());
-            new ShapeMeter(process, plan, sink::rows, STALL_LIMIT).measure(LoadShape.LARGE, REHEARSAL);
+        try (BenchedProcess process = start(contender, sink)) {
+            process.awaitSource(plan.protocol());
+            new LoadCostMeter(process, plan, sink::rows, STALL_LIMIT).measure(LoadShape.LARGE, REHEARSAL);
         }
     }
 
-    private void measure(Contender contender, List<LoadShape> shapes, AnsweringEndpoint sink, PeerFigures figures)
+    private void measure(BenchedProgram contender, List<LoadShape> shapes, DiscardingFlightServer sink, PeerFigures figures)
             throws CommandException, IOException, InterruptedException {
-        try (ContenderProcess process = start(contender, sink)) {
-            figures.addStart(process.awaitDoor(plan.protocol()));
-            ShapeMeter meter = new ShapeMeter(process, plan, sink::rows, STALL_LIMIT);
+        try (BenchedProcess process = start(contender, sink)) {
+            figures.addStart(process.awaitSource(plan.protocol()));
+            LoadCostMeter meter = new LoadCostMeter(process, plan, sink::rows, STALL_LIMIT);
             for (LoadShape shape : shapes) {
                 if (shape != LoadShape.COLD && !plan.warm().isZero()) {
                     meter.measure(shape, plan.warm());
@@ -97,7 +97,7 @@ public final class PeersBench extends Benchmark {
         }
     }
 
-    private ContenderProcess start(Contender contender, AnsweringEndpoint sink) throws IOException {
-        return new ContenderProcess(contender, directory.resolve(contender.name()), sink.port());
+    private BenchedProcess start(BenchedProgram contender, DiscardingFlightServer sink) throws IOException {
+        return new BenchedProcess(contender, directory.resolve(contender.name()), sink.port());
     }
 }

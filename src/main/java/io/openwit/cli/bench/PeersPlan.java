@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 /// @param warm the length of the load before each measurement, except that of [LoadShape#COLD]
 /// @param time the length of each measurement
 public record PeersPlan(
-        Optional<Contender> peer,
+        Optional<BenchedProgram> peer,
         boolean forwards,
         List<LoadShape> shapes,
         Protocol protocol,
@@ -50,18 +50,18 @@ public record PeersPlan(
         return stores(peer);
     }
 
-    private static boolean stores(Optional<Contender> peer) {
-        return peer.filter(Contender.VictoriaLogs.class::isInstance).isPresent();
+    private static boolean stores(Optional<BenchedProgram> peer) {
+        return peer.filter(BenchedProgram.VictoriaLogs.class::isInstance).isPresent();
     }
 
-    private List<LoadShape> shapesOf(Contender contender) {
+    private List<LoadShape> shapesOf(BenchedProgram contender) {
         return shapes.stream()
-                .filter(shape -> shape != LoadShape.TENANTS || contender instanceof Contender.OpenWit)
+                .filter(shape -> shape != LoadShape.TENANTS || contender instanceof BenchedProgram.OpenWit)
                 .toList();
     }
 
     /// The shapes for each process of a round.
-    Collection<List<LoadShape>> processesOf(Contender contender) {
+    Collection<List<LoadShape>> processesOf(BenchedProgram contender) {
         return shapesOf(contender).stream()
                 .collect(Collectors.groupingBy(LoadShape.QUIET::equals, TreeMap::new, Collectors.toList()))
                 .values();
@@ -73,7 +73,7 @@ public record PeersPlan(
 
     /// `logs over HTTP, medians of 3 rounds of 12 s`.
     String describe() {
-        boolean hasFileQueue = peer.orElse(null) instanceof Contender.Collector collector && collector.hasFileQueue();
+        boolean hasFileQueue = peer.orElse(null) instanceof BenchedProgram.Collector collector && collector.hasFileQueue();
         return signal.label() + " over " + (protocol == Protocol.GRPC ? "gRPC" : "HTTP")
                 + (forwards ? ", forwarded as OTLP" : "") + (hasFileQueue ? ", the Collector's queue in a file" : "")
                 + (rounds == 1 ? ", one round" : ", medians of " + rounds + " rounds") + " of " + time.toSeconds()

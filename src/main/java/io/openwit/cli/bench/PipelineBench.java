@@ -35,16 +35,16 @@ public final class PipelineBench extends Benchmark implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(250);
     private static final long LOOK_MILLIS = 20;
 
-    /// Without a rate, the load pauses while the rows of this many landing files are not in Parquet files. Storage then
+    /// Without a rate, the load pauses while the rows of this many staging files are not in Parquet files. Storage then
     /// always has work.
     private static final int MAX_FILES_BEHIND = 4;
 
-    private final WholeNode node;
+    private final BenchNode node;
 
     /// @param settings of the node, as `KEY=VALUE`
     public PipelineBench(Setup setup, List<String> settings) throws ConfigException {
         super(setup);
-        node = new WholeNode(directory.resolve("node"), settings);
+        node = new BenchNode(directory.resolve("node"), settings);
     }
 
     public BenchTable run() throws CommandException, IOException, InterruptedException {
@@ -54,11 +54,11 @@ public final class PipelineBench extends Benchmark implements AutoCloseable {
         progress("starting a node");
         node.start();
         for (Protocol protocol : List.of(Protocol.HTTP, Protocol.GRPC)) {
-            String door = protocol.label();
-            progress("warming up, " + door);
+            String source = protocol.label();
+            progress("warming up, " + source);
             load(protocol);
             node.awaitFollowers();
-            progress("load over " + door);
+            progress("load over " + source);
             LoadReport report = load(protocol);
             progress("storage");
             Duration behind = node.awaitFollowers();
@@ -87,7 +87,7 @@ public final class PipelineBench extends Benchmark implements AutoCloseable {
         if (queryInterval.isEmpty()) {
             return sustain(length, steady);
         }
-        String admin = "http://" + node.runtime().doors().get("admin");
+        String admin = "http://" + node.runtime().ports().get("admin");
         try (RepeatedQuery queries = new RepeatedQuery(admin, QUERY, queryInterval.get())) {
             BenchTable table = sustain(length, steady);
             queries.addTo(table);
@@ -104,7 +104,7 @@ public final class PipelineBench extends Benchmark implements AutoCloseable {
                 LoadRun load = RandomLoad.start(options, threads)) {
             Duration settling = length.dividedBy(SETTLING_PART);
             await(load, steady, settling.compareTo(MAX_SETTLING) < 0 ? settling : MAX_SETTLING);
-            Readings readings = new Readings();
+            NodeMeasurements readings = new NodeMeasurements();
             readings.add(System.nanoTime() / 1e9, this::read);
             boolean hasRoom = true;
             while (hasRoom && System.nanoTime() - began < length.toNanos()) {
@@ -112,11 +112,11 @@ public final class PipelineBench extends Benchmark implements AutoCloseable {
                 readings.add(System.nanoTime() / 1e9, this::read);
                 hasRoom = directory.room() > 0;
             }
-            return new SustainedTable(steady, readings, load.report(), hasRoom).table();
+            return new SustainedLoadTable(steady, readings, load.report(), hasRoom).table();
         }
     }
 
-    private double read(NodeFigure figure) {
+    private double read(NodeMeasurement figure) {
         return figure.of(node.runtime());
     }
 
@@ -126,7 +126,7 @@ public final class PipelineBench extends Benchmark implements AutoCloseable {
         long began = System.nanoTime();
         while (System.nanoTime() - began < pause.toNanos()) {
             if (steady.hasNoRate()) {
-                load.hold(read(NodeFigure.ACKNOWLEDGED_ROWS) - read(NodeFigure.PARQUET_ROWS) > maxBacklogRows);
+                load.hold(read(NodeMeasurement.ACKNOWLEDGED_ROWS) - read(NodeMeasurement.PARQUET_ROWS) > maxBacklogRows);
             }
             Thread.sleep(LOOK_MILLIS);
         }

@@ -47,7 +47,7 @@ public final class TenantsBench extends Benchmark implements AutoCloseable {
     private static final long LOOK_MILLIS = 20;
 
     private final Class<?> program;
-    private final WholeNode node;
+    private final BenchNode node;
 
     /// What the steady tenant got in one measurement.
     ///
@@ -63,7 +63,7 @@ public final class TenantsBench extends Benchmark implements AutoCloseable {
         this.program = program;
         Path tokens = Files.writeString(
                 directory.resolve("tokens.yaml"), "tokens:\n" + entry(STEADY) + entry(FLOOD));
-        node = new WholeNode(
+        node = new BenchNode(
                 directory.resolve("node"),
                 List.of("security.authentication.enabled=true", "security.authentication.tokens_file=" + tokens));
     }
@@ -146,7 +146,7 @@ public final class TenantsBench extends Benchmark implements AutoCloseable {
                 "--rows-per-request=" + FLOOD_ROWS_PER_REQUEST,
                 "--connections=" + FLOOD_CONNECTIONS,
                 "--duration=" + 2 * LIMIT.toSeconds() + "s");
-        if (!WholeNode.await(() -> node.runtime().acceptedRows(Signal.LOGS) >= enough, LIMIT)) {
+        if (!BenchNode.await(() -> node.runtime().acceptedRows(Signal.LOGS) >= enough, LIMIT)) {
             flood.destroyForcibly();
             throw CommandException.failed("the flood did not begin within " + LIMIT.toSeconds() + " s");
         }

@@ -1,14 +1,14 @@
 package io.openwit.cli.bench;
 
+import static io.openwit.cli.bench.BenchIngestNode.ONE_TENANT;
 import static io.openwit.cli.bench.BenchTable.format;
-import static io.openwit.cli.bench.WalNode.ONE_TENANT;
 
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
-import io.openwit.base.telemetry.JvmReadings;
-import io.openwit.cli.bench.WalNode.Behind;
+import io.openwit.base.telemetry.JvmMetrics;
+import io.openwit.cli.bench.BenchIngestNode.Behind;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,12 +44,12 @@ public final class WalBench extends Benchmark {
     /// @param backlogBytes of the WAL that a start finds; 0 skips the starts
     public BenchTable run(long backlogBytes) throws IOException, InterruptedException, CommandException {
         BenchTable table = new BenchTable("WAL and archive, below " + directory.path().getParent());
-        new WriterRates(setup).run(table);
+        new WalWriterBench(setup).run(table);
         smallBatches(table);
         tenants(table);
         amounts(table);
         if (backlogBytes > 0) {
-            new StartTimes(setup).run(table, backlogBytes);
+            new StartupBench(setup).run(table, backlogBytes);
         }
         allocations.forEach((what, bytes) -> table.add("heap allocated per appended batch, " + what, "%,.0f B", bytes)
                 .target("<= 1,024 B", bytes <= MAX_ALLOCATED_BYTES));
@@ -62,18 +62,18 @@ public final class WalBench extends Benchmark {
         directory.require(4 * GIB);
         Batch small = BenchBatches.ofNoise(SMALL_BATCH_ROWS, SMALL_BATCH_BYTES);
         int groupBytes;
-        try (WalNode node = new WalNode(directory.resolve("small"), Behind.PASSING, 3 * GIB, true)) {
+        try (BenchIngestNode node = new BenchIngestNode(directory.resolve("small"), Behind.PASSING, 3 * GIB, true)) {
             // The warm-up is longer than elsewhere. Otherwise the CPU time of the compiler would count as that of the
             // answers.
             node.send(PRODUCERS, small, ONE_TENANT, time.multipliedBy(3), 1L << 24);
-            long allocated = LinuxProcess.allocatedBy(WalNode.WRITER);
+            long allocated = LinuxProcess.allocatedBy(BenchIngestNode.WRITER);
             long forces = node.disk().appends.sum();
-            long cpu = (long) JvmReadings.cpuNanos();
+            long cpu = (long) JvmMetrics.cpuNanos();
             Throughput result = node.send(PRODUCERS, small, ONE_TENANT, time.multipliedBy(2), Long.MAX_VALUE).checked();
-            long cpuUsed = (long) JvmReadings.cpuNanos() - cpu;
+            long cpuUsed = (long) JvmMetrics.cpuNanos() - cpu;
             noteAllocation("2 rows", allocated, result);
             long groups = node.disk().appends.sum() - forces;
-            groupBytes = (int) Math.min(DiskLimit.MAX_BLOCK_BYTES, result.bytes() / groups) & -DiskLimit.PAGE_BYTES;
+            groupBytes = (int) Math.min(DiskSpeedBench.MAX_BLOCK_BYTES, result.bytes() / groups) & -DiskSpeedBench.PAGE_BYTES;
             double forcesPerSecond = groups * 1e9 / result.nanos();
             table.add(PRODUCERS + " producers of 1 KiB", "%,.0f acknowledgements/s in %,.0f groups/s",
                     result.perSecond(), forcesPerSecond)
@@ -86,7 +86,7 @@ public final class WalBench extends Benchmark {
                     (cpuUsed / 1e3) / result.count());
         }
         // An answer waits for the rest of the previous group, and for its own group.
-        try (DiskLimit limit = new DiskLimit(directory.resolve("limit"))) {
+        try (DiskSpeedBench limit = new DiskSpeedBench(directory.resolve("limit"))) {
             Throughput disk = limit.measure(groupBytes, time);
             table.add("  the disk by itself, with blocks of such a group's bytes",
                     "%,.0f fsyncs/s of %,d KiB, p50 %.2f ms",
@@ -103,10 +103,10 @@ public final class WalBench extends Benchmark {
         Batch ten = BenchBatches.ofRequests(Signal.LOGS, 1, TENANT_ROWS);
         List<TenantId> names =
                 IntStream.range(0, TENANTS).mapToObj(i -> new TenantId(format("tenant-%03d", i))).toList();
-        try (WalNode node = new WalNode(directory.resolve("tenants"), Behind.ARCHIVING, 3 * GIB, true)) {
+        try (BenchIngestNode node = new BenchIngestNode(directory.resolve("tenants"), Behind.ARCHIVING, 3 * GIB, true)) {
             node.send(PRODUCERS, ten, names, time, TENANTS * 10L);
             node.awaitFollower(FOLLOWER_LIMIT);
-            long allocated = LinuxProcess.allocatedBy(WalNode.WRITER);
+            long allocated = LinuxProcess.allocatedBy(BenchIngestNode.WRITER);
             long batches = 20_000 * Math.max(1, time.toSeconds());
             long began = System.nanoTime();
             Throughput result = node.send(PRODUCERS, ten, names, FOLLOWER_LIMIT, batches).checked();
@@ -132,8 +132,8 @@ public final class WalBench extends Benchmark {
             progress("both WALs, " + signal.label());
             Batch batch = BenchBatches.ofRequests(signal, REQUESTS_PER_BATCH, BATCH_ROWS / REQUESTS_PER_BATCH);
             long batches = OTLP_BYTES / batch.header().sourceBytes();
-            try (WalNode node = new WalNode(directory.resolve("both"), Behind.ARCHIVING, 5 * GIB, true)) {
-                long allocated = LinuxProcess.allocatedBy(WalNode.WRITER);
+            try (BenchIngestNode node = new BenchIngestNode(directory.resolve("both"), Behind.ARCHIVING, 5 * GIB, true)) {
+                long allocated = LinuxProcess.allocatedBy(BenchIngestNode.WRITER);
                 Throughput result = node.send(2, batch, ONE_TENANT, FOLLOWER_LIMIT, batches).checked();
                 if (signal == Signal.LOGS) {
                     noteAllocation(format("%,d rows", BATCH_ROWS), allocated, result);
@@ -158,7 +158,7 @@ public final class WalBench extends Benchmark {
     }
 
     private void noteAllocation(String what, long before, Throughput result) {
-        double bytes = LinuxProcess.allocatedBy(WalNode.WRITER) - before;
+        double bytes = LinuxProcess.allocatedBy(BenchIngestNode.WRITER) - before;
         allocations.put(what, bytes / result.count());
     }
 }

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.core.JsonParseException;
 import io.openwit.admin.AdminRoute;
 import io.openwit.admin.PageJson;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.net.Hosts;
+import io.openwit.base.net.HostParser;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.base.tls.TlsFailure;
@@ -57,7 +57,7 @@ public final class AdminClient implements AutoCloseable {
         } catch (IllegalArgumentException e) {
             throw CommandException.usage("--url must look like " + DEFAULT_URL + ", not " + url, e);
         }
-        if (Hosts.of(this.url) == null) {
+        if (HostParser.of(this.url) == null) {
             throw CommandException.usage("--url must look like " + DEFAULT_URL + ", not " + url);
         }
         this.token = token;
@@ -134,7 +134,7 @@ public final class AdminClient implements AutoCloseable {
         token.ifPresent(value -> request.header("Authorization", "Bearer " + value));
         HttpResponse<InputStream> response;
         try {
-            response = exchange(request.uri(Hosts.resolved(target)).build());
+            response = exchange(request.uri(HostParser.resolved(target)).build());
         } catch (IOException e) {
             Optional<String> certificate = TlsFailure.words(e);
             if (certificate.isPresent()) {

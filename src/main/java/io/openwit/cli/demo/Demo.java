@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Shows what a node does. It sends real OTLP to the node's doors, some of it twice, and waits until storage has
+/// Shows what a node does. It sends real OTLP to the node's sources, some of it twice, and waits until storage has
 /// everything. Then it compares the clients' counts with the rows that SQL finds.
 ///
 /// @param node not started yet; the caller stops it
@@ -47,10 +47,10 @@ public record Demo(
     /// Gives HTTP as many requests in flight as gRPC, because its connections have one request each.
     private static final int OTHER_CONNECTIONS = GRPC_CONNECTIONS * LoadRun.LANES_AT_A_RATE;
 
-    /// The highest rate of all doors together.
+    /// The highest rate of all sources together.
     private static final int MAX_ROWS_PER_SECOND = 30_000;
 
-    /// For each door. They run the code of the node and of the clients once, and show what the machine can take.
+    /// For each source. They run the code of the node and of the clients once, and show what the machine can take.
     private static final int WARM_UP_REQUESTS = 120;
 
     /// The share of the warm-up's rate that the demo sends. The rest is left to the JIT compiler and to storage.
@@ -113,7 +113,7 @@ public record Demo(
         node.start();
         say("%s   (%.1f s)", node.readyLine(), (System.nanoTime() - begun) / 1e9);
         try (AdminClient admin = new AdminClient(
-                String.valueOf(node.doors().get("admin")), Optional.empty(), Optional.empty())) {
+                String.valueOf(node.ports().get("admin")), Optional.empty(), Optional.empty())) {
             say("warming up …");
             node.awaitEmbeddedPostgres();
             // The first query waits until the SQL engine is loaded.
@@ -151,19 +151,19 @@ public record Demo(
         say(String.format(Locale.ROOT, form, values));
     }
 
-    /// Whole thousands of rows a second, for all doors together.
+    /// Whole thousands of rows a second, for all sources together.
     private static double sustainedRate(List<LoadReport> warmUp) {
         double slowest = warmUp.stream().mapToDouble(LoadReport::rowsPerSecond).min().orElseThrow();
         return Math.clamp(Math.floor(slowest * warmUp.size() * SUSTAINED / 1000) * 1000, 1000, MAX_ROWS_PER_SECOND);
     }
 
-    /// Sends through all doors at once.
+    /// Sends through all sources at once.
     ///
-    /// @param amount sets how much each door gets
+    /// @param amount sets how much each source gets
     /// @param isShown whether the progress is printed
     private List<LoadReport> send(UnaryOperator<LoadOptions> amount, boolean isShown)
             throws InterruptedException {
-        Map<String, String> targets = new HashMap<>(node.doors());
+        Map<String, String> targets = new HashMap<>(node.ports());
         if (broker != null) {
             targets.put(Protocol.KAFKA.label(), broker.address());
         }

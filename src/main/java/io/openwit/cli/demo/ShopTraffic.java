@@ -5,15 +5,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.cli.load.Answer;
-import io.openwit.cli.load.Export;
 import io.openwit.cli.load.LoadOptions;
+import io.openwit.cli.load.LoadRequest;
+import io.openwit.cli.load.SendResult;
 import io.openwit.cli.load.Sender;
 import io.openwit.gateway.access.AccessSettings;
 import io.openwit.gateway.rules.RuleSettings;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.json.JsonTranscoder;
-import io.openwit.wire.otlp.wire.ByteSink;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -30,7 +30,7 @@ import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
 
 /// Light traffic that gives each view of the console something to show. A few tenants send [ShopRequests] through the
-/// gRPC and HTTP doors, at rates that rise and fall, and repeat some requests. Used by one thread.
+/// gRPC and HTTP sources, at rates that rise and fall, and repeat some requests. Used by one thread.
 public final class ShopTraffic implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(ShopTraffic.class.getName());
     private static final long TICK_NANOS = 250_000_000L;
@@ -60,14 +60,14 @@ public final class ShopTraffic implements AutoCloseable {
 
     /// @param peakOrders in one tick
     /// @param periodTicks from one peak to the next
-    private record Client(TenantId tenant, Sender door, int peakOrders, int periodTicks) {}
+    private record Client(TenantId tenant, Sender source, int peakOrders, int periodTicks) {}
 
-    /// @param doors of a node that has the [#settings]: names and their HOST:PORT
-    public ShopTraffic(Map<String, String> doors, Clocks clocks) {
+    /// @param ports of a node that has the [#settings]: names and their HOST:PORT
+    public ShopTraffic(Map<String, String> ports, Clocks clocks) {
         this.clocks = clocks;
         Executor threads = Thread::startVirtualThread;
-        grpc = Sender.open(LoadOptions.to("grpc://" + doors.get("grpc"), LoadOptions.Protocol.GRPC), clocks, threads);
-        http = Sender.open(LoadOptions.to("http://" + doors.get("http"), LoadOptions.Protocol.HTTP), clocks, threads);
+        grpc = Sender.open(LoadOptions.to("grpc://" + ports.get("grpc"), LoadOptions.Protocol.GRPC), clocks, threads);
+        http = Sender.open(LoadOptions.to("http://" + ports.get("http"), LoadOptions.Protocol.HTTP), clocks, threads);
         clients = List.of(
                 new Client(new TenantId("shop"), grpc, 14, 360),
                 new Client(new TenantId("mobile"), http, 6, 148),
@@ -118,10 +118,10 @@ public final class ShopTraffic implements AutoCloseable {
         }
         // The sender may still read the body after a time-out, so the body is a copy.
         ByteBuffer body = ByteBuffer.wrap(Arrays.copyOf(protobuf.array(), protobuf.length()));
-        Export export = new Export(signal, Optional.of(client.tenant), body, false);
+        LoadRequest export = new LoadRequest(signal, Optional.of(client.tenant), body, false);
         for (int copies = random.nextDouble() < REPEATED ? 2 : 1; copies > 0; copies--) {
             // A visitor may drain the node in the console, which then shows the refusals.
-            if (!(client.door.send(export, TIMEOUT_NANOS) instanceof Answer.Acknowledged)) {
+            if (!(client.source.send(export, TIMEOUT_NANOS) instanceof SendResult.Acknowledged)) {
                 LOG.log(Level.FINE, "request not acknowledged: tenant={0}", client.tenant);
             }
         }

@@ -7,9 +7,9 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.openwit.base.process.CommandException;
-import io.openwit.wire.otlp.loglines.LineDefaults;
-import io.openwit.wire.otlp.loglines.LineHeads;
-import io.openwit.wire.otlp.loglines.TimeDoubt;
+import io.openwit.wire.loglines.LineDefaults;
+import io.openwit.wire.loglines.LinePrefixParser;
+import io.openwit.wire.loglines.TimeWarning;
 import java.io.IOException;
 import java.util.Map;
 import java.util.TreeMap;
@@ -27,9 +27,9 @@ final class ContainerRows {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    private final LineHeads heads;
+    private final LinePrefixParser heads;
     private final LineDefaults defaults;
-    private final Chunks chunks;
+    private final ImportRequestPacker chunks;
     private final FileImport.Target target;
     private final Map<String, Stream> streams = new TreeMap<>();
 
@@ -49,7 +49,7 @@ final class ContainerRows {
         }
     }
 
-    ContainerRows(LineHeads heads, LineDefaults defaults, Chunks chunks, FileImport.Target target) {
+    ContainerRows(LinePrefixParser heads, LineDefaults defaults, ImportRequestPacker chunks, FileImport.Target target) {
         this.heads = heads;
         this.defaults = defaults;
         this.chunks = chunks;
@@ -60,7 +60,7 @@ final class ContainerRows {
     /// @return false if the text is no line of containerd or CRI-O
     boolean addCri(String text, long line, TextRows plain) throws IOException, CommandException {
         Matcher prefix = CRI.matcher(text);
-        long nanos = prefix.lookingAt() ? LineHeads.ofRuntime(prefix.group(1)) : 0;
+        long nanos = prefix.lookingAt() ? LinePrefixParser.ofRuntime(prefix.group(1)) : 0;
         if (nanos == 0) {
             return false;
         }
@@ -85,7 +85,7 @@ final class ContainerRows {
         LineDefaults.Line object = isWhole && content.startsWith("{") ? defaults.addTo(content) : null;
         if (object != null && object.isValid()) {
             stream.text.finishRow();
-            target.doubt(stream.line, object.doubt().equals(TimeDoubt.NO_TIME) ? TimeDoubt.NONE : object.doubt());
+            target.doubt(stream.line, object.doubt().equals(TimeWarning.NO_TIME) ? TimeWarning.NONE : object.doubt());
             chunks.addLine(stream.start + "F " + object.json(), stream.line);
         } else if (isWhole) {
             stream.text.add(content, stream.line, stream.nanos);
@@ -110,7 +110,7 @@ final class ContainerRows {
         }
         String log = new String(members.path("log").asText().getBytes(UTF_8), ISO_8859_1);
         String name = members.path("stream").asText();
-        long nanos = LineHeads.ofRuntime(members.path("time").asText());
+        long nanos = LinePrefixParser.ofRuntime(members.path("time").asText());
         if (members.size() != 3 || nanos == 0 || !log.endsWith("\n") || !name.matches("stdout|stderr")) {
             return false;
         }

@@ -3,12 +3,12 @@ package io.openwit.cli.files;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
-import io.openwit.cli.load.Export;
-import io.openwit.door.CorruptBodyException;
-import io.openwit.wire.otlp.loglines.LineDefaults;
-import io.openwit.wire.otlp.loglines.LineHeads;
-import io.openwit.wire.otlp.loglines.NdjsonTranscoder;
-import io.openwit.wire.otlp.loglines.TimeDoubt;
+import io.openwit.cli.load.LoadRequest;
+import io.openwit.source.CorruptBodyException;
+import io.openwit.wire.loglines.LineDefaults;
+import io.openwit.wire.loglines.LinePrefixParser;
+import io.openwit.wire.loglines.NdjsonTranscoder;
+import io.openwit.wire.loglines.TimeWarning;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
@@ -25,13 +25,13 @@ public final class FileImport {
     /// An OTLP request names its signal within so many bytes.
     private static final int START_BYTES = 1 << 10;
 
-    private final TextWindow in;
+    private final LookaheadReader in;
     private final Target target;
     private final LineDefaults defaults;
-    private final Chunks chunks;
+    private final ImportRequestPacker chunks;
     private final TextRows text;
     private final ContainerRows containers;
-    private final OtlpPieces otlp;
+    private final OtlpJsonSplitter otlp;
     private final boolean isRaw;
 
     /// @param signal the only signal that the file may have
@@ -44,7 +44,7 @@ public final class FileImport {
     public interface Target {
         /// @param lines the line of the file for each position of the body where a log line or an OTLP request begins
         /// @throws CommandException the import cannot go on
-        void send(Export request, NavigableMap<Integer, Long> lines) throws CommandException;
+        void send(LoadRequest request, NavigableMap<Integer, Long> lines) throws CommandException;
 
         /// Counts a row that cannot be sent.
         void reject(long line, String why);
@@ -52,19 +52,19 @@ public final class FileImport {
         void warn(long line, String what);
 
         /// Notes how certain the time of a row is.
-        void doubt(long line, TimeDoubt doubt);
+        void doubt(long line, TimeWarning doubt);
     }
 
     private FileImport(InputStream plain, String name, Instant written, Options options, Target target) {
-        in = new TextWindow(plain);
+        in = new LookaheadReader(plain);
         this.target = target;
         defaults = new LineDefaults(options.service, options.zone);
-        chunks = new Chunks(name, options.signal, target);
+        chunks = new ImportRequestPacker(name, options.signal, target);
         isRaw = options.isRaw;
-        LineHeads heads = new LineHeads(options.zone, written);
+        LinePrefixParser heads = new LinePrefixParser(options.zone, written);
         text = new TextRows(heads, defaults.serviceMember(), "message", isRaw, chunks, target);
         containers = new ContainerRows(heads, defaults, chunks, target);
-        otlp = new OtlpPieces(chunks, target);
+        otlp = new OtlpJsonSplitter(chunks, target);
     }
 
     /// @param name as [InputFile#name]
@@ -99,7 +99,7 @@ public final class FileImport {
 
     private void read() throws IOException, CommandException {
         // A file has NULs after `copytruncate`, and files that were joined have a byte order mark in the middle.
-        while (in.skipAll("\0") != TextWindow.END) {
+        while (in.skipAll("\0") != LookaheadReader.END) {
             if (in.look(BYTE_ORDER_MARK.length()).equals(BYTE_ORDER_MARK)) {
                 in.skip(BYTE_ORDER_MARK.length());
             }
@@ -120,19 +120,19 @@ public final class FileImport {
         if (first != '{' && first != '[') {
             return false;
         }
-        int second = in.behind(JsonExtent.SPACE, ahead + 1);
+        int second = in.behind(JsonValueScanner.SPACE, ahead + 1);
         if (first == '[' && in.peek(second) == '{') {
             return isJson(second);
         }
         if ((first == '{' ? "\"}" : "]").indexOf(in.peek(second)) < 0) {
-            return in.peek(second) == TextWindow.END;
+            return in.peek(second) == LookaheadReader.END;
         }
-        int length = JsonExtent.length(in, ahead, Chunks.BYTES);
-        if (text.isOpen() && (length == JsonExtent.BROKEN || first == '[')) {
+        int length = JsonValueScanner.length(in, ahead, ImportRequestPacker.BYTES);
+        if (text.isOpen() && (length == JsonValueScanner.BROKEN || first == '[')) {
             return false; // among text, such a line is a part of a message
         }
-        int next = length < 0 ? TextWindow.END : in.peek(in.behind(BLANK, ahead + length));
-        return next == TextWindow.END || "\n,]{[".indexOf(next) >= 0;
+        int next = length < 0 ? LookaheadReader.END : in.peek(in.behind(BLANK, ahead + length));
+        return next == LookaheadReader.END || "\n,]{[".indexOf(next) >= 0;
     }
 
     private void textLine() throws IOException, CommandException {
@@ -168,7 +168,7 @@ public final class FileImport {
     private void json() throws IOException, CommandException {
         boolean isArray = in.peek(0) == '[';
         in.skip(isArray ? 1 : 0);
-        for (boolean more = true; more && in.skipAll(JsonExtent.SPACE + ',') != ']'; more = isArray) {
+        for (boolean more = true; more && in.skipAll(JsonValueScanner.SPACE + ',') != ']'; more = isArray) {
             long line = in.line();
             long column = in.column();
             if (!value() && (skipBroken(line, column) != '{' || !isArray)) {
@@ -196,19 +196,19 @@ public final class FileImport {
     /// @return false if the value is broken
     private boolean value() throws IOException, CommandException {
         long line = in.line();
-        int length = JsonExtent.length(in, 0, TextWindow.MAX_ROW_BYTES);
-        if (length == JsonExtent.BROKEN) {
+        int length = JsonValueScanner.length(in, 0, LookaheadReader.MAX_ROW_BYTES);
+        if (length == JsonValueScanner.BROKEN) {
             return false;
         }
         boolean isObject = in.peek(0) == '{';
         String start = in.look(length < 0 ? START_BYTES : Math.min(length, START_BYTES));
-        Optional<Signal> signal = isObject ? OtlpPieces.findSignal(start) : Optional.empty();
+        Optional<Signal> signal = isObject ? OtlpJsonSplitter.findSignal(start) : Optional.empty();
         if (signal.isPresent()) {
             return otlp.read(signal.get(), in);
         } else if (isObject && length > 0) {
             addObject(in.take(length), line);
-        } else if (JsonExtent.skip(in)) {
-            target.reject(line, isObject ? TextWindow.TOO_LARGE : "an element of the array is not an object");
+        } else if (JsonValueScanner.skip(in)) {
+            target.reject(line, isObject ? LookaheadReader.TOO_LARGE : "an element of the array is not an object");
         } else {
             return false;
         }

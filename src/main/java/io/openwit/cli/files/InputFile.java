@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.io.CharSource;
 import io.openwit.base.system.OperatingSystem;
-import io.openwit.door.Compression;
-import io.openwit.wire.otlp.answer.BinaryData;
-import io.openwit.wire.otlp.wire.ByteSink;
+import io.openwit.source.Compression;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.otlp.answer.BinaryBodyDetector;
 import java.io.FileInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -104,7 +104,7 @@ public record InputFile(String label, Optional<String> name, long bytes, Instant
                 }
             }.asByteSource(UTF_8).openStream();
         }
-        if (!(BinaryData.findFormat(start, length, true) + BinaryData.findNoise(start, 0, length, true)).isEmpty()) {
+        if (!(BinaryBodyDetector.findFormat(start, length, true) + BinaryBodyDetector.findNoise(start, 0, length, true)).isEmpty()) {
             throw new IOException("it is not JSON or text in UTF-8, or in UTF-16 with a byte order mark;"
                     + " only gzip and zstd are unpacked");
         }

@@ -1,9 +1,9 @@
 package io.openwit.cli.files;
 
 import io.openwit.base.process.CommandException;
-import io.openwit.wire.otlp.loglines.LineHeads;
-import io.openwit.wire.otlp.loglines.LineHeads.Head;
-import io.openwit.wire.otlp.loglines.TimeDoubt;
+import io.openwit.wire.loglines.LinePrefixParser;
+import io.openwit.wire.loglines.LinePrefixParser.Head;
+import io.openwit.wire.loglines.TimeWarning;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
@@ -32,11 +32,11 @@ final class TextRows {
     /// An indented line of this form with a time in it is a row, and not a part of a trace.
     private static final Pattern PADDED_DATE = Pattern.compile(" {1,2}\\d");
 
-    private final LineHeads heads;
+    private final LinePrefixParser heads;
     private final String members;
     private final String bodyName;
     private final boolean isRaw;
-    private final Chunks chunks;
+    private final ImportRequestPacker chunks;
     private final FileImport.Target target;
     private final StringBuilder body = new StringBuilder();
 
@@ -53,7 +53,7 @@ final class TextRows {
 
     /// @param members of each row, in JSON and each with a comma
     /// @param bodyName the member that gets the text
-    TextRows(LineHeads heads, String members, String bodyName, boolean isRaw, Chunks chunks, FileImport.Target target) {
+    TextRows(LinePrefixParser heads, String members, String bodyName, boolean isRaw, ImportRequestPacker chunks, FileImport.Target target) {
         this.heads = heads;
         this.members = members;
         this.bodyName = bodyName;
@@ -86,7 +86,7 @@ final class TextRows {
                 rowNanos = runtimeNanos == 0 ? head.nanos() : runtimeNanos;
                 looseLines = 0;
                 if (runtimeNanos == 0 && !isRaw) {
-                    target.doubt(line, rowNanos == 0 ? TimeDoubt.NO_TIME : own.doubt());
+                    target.doubt(line, rowNanos == 0 ? TimeWarning.NO_TIME : own.doubt());
                 }
             }
             firstLine = line;
@@ -98,7 +98,7 @@ final class TextRows {
 
     /// A time of an unknown form begins a row too, except in a line that has the form of a trace.
     private static boolean beginsRow(Head own, String text) {
-        return own.nanos() != 0 || !own.level().isEmpty() || (own.doubt().equals(TimeDoubt.UNKNOWN_FORM)
+        return own.nanos() != 0 || !own.level().isEmpty() || (own.doubt().equals(TimeWarning.UNKNOWN_FORM)
                 && (!TRACE.matcher(text).lookingAt() || PADDED_DATE.matcher(text).lookingAt()));
     }
 

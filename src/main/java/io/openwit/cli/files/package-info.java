@@ -1,4 +1,5 @@
-/// The files of `import`. [FileImport] reads one, [Chunks] packs its rows into requests, and [ChunkUpload] sends them.
+/// The files of `import`. [FileImport] reads one, [ImportRequestPacker] packs its rows into requests, and
+/// [ImportUploader] sends them.
 @NullMarked
 package io.openwit.cli.files;
 

@@ -23,19 +23,19 @@ final class AnswerReader {
     /// `{ partial_success = 1 { rejected = 1, error_message = 2 } }`.
     ///
     /// @throws IOException the bytes are not an export response
-    static Answer.Acknowledged exportResponse(byte[] bytes) throws IOException {
+    static SendResult.Acknowledged exportResponse(byte[] bytes) throws IOException {
         List<ByteString> parts = UnknownFieldSet.parseFrom(bytes).getField(1).getLengthDelimitedList();
         UnknownFieldSet partial = UnknownFieldSet.parseFrom(ByteString.copyFrom(parts));
         List<Long> counts = partial.getField(1).getVarintList();
         List<ByteString> messages = partial.getField(2).getLengthDelimitedList();
-        return new Answer.Acknowledged(
+        return new SendResult.Acknowledged(
                 counts.isEmpty() ? 0 : counts.getLast(), messages.isEmpty() ? "" : messages.getLast().toStringUtf8());
     }
 
     /// Reads the response to log lines.
-    static Answer.Acknowledged exportResponseInJson(byte[] bytes) throws IOException {
+    static SendResult.Acknowledged exportResponseInJson(byte[] bytes) throws IOException {
         JsonNode part = JSON.readTree(bytes).path("partialSuccess");
-        return new Answer.Acknowledged(part.path("rejectedLogRecords").asLong(), part.path("errorMessage").asText());
+        return new SendResult.Acknowledged(part.path("rejectedLogRecords").asLong(), part.path("errorMessage").asText());
     }
 
     /// The message of a status, or the whole of any other JSON.

@@ -17,10 +17,10 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.GrpcMethod;
+import io.openwit.base.net.BorrowedMessage;
 import io.openwit.base.net.GrpcChannels;
-import io.openwit.base.net.Hosts;
-import io.openwit.base.net.LentBytes;
-import io.openwit.base.net.Marshalling;
+import io.openwit.base.net.GrpcMarshalling;
+import io.openwit.base.net.HostParser;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.base.tls.TlsFailure;
 import java.io.IOException;
@@ -42,8 +42,8 @@ final class GrpcSender implements Sender {
     private static final Metadata.Key<String> AUTHORIZATION =
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
     private static final Metadata.Key<String> TENANT =
-            Metadata.Key.of(Export.TENANT_HEADER, Metadata.ASCII_STRING_MARSHALLER);
-    private static final Marshalling<ByteBuffer> UNCHANGED = new Marshalling<>(GrpcSender::streamOf, response -> {
+            Metadata.Key.of(LoadRequest.TENANT_HEADER, Metadata.ASCII_STRING_MARSHALLER);
+    private static final GrpcMarshalling<ByteBuffer> UNCHANGED = new GrpcMarshalling<>(GrpcSender::streamOf, response -> {
         try (response) {
             return ByteBuffer.wrap(response.readAllBytes());
         }
@@ -59,7 +59,7 @@ final class GrpcSender implements Sender {
         ChannelCredentials credentials = options.usesTls()
                 ? NettySslContextChannelCredentials.create(options.tls.orElseGet(ClientTls::ofJvm).forGrpc())
                 : InsecureChannelCredentials.create();
-        channel = GrpcChannels.to(String.valueOf(Hosts.of(target)), Hosts.portOf(target), credentials, Optional.empty())
+        channel = GrpcChannels.to(String.valueOf(HostParser.of(target)), HostParser.portOf(target), credentials, Optional.empty())
                 .disableRetry()
                 .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
                 .executor(executor)
@@ -67,7 +67,7 @@ final class GrpcSender implements Sender {
     }
 
     @Override
-    public Answer send(Export request, long timeoutNanos) throws InterruptedException {
+    public SendResult send(LoadRequest request, long timeoutNanos) throws InterruptedException {
         MethodDescriptor<ByteBuffer, ByteBuffer> method = MethodDescriptor.newBuilder(UNCHANGED, UNCHANGED)
                 .setType(MethodDescriptor.MethodType.UNARY)
                 .setFullMethodName(GrpcMethod.export(request.signal()).fullName())
@@ -86,22 +86,22 @@ final class GrpcSender implements Sender {
         try {
             return AnswerReader.exportResponse(response);
         } catch (IOException e) {
-            return Answer.Again.unanswered("OK with an undecodable response: " + FailureText.of(e));
+            return SendResult.Again.unanswered("OK with an undecodable response: " + FailureText.of(e));
         }
     }
 
-    private Channel callsFor(Export request) {
+    private Channel callsFor(LoadRequest request) {
         Metadata headers = new Metadata();
         headers.merge(metadata);
         request.tenant().ifPresent(tenant -> headers.put(TENANT, tenant.value()));
         return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
-    private Answer answer(Status status, @Nullable Metadata trailers) {
+    private SendResult answer(Status status, @Nullable Metadata trailers) {
         String said = TlsFailure.words(status.getCause()).orElse(status.getDescription());
         String why = status.getCode() + (said == null ? "" : ": " + said);
         byte[] details = trailers == null ? null : trailers.get(DETAILS);
-        long delay = Answer.Again.NO_DELAY;
+        long delay = SendResult.Again.NO_DELAY;
         if (details != null) {
             try {
                 delay = AnswerReader.status(details).retryDelayNanos();
@@ -113,14 +113,14 @@ final class GrpcSender implements Sender {
             case UNAVAILABLE -> {
                 // Otherwise the channel waits up to two minutes before it tries to reach the target again.
                 channel.resetConnectBackoff();
-                yield new Answer.Again(delay, delay >= 0, why);
+                yield new SendResult.Again(delay, delay >= 0, why);
             }
             case RESOURCE_EXHAUSTED ->
-                delay >= 0 ? new Answer.Again(delay, true, why) : new Answer.Refused(why);
-            case CANCELLED, DEADLINE_EXCEEDED, ABORTED, OUT_OF_RANGE, DATA_LOSS -> new Answer.Again(delay, false, why);
+                delay >= 0 ? new SendResult.Again(delay, true, why) : new SendResult.Refused(why);
+            case CANCELLED, DEADLINE_EXCEEDED, ABORTED, OUT_OF_RANGE, DATA_LOSS -> new SendResult.Again(delay, false, why);
             case OK, UNKNOWN, INVALID_ARGUMENT, NOT_FOUND, ALREADY_EXISTS, PERMISSION_DENIED, FAILED_PRECONDITION,
                     UNIMPLEMENTED, INTERNAL, UNAUTHENTICATED ->
-                new Answer.Refused(why);
+                new SendResult.Refused(why);
         };
     }
 
@@ -130,6 +130,6 @@ final class GrpcSender implements Sender {
     }
 
     private static InputStream streamOf(ByteBuffer bytes) {
-        return new LentBytes(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
+        return new BorrowedMessage(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
     }
 }

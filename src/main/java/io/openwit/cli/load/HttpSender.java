@@ -6,7 +6,7 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import com.google.common.primitives.Longs;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.net.Hosts;
+import io.openwit.base.net.HostParser;
 import io.openwit.base.tls.TlsFailure;
 import io.openwit.wire.otlp.answer.FirstRejections;
 import java.io.ByteArrayOutputStream;
@@ -60,12 +60,12 @@ final class HttpSender implements Sender {
     }
 
     @Override
-    public Answer send(Export request, long timeoutNanos) throws InterruptedException {
+    public SendResult send(LoadRequest request, long timeoutNanos) throws InterruptedException {
         URI address;
         try {
-            address = Hosts.resolved(URI.create(base + request.signal().label()));
+            address = HostParser.resolved(URI.create(base + request.signal().label()));
         } catch (UnknownHostException e) {
-            return Answer.Again.unanswered("unknown host: " + e.getMessage());
+            return SendResult.Again.unanswered("unknown host: " + e.getMessage());
         }
         HttpRequest.Builder builder = HttpRequest.newBuilder(address)
                 .header("Content-Type", request.isLines() ? "application/x-ndjson" : PROTOBUF)
@@ -75,7 +75,7 @@ final class HttpSender implements Sender {
         }
         request.key().ifPresent(key -> builder.header("Idempotency-Key", key).header("X-OpenWit-Count-Rows", "true"));
         token.ifPresent(value -> builder.header("authorization", "Bearer " + value));
-        request.tenant().ifPresent(tenant -> builder.header(Export.TENANT_HEADER, tenant.value()));
+        request.tenant().ifPresent(tenant -> builder.header(LoadRequest.TENANT_HEADER, tenant.value()));
         CompletableFuture<HttpResponse<byte[]>> response = client.sendAsync(
                 builder.build(),
                 HttpResponse.BodyHandlers.limiting(HttpResponse.BodyHandlers.ofByteArray(), MAX_RESPONSE_BYTES));
@@ -83,13 +83,13 @@ final class HttpSender implements Sender {
             return answer(response.get(timeoutNanos, NANOSECONDS));
         } catch (TimeoutException e) {
             response.cancel(true);
-            return Answer.Again.unanswered("no answer within " + timeoutNanos / 1_000_000 + " ms");
+            return SendResult.Again.unanswered("no answer within " + timeoutNanos / 1_000_000 + " ms");
         } catch (InterruptedException e) {
             response.cancel(true);
             throw e;
         } catch (ExecutionException e) {
             if (e.getCause() instanceof IOException cause) {
-                return Answer.Again.unanswered(TlsFailure.words(cause).orElseGet(() -> FailureText.of(cause)));
+                return SendResult.Again.unanswered(TlsFailure.words(cause).orElseGet(() -> FailureText.of(cause)));
             }
             throw new IllegalStateException("cannot send to " + address, e.getCause());
         }
@@ -105,30 +105,30 @@ final class HttpSender implements Sender {
         return ByteBuffer.wrap(packed.toByteArray());
     }
 
-    private Answer answer(HttpResponse<byte[]> response) {
+    private SendResult answer(HttpResponse<byte[]> response) {
         int code = response.statusCode();
         if (code / 100 == 2) {
             try {
                 return acknowledged(response);
             } catch (IOException e) {
-                return Answer.Again.unanswered(code + " with an undecodable response: " + FailureText.of(e));
+                return SendResult.Again.unanswered(code + " with an undecodable response: " + FailureText.of(e));
             }
         }
         String why = code + reason(response);
         if (code == 429 || code == 502 || code == 503 || code == 504) {
             String retryAfter = response.headers().firstValue("Retry-After").orElse("");
-            return new Answer.Again(retryAfterNanos(retryAfter, clocks.wallNanos()), code == 429 || code == 503, why);
+            return new SendResult.Again(retryAfterNanos(retryAfter, clocks.wallNanos()), code == 429 || code == 503, why);
         }
-        return new Answer.Refused(why, code == 413);
+        return new SendResult.Refused(why, code == 413);
     }
 
-    private static Answer acknowledged(HttpResponse<byte[]> response) throws IOException {
-        Answer.Acknowledged body = hasType(response, JSON)
+    private static SendResult acknowledged(HttpResponse<byte[]> response) throws IOException {
+        SendResult.Acknowledged body = hasType(response, JSON)
                 ? AnswerReader.exportResponseInJson(response.body())
                 : AnswerReader.exportResponse(response.body());
-        Optional<Answer.Taken> taken = rows(response, "Accepted")
-                .flatMap(accepted -> rows(response, "Duplicate").map(known -> new Answer.Taken(accepted, known)));
-        return new Answer.Acknowledged(body.rejected(), body.why(), taken,
+        Optional<SendResult.Taken> taken = rows(response, "Accepted")
+                .flatMap(accepted -> rows(response, "Duplicate").map(known -> new SendResult.Taken(accepted, known)));
+        return new SendResult.Acknowledged(body.rejected(), body.why(), taken,
                 FirstRejections.ofHeaders(name -> response.headers().firstValue(name).orElse("")));
     }
 
@@ -154,7 +154,7 @@ final class HttpSender implements Sender {
             return Math.clamp(seconds, 0, MAX_RETRY_AFTER_SECONDS) * 1_000_000_000;
         } catch (DateTimeParseException e) {
             // Treated like a missing header, so the backoff decides.
-            return Answer.Again.NO_DELAY;
+            return SendResult.Again.NO_DELAY;
         }
     }
 

@@ -37,18 +37,18 @@ final class KafkaSender implements Sender {
     }
 
     @Override
-    public Answer send(Export request, long timeoutNanos) throws InterruptedException {
+    public SendResult send(LoadRequest request, long timeoutNanos) throws InterruptedException {
         String topic = "otlp_" + request.signal().label() + "_" + request.tenant().orElse(TenantId.DEFAULT);
         byte[] value = new byte[request.body().remaining()];
         request.body().duplicate().get(value);
         try {
             producer.send(new ProducerRecord<>(topic, value)).get(timeoutNanos, NANOSECONDS);
-            return new Answer.Acknowledged(0, "");
+            return new SendResult.Acknowledged(0, "");
         } catch (TimeoutException e) {
-            return Answer.Again.unanswered(topic + ": no answer within " + timeoutNanos / 1_000_000 + " ms");
+            return SendResult.Again.unanswered(topic + ": no answer within " + timeoutNanos / 1_000_000 + " ms");
         } catch (ExecutionException e) {
             String why = topic + ": " + FailureText.of(e);
-            return e.getCause() instanceof RetriableException ? Answer.Again.unanswered(why) : new Answer.Refused(why);
+            return e.getCause() instanceof RetriableException ? SendResult.Again.unanswered(why) : new SendResult.Refused(why);
         }
     }
 

@@ -4,7 +4,7 @@ import static com.google.common.base.Preconditions.checkArgument;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.net.Hosts;
+import io.openwit.base.net.HostParser;
 import io.openwit.base.tls.ClientTls;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -94,8 +94,8 @@ public final class LoadOptions {
             throw new IllegalArgumentException(form, e);
         }
         boolean known = SCHEMES.contains(uri.getScheme());
-        checkArgument(known && Hosts.of(uri) != null && Hosts.portOf(uri) >= 1 && Hosts.portOf(uri) <= 65_535, form);
-        checkArgument(uri.getQuery() == null && uri.getFragment() == null && Hosts.credentialsOf(uri).isEmpty(), form);
+        checkArgument(known && HostParser.of(uri) != null && HostParser.portOf(uri) >= 1 && HostParser.portOf(uri) <= 65_535, form);
+        checkArgument(uri.getQuery() == null && uri.getFragment() == null && HostParser.credentialsOf(uri).isEmpty(), form);
         return new LoadOptions(uri, protocol);
     }
 

@@ -2,10 +2,10 @@ package io.openwit.cli.load;
 
 import static com.google.common.base.Preconditions.checkState;
 
-import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
-import io.openwit.base.telemetry.JvmReadings;
+import io.openwit.base.stepper.Backoff;
+import io.openwit.base.telemetry.JvmMetrics;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -54,7 +54,7 @@ public final class LoadRun implements AutoCloseable {
     private final Executor executor;
     private final RandomGenerator random;
     private final long cpuStart;
-    private final Map<Signal, SignalTally> tallies = new LinkedHashMap<>();
+    private final Map<Signal, SignalResultCounter> tallies = new LinkedHashMap<>();
     private final LatencyHistogram latencies = new LatencyHistogram();
     private final AtomicLong nextRequest = new AtomicLong();
     private final List<Sender> senders = new ArrayList<>();
@@ -88,9 +88,9 @@ public final class LoadRun implements AutoCloseable {
         this.executor = executor;
         this.random = random;
         for (Signal signal : options.signals) {
-            tallies.put(signal, new SignalTally(options.rowsPerRequest));
+            tallies.put(signal, new SignalResultCounter(options.rowsPerRequest));
         }
-        cpuStart = (long) JvmReadings.cpuNanos();
+        cpuStart = (long) JvmMetrics.cpuNanos();
         startedNanos = clocks.monotonicNanos();
         startedWallNanos = clocks.wallNanos();
     }
@@ -182,7 +182,7 @@ public final class LoadRun implements AutoCloseable {
     public LoadProgress progress() {
         throwFailure();
         LoadCounts total =
-                tallies.values().stream().map(SignalTally::counts).reduce(LoadCounts.NONE, LoadCounts::plus);
+                tallies.values().stream().map(SignalResultCounter::counts).reduce(LoadCounts.NONE, LoadCounts::plus);
         return new LoadProgress(elapsed(), total, lastTrouble());
     }
 
@@ -201,7 +201,7 @@ public final class LoadRun implements AutoCloseable {
                 over,
                 Instant.ofEpochSecond(0, startedWallNanos),
                 elapsed(),
-                Duration.ofNanos((over ? cpuFinished : (long) JvmReadings.cpuNanos()) - cpuStart),
+                Duration.ofNanos((over ? cpuFinished : (long) JvmMetrics.cpuNanos()) - cpuStart),
                 latencies.snapshot(),
                 signals,
                 Objects.requireNonNullElse(firstRefusal.get(), ""),
@@ -234,7 +234,7 @@ public final class LoadRun implements AutoCloseable {
 
     private void finish() {
         finishedNanos = clocks.monotonicNanos();
-        cpuFinished = (long) JvmReadings.cpuNanos();
+        cpuFinished = (long) JvmMetrics.cpuNanos();
         finished.countDown();
     }
 
@@ -298,7 +298,7 @@ public final class LoadRun implements AutoCloseable {
         private boolean nextRequest() throws InterruptedException {
             long number = nextRequest.getAndIncrement();
             long inSignal = number / options.signals.size();
-            if (number >= options.maxRequests || inSignal >= SignalTally.MAX_REQUESTS) {
+            if (number >= options.maxRequests || inSignal >= SignalResultCounter.MAX_REQUESTS) {
                 return false;
             }
             long due = options.rowsPerSecond > 0
@@ -311,13 +311,13 @@ public final class LoadRun implements AutoCloseable {
             long began = options.rowsPerSecond > 0 ? due : clocks.monotonicNanos();
             Signal signal = options.signals.get((int) (number % options.signals.size()));
             int request = (int) inSignal;
-            SignalTally tally = Objects.requireNonNull(tallies.get(signal));
+            SignalResultCounter tally = Objects.requireNonNull(tallies.get(signal));
             generator.write(signal, (long) request * options.rowsPerRequest, options.rowsPerRequest);
             ByteBuffer body = ByteBuffer.wrap(generator.array(), generator.offset(), generator.length());
-            Export export = new Export(signal, options.tenantOf(inSignal), body, options.gzip);
+            LoadRequest export = new LoadRequest(signal, options.tenantOf(inSignal), body, options.gzip);
             tally.begun(request);
             switch (sendUntilAnswered(export, tally)) {
-                case Answer.Acknowledged acknowledged -> {
+                case SendResult.Acknowledged acknowledged -> {
                     latencies.record(clocks.monotonicNanos() - began);
                     tally.acknowledged(request, acknowledged.rejected(), generator.length());
                     if (acknowledged.rejected() > 0) {
@@ -328,35 +328,35 @@ public final class LoadRun implements AutoCloseable {
                         sendAgain(export, tally);
                     }
                 }
-                case Answer.Refused refused -> {
+                case SendResult.Refused refused -> {
                     tally.refused(request);
                     refusal(signal.label() + " rejected: " + refused.why());
                 }
-                case Answer.Again _ -> {
+                case SendResult.Again _ -> {
                 }
             }
             return true;
         }
 
         /// Sends an acknowledged request a second time. The result does not change the first acknowledgement.
-        private void sendAgain(Export export, SignalTally tally) throws InterruptedException {
+        private void sendAgain(LoadRequest export, SignalResultCounter tally) throws InterruptedException {
             switch (sendUntilAnswered(export, tally)) {
-                case Answer.Acknowledged acknowledged -> tally.duplicateAcknowledged();
-                case Answer.Refused refused ->
+                case SendResult.Acknowledged acknowledged -> tally.duplicateAcknowledged();
+                case SendResult.Refused refused ->
                     refusal(export.signal().label() + " rejected when sent twice: " + refused.why());
-                case Answer.Again _ -> {
+                case SendResult.Again _ -> {
                 }
             }
         }
 
         /// Sends a request until it has a final answer, or the run ends.
-        private Answer sendUntilAnswered(Export export, SignalTally tally) throws InterruptedException {
+        private SendResult sendUntilAnswered(LoadRequest export, SignalResultCounter tally) throws InterruptedException {
             for (int failures = 0;; failures++) {
                 long timeout =
                         Math.clamp(giveUpNanos - clocks.monotonicNanos(), 1, options.requestTimeout.toNanos());
                 tally.bytesSent.addAndGet(export.body().remaining());
-                Answer answer = sender.send(export, timeout);
-                if (!(answer instanceof Answer.Again again)) {
+                SendResult answer = sender.send(export, timeout);
+                if (!(answer instanceof SendResult.Again again)) {
                     return answer;
                 }
                 if (again.throttled()) {

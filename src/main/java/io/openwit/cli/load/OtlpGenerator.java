@@ -18,9 +18,9 @@ public final class OtlpGenerator {
     private static final int ENVELOPE_BYTES = 2_048;
 
     private final RowRandom random;
-    private final LogRows logs;
-    private final SpanRows spans;
-    private final PointRows points;
+    private final LogGenerator logs;
+    private final SpanGenerator spans;
+    private final PointGenerator points;
     private final WireWriter out;
 
     /// The times of the rows. Rows follow one another at equal distances, with a jitter below the distance. All times
@@ -42,10 +42,10 @@ public final class OtlpGenerator {
         random = new RowRandom(seedOfRun);
         byte[] run = KeyValues.prepared("load.run", runId);
         Timeline timeline = new Timeline(startNanos | 1, Math.max(nanosPerRow, 1));
-        Trace trace = new Trace(new RowRandom(~seedOfRun));
-        logs = new LogRows(run, timeline, random, trace);
-        spans = new SpanRows(run, timeline, random, trace);
-        points = new PointRows(run, timeline, random);
+        GeneratedTrace trace = new GeneratedTrace(new RowRandom(~seedOfRun));
+        logs = new LogGenerator(run, timeline, random, trace);
+        spans = new SpanGenerator(run, timeline, random, trace);
+        points = new PointGenerator(run, timeline, random);
         out = new WireWriter(64 * 1_024);
     }
 
@@ -83,7 +83,7 @@ public final class OtlpGenerator {
     /// scope = 2 { scope = 1, rows = 2 }.
     private void writeResource(Signal signal, long from, long to) {
         int mark = out.mark();
-        int resource = (int) Long.remainderUnsigned(random.numberOf(from), Vocabulary.RESOURCES.length);
+        int resource = (int) Long.remainderUnsigned(random.numberOf(from), GeneratedTexts.RESOURCES.length);
         switch (signal) {
             case LOGS -> {
                 for (long row = to - 1; row >= from; row--) {
@@ -100,7 +100,7 @@ public final class OtlpGenerator {
             case METRICS -> {
                 points.collect(from, resource);
                 for (long last = to - 1; last >= from;) {
-                    long first = Math.max(from, PointRows.firstOfMetric(last));
+                    long first = Math.max(from, PointGenerator.firstOfMetric(last));
                     out.ensure(MAX_ROW_BYTES * (int) (last - first + 1));
                     points.writeMetric(out, first, last);
                     last = first - 1;
@@ -108,9 +108,9 @@ public final class OtlpGenerator {
             }
         }
         out.ensure(ENVELOPE_BYTES);
-        out.string(1, Vocabulary.SCOPE);
+        out.string(1, GeneratedTexts.SCOPE);
         out.nested(2, mark);
-        out.string(1, Vocabulary.RESOURCES[resource]);
+        out.string(1, GeneratedTexts.RESOURCES[resource]);
         out.nested(1, mark);
     }
 }

@@ -14,12 +14,12 @@ public interface Sender extends AutoCloseable {
         };
     }
 
-    /// Sends one export request and waits for its answer. A network failure is an [Answer.Again].
+    /// Sends one export request and waits for its answer. A network failure is an [SendResult.Again].
     ///
     /// @param request borrowed until this returns
     /// @param timeoutNanos after which the attempt is abandoned
     /// @throws InterruptedException the attempt was abandoned; its result is unknown
-    Answer send(Export request, long timeoutNanos) throws InterruptedException;
+    SendResult send(LoadRequest request, long timeoutNanos) throws InterruptedException;
 
     /// Cuts off the requests in flight, and closes the connection.
     @Override

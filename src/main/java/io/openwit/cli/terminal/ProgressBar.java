@@ -4,7 +4,7 @@ import io.openwit.base.disk.DelegatingDisk;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.process.TerminalText;
+import io.openwit.base.process.TerminalEscaper;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.ByteBuffer;
@@ -170,7 +170,7 @@ public final class ProgressBar implements AutoCloseable {
 
     /// A writer whose lines take the place of the bar.
     PrintWriter above(PrintWriter out) {
-        return TerminalText.intercepted(out, text -> {
+        return TerminalEscaper.intercepted(out, text -> {
             synchronized (this) {
                 erase();
                 out.write(text);

@@ -1,8 +1,8 @@
 package io.openwit.cli.terminal;
 
 import io.openwit.admin.PageJson;
-import io.openwit.admin.console.ShownRow;
-import io.openwit.base.process.TerminalText;
+import io.openwit.admin.console.ConsoleRow;
+import io.openwit.base.process.TerminalEscaper;
 import org.jspecify.annotations.Nullable;
 
 /// How `tail` prints a row of `/api/tail`.
@@ -15,13 +15,13 @@ public enum TailFormat {
 
     /// One line that is safe for a terminal, without its end.
     public String line(Object row) {
-        return TerminalText.line(switch (this) {
-            case TEXT -> text(PageJson.as(ShownRow.Fields.class, row));
+        return TerminalEscaper.line(switch (this) {
+            case TEXT -> text(PageJson.as(ConsoleRow.Fields.class, row));
             case JSON -> PageJson.compact(row);
         });
     }
 
-    private static String text(ShownRow.Fields row) {
+    private static String text(ConsoleRow.Fields row) {
         StringBuilder line = new StringBuilder();
         line.append(row.time() instanceof String time ? time.substring(0, TIME_CHARS) + "Z" : "-");
         line.append(' ').append(row.tenant()).append(' ').append(textOr(row.service(), "-"));

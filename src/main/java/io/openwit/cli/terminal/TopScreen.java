@@ -1,22 +1,22 @@
 package io.openwit.cli.terminal;
 
-import static io.openwit.admin.console.flow.Quantities.about;
-import static io.openwit.admin.console.flow.Quantities.bytes;
-import static io.openwit.admin.console.flow.Quantities.count;
-import static io.openwit.admin.console.flow.Quantities.duration;
-import static io.openwit.admin.console.flow.Quantities.percent;
+import static io.openwit.admin.console.flow.UnitFormat.about;
+import static io.openwit.admin.console.flow.UnitFormat.bytes;
+import static io.openwit.admin.console.flow.UnitFormat.count;
+import static io.openwit.admin.console.flow.UnitFormat.duration;
+import static io.openwit.admin.console.flow.UnitFormat.percent;
 
 import io.openwit.admin.console.flow.FlowFigures.Load;
 import io.openwit.admin.console.flow.FlowFigures.RowRates;
+import io.openwit.admin.console.flow.FlowSampler;
 import io.openwit.admin.console.flow.FlowView;
-import io.openwit.admin.console.flow.FlowWatch;
 import io.openwit.admin.console.flow.TenantsPage.Sent;
 import io.openwit.admin.console.flow.TenantsPage.Tenants;
 import io.openwit.base.process.CommandException;
-import io.openwit.base.process.TerminalText;
-import io.openwit.base.telemetry.Balance;
+import io.openwit.base.process.TerminalEscaper;
+import io.openwit.base.telemetry.RowBalance;
 import io.openwit.cli.client.AdminClient;
-import io.openwit.follower.FollowerPart;
+import io.openwit.follower.FollowerDescription;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -28,7 +28,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Lays out the answers of `/api/flow` and `/api/tenants` as lines of at most [#WIDTH] columns. Every text of the node
-/// passes [TerminalText]. Output that is printed once has all alarms, and each of their lines is whole and unbroken.
+/// passes [TerminalEscaper]. Output that is printed once has all alarms, and each of their lines is whole and unbroken.
 public final class TopScreen {
     static final int WIDTH = 80;
 
@@ -138,7 +138,7 @@ public final class TopScreen {
         }
     }
 
-    private void balance(@Nullable Balance rows, @Nullable RowRates rates) {
+    private void balance(@Nullable RowBalance rows, @Nullable RowRates rates) {
         if (rows != null) {
             lines.add("");
             add(BALANCE.formatted("", "received", "accepted", "duplicate", "rejected", "throttled", "in flight"));
@@ -157,8 +157,8 @@ public final class TopScreen {
         }
         lines.add("");
         add(STAGE.formatted("", "stage", "rows/s", "busy", "blocked", ""));
-        for (FlowView.DoorStage door : flow.doors()) {
-            stage("source " + door.name(), null, door.rowsPerSecond(), bytes(door.bytesPerSecond()) + "/s" + lag(door));
+        for (FlowView.SourceStage source : flow.doors()) {
+            stage("source " + source.name(), null, source.rowsPerSecond(), bytes(source.bytesPerSecond()) + "/s" + lag(source));
         }
         if (flow.gateway() instanceof FlowView.GatewayStage gateway) {
             stage("gateway", gateway.load(), flow.rates() == null ? 0 : flow.rates().received(),
@@ -182,18 +182,18 @@ public final class TopScreen {
                 load == null ? "" : percent(load.busy()), load == null ? "" : percent(load.blocked()), detail));
     }
 
-    private static String lag(FlowView.DoorStage door) {
-        if (door.lagRecords() instanceof Double records) {
+    private static String lag(FlowView.SourceStage source) {
+        if (source.lagRecords() instanceof Double records) {
             return ", lag " + about(records, "record");
         }
-        return door.name().equals("kafka") ? ", lag unknown" : "";
+        return source.name().equals("kafka") ? ", lag unknown" : "";
     }
 
     private static String backlog(FlowView.FollowerStage follower) {
-        if (follower.ageSeconds() < FlowWatch.BEHIND_SECONDS) {
+        if (follower.ageSeconds() < FlowSampler.BEHIND_SECONDS) {
             return follower.failing() ? "failing" : "up to date";
         }
-        String bound = FollowerPart.OUTPUT.equals(follower.kind()) ? "<=" : "";
+        String bound = FollowerDescription.OUTPUT.equals(follower.kind()) ? "<=" : "";
         return (follower.failing() ? "failing: " : "behind: ") + bound + about((double) follower.lagRows(), "row")
                 + ", " + duration(follower.ageSeconds());
     }
@@ -253,6 +253,6 @@ public final class TopScreen {
     }
 
     private static String safe(@Nullable String text) {
-        return text == null ? "" : TerminalText.line(text).replace('\t', ' ');
+        return text == null ? "" : TerminalEscaper.line(text).replace('\t', ' ');
     }
 }

@@ -47,7 +47,7 @@ public final class ControlPlane {
     private final String start;
     private final ControlStore store;
     private final Supplier<ClusterView> view;
-    private final LoadWatch loads;
+    private final NodeLoadWatch loads;
     private final Duration lease;
     private final Duration lookInterval;
     private final Clocks clocks;
@@ -75,7 +75,7 @@ public final class ControlPlane {
             String start,
             ControlStore store,
             Supplier<ClusterView> view,
-            Thresholds thresholds,
+            LoadThresholds thresholds,
             Duration lease,
             Duration lookInterval,
             Clocks clocks,
@@ -87,7 +87,7 @@ public final class ControlPlane {
         this.lookInterval = lookInterval;
         this.clocks = clocks;
         this.telemetry = telemetry;
-        loads = new LoadWatch(thresholds, telemetry.alarms());
+        loads = new NodeLoadWatch(thresholds, telemetry.alarms());
         lookedNanos = clocks.monotonicNanos() - lookInterval.toNanos();
     }
 

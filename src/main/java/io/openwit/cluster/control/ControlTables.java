@@ -1,11 +1,11 @@
 package io.openwit.cluster.control;
 
+import io.openwit.base.model.ClasspathText;
 import io.openwit.base.model.DrainOrder;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.ResourceText;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.MetastoreConfigException;
-import io.openwit.base.postgres.Rights;
+import io.openwit.base.postgres.PostgresPrivileges;
 import io.openwit.base.postgres.Sql;
 import java.io.IOException;
 import java.sql.Connection;
@@ -29,7 +29,7 @@ public final class ControlTables implements ControlStore {
     private static final Logger LOG = Logger.getLogger(ControlTables.class.getName());
     private static final String DRAINS = "openwit_drains";
     private static final String UNDRAINS = "openwit_undrains";
-    private static final String CREATE = ResourceText.read("/db/undrains.sql");
+    private static final String CREATE = ClasspathText.read("/db/undrains.sql");
 
     /// The restore of a dump can remove the table or its trigger at any time.
     private static final String INSPECT = """
@@ -144,7 +144,7 @@ public final class ControlTables implements ControlStore {
             try {
                 Sql.execute(connection, CREATE);
             } catch (SQLException e) {
-                if (!Rights.INSUFFICIENT_PRIVILEGE.equals(e.getSQLState())) {
+                if (!PostgresPrivileges.INSUFFICIENT_PRIVILEGE.equals(e.getSQLState())) {
                     throw e;
                 }
                 connection.rollback();

@@ -2,8 +2,8 @@ package io.openwit.cluster.gossip;
 
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Stepper;
-import io.openwit.cluster.gossip.PacketCheck.Refusal;
+import io.openwit.base.stepper.Stepper;
+import io.openwit.cluster.gossip.PacketAuthenticator.Refusal;
 import io.scalecube.cluster.membership.MembershipProtocolImpl;
 import io.scalecube.cluster.transport.api.Message;
 import io.scalecube.cluster.transport.api.Transport;
@@ -54,13 +54,13 @@ final class GossipTransport implements Transport, Stepper {
     private final long run;
     private final AtomicLong counter = new AtomicLong();
     private final Supplier<SharedSecret> secret;
-    private final PacketCheck check;
+    private final PacketAuthenticator check;
     private final HostAddresses hosts;
     private final Clocks clocks;
     private final Function<Message, Optional<Message>> inspect;
 
     /// One byte more than a packet can have, so that a longer one is noticed.
-    private final ByteBuffer buffer = ByteBuffer.allocate(Packet.MAX_BYTES + 1);
+    private final ByteBuffer buffer = ByteBuffer.allocate(GossipPacket.MAX_BYTES + 1);
 
     private final Sinks.Many<Message> received = Sinks.many().multicast().directBestEffort();
 
@@ -73,7 +73,7 @@ final class GossipTransport implements Transport, Stepper {
             HostPort advertised,
             long run,
             Supplier<SharedSecret> secret,
-            PacketCheck check,
+            PacketAuthenticator check,
             HostAddresses hosts,
             Clocks clocks,
             Function<Message, Optional<Message>> inspect)
@@ -140,8 +140,8 @@ final class GossipTransport implements Transport, Stepper {
                 return;
             }
             try {
-                Packet packet = new Packet(
-                        run, counter.getAndIncrement(), clocks.wallNanos(), to, MessageFormat.encode(message));
+                GossipPacket packet = new GossipPacket(
+                        run, counter.getAndIncrement(), clocks.wallNanos(), to, GossipMessageFormat.encode(message));
                 channel.send(ByteBuffer.wrap(packet.sign(secret.get(), clocks.monotonicNanos())), reachable(found));
             } catch (ProtocolException e) {
                 LOG.log(Level.WARNING, "a message to a node was not sent: member=" + to, e);
@@ -200,9 +200,9 @@ final class GossipTransport implements Transport, Stepper {
         }
     }
 
-    private Optional<Message> read(Packet packet, InetSocketAddress from) {
+    private Optional<Message> read(GossipPacket packet, InetSocketAddress from) {
         try {
-            Message message = MessageFormat.decode(packet.content());
+            Message message = GossipMessageFormat.decode(packet.content());
             // A seed may be asked by another name than its own. Only this message goes to seeds.
             if (!packet.to().equals(address) && !MembershipProtocolImpl.SYNC.equals(message.qualifier())) {
                 check.refuse(Refusal.MISDIRECTED, from);

@@ -47,8 +47,8 @@ final class MemberCodec {
     private static final byte EPOCH = 2;
     /// Once for each role.
     private static final byte ROLE = 3;
-    /// Once for each door: `bulk=HOST:PORT`.
-    private static final byte DOOR = 4;
+    /// Once for each port: `bulk=HOST:PORT`.
+    private static final byte PORT_NAME = 4;
     private static final byte STATE = 5;
     private static final byte CAPACITY = 6;
     private static final byte PROGRAM = 7;
@@ -76,7 +76,7 @@ final class MemberCodec {
             put(out, NODE, member.node().value());
             out.put(EPOCH).putShort((short) Long.BYTES).putLong(member.epoch());
             member.roles().stream().sorted().forEach(role -> put(out, ROLE, role.label()));
-            new TreeMap<>(member.doors()).forEach((door, address) -> put(out, DOOR, door + "=" + address));
+            new TreeMap<>(member.ports()).forEach((server, address) -> put(out, PORT_NAME, server + "=" + address));
             put(out, STATE, member.state().label());
             out.put(CAPACITY).putShort((short) Integer.BYTES).putInt(member.capacity());
             put(out, PROGRAM, member.program());
@@ -130,7 +130,7 @@ final class MemberCodec {
         private String node = "";
         private long epoch = -1;
         private final Set<MemberRole> roles = EnumSet.noneOf(MemberRole.class);
-        private final Map<String, String> doors = new HashMap<>();
+        private final Map<String, String> ports = new HashMap<>();
         /// Stays if the state is missing or unknown: such a member gets no new work.
         private MemberState state = MemberState.DRAINING;
         private int capacity;
@@ -154,7 +154,7 @@ final class MemberCodec {
             }
             RoutingPlan plan = new RoutingPlan(term, revision, draining, overloaded, orders);
             return new Member(
-                    new NodeId(node), epoch, roles, doors, state, capacity, waiting, plan, version, program);
+                    new NodeId(node), epoch, roles, ports, state, capacity, waiting, plan, version, program);
         }
 
         private void field(byte tag, byte[] value) {
@@ -162,7 +162,7 @@ final class MemberCodec {
                 case NODE -> node = new String(value, UTF_8);
                 case EPOCH -> epoch = ByteBuffer.wrap(value).getLong();
                 case ROLE -> labelled(MemberRole.values(), MemberRole::label, value).ifPresent(roles::add);
-                case DOOR -> door(new String(value, UTF_8));
+                case PORT_NAME -> server(new String(value, UTF_8));
                 case STATE -> state = labelled(MemberState.values(), MemberState::label, value).orElse(state);
                 case CAPACITY -> capacity = Math.clamp(ByteBuffer.wrap(value).getInt(), 0, Member.IDLE);
                 case PROGRAM -> program = new String(value, UTF_8);
@@ -192,10 +192,10 @@ final class MemberCodec {
             return Stream.of(known).filter(each -> label.apply(each).equals(new String(value, UTF_8))).findFirst();
         }
 
-        private void door(String text) {
+        private void server(String text) {
             int equals = text.indexOf('=');
             if (equals > 0) {
-                doors.put(text.substring(0, equals), text.substring(equals + 1));
+                ports.put(text.substring(0, equals), text.substring(equals + 1));
             }
         }
     }

@@ -12,9 +12,9 @@ import java.util.List;
 
 /// Reads and writes the records of members in the messages of scalecube-cluster, whose classes are not public.
 final class MemberRecords {
-    private static final Class<?> TABLE = MessageFormat.type("membership.SyncData");
-    private static final Class<?> RECORD = MessageFormat.type("membership.MembershipRecord");
-    private static final Class<?> NEWS = MessageFormat.type("gossip.GossipRequest");
+    private static final Class<?> TABLE = GossipMessageFormat.type("membership.SyncData");
+    private static final Class<?> RECORD = GossipMessageFormat.type("membership.MembershipRecord");
+    private static final Class<?> NEWS = GossipMessageFormat.type("gossip.GossipRequest");
 
     /// What a message says about one start of a node.
     ///
@@ -67,7 +67,7 @@ final class MemberRecords {
             method.setAccessible(true);
             return method.invoke(object);
         } catch (ReflectiveOperationException e) {
-            throw MessageFormat.otherLibrary(e);
+            throw GossipMessageFormat.otherLibrary(e);
         }
     }
 
@@ -77,7 +77,7 @@ final class MemberRecords {
             constructor.setAccessible(true);
             return constructor.newInstance(arguments);
         } catch (ReflectiveOperationException e) {
-            throw MessageFormat.otherLibrary(e);
+            throw GossipMessageFormat.otherLibrary(e);
         }
     }
 }

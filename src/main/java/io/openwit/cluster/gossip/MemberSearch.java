@@ -43,13 +43,13 @@ final class MemberSearch {
     private static final String QUESTION = "search ";
 
     private final Member self;
-    private final Seeds seeds;
+    private final SeedAddresses seeds;
     private final Map<String, String> alive;
     private final BiConsumer<String, Message> send;
     private final Clocks clocks;
     private final FormerMembers former = new FormerMembers();
-    private final Rotation ofSeeds = new Rotation();
-    private final Rotation ofFormer = new Rotation();
+    private final AddressRotation ofSeeds = new AddressRotation();
+    private final AddressRotation ofFormer = new AddressRotation();
 
     /// The last answer from each address that is still asked.
     private final Map<String, Answer> answers = new HashMap<>();
@@ -65,7 +65,7 @@ final class MemberSearch {
     /// @param alive the address of each other member that is alive, by the name of its start; changed by the caller
     /// @param send takes an address and a message
     MemberSearch(
-            Member self, Seeds seeds, Map<String, String> alive, BiConsumer<String, Message> send, Clocks clocks) {
+            Member self, SeedAddresses seeds, Map<String, String> alive, BiConsumer<String, Message> send, Clocks clocks) {
         this.self = self;
         this.seeds = seeds;
         this.alive = alive;

@@ -5,7 +5,7 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Member;
-import io.openwit.base.model.Stepper;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Telemetry;
 import io.scalecube.cluster.ClusterConfig;
 import io.scalecube.cluster.ClusterImpl;
@@ -64,7 +64,7 @@ public final class Membership {
     private final Clocks clocks;
     private final GossipTransport transport;
     private final KnownMembers members;
-    private final Goodbyes goodbyes = new Goodbyes();
+    private final LeaveMessageFilter goodbyes = new LeaveMessageFilter();
 
     /// What each other process that is alive says about itself, by the name of its start.
     private final Map<String, Member> others = new ConcurrentHashMap<>();
@@ -72,9 +72,9 @@ public final class Membership {
     /// The gossip address of each of [#others].
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
 
-    private final Seeds seeds;
+    private final SeedAddresses seeds;
     private final MemberSearch search;
-    private final AloneWatch alone;
+    private final IsolatedNodeWatch alone;
     private final String start;
     private volatile Member self;
     private volatile boolean isSearching;
@@ -103,14 +103,14 @@ public final class Membership {
         long run = random.nextLong();
         start = self.node() + "." + self.epoch() + "." + Long.toHexString(run);
         members = new KnownMembers(clocks, telemetry.metrics());
-        PacketCheck check = new PacketCheck(secret, clocks, telemetry);
+        PacketAuthenticator check = new PacketAuthenticator(secret, clocks, telemetry);
         transport = new GossipTransport(listen, advertised, run, secret, check, hosts, clocks, this::inspect);
         String address = transport.address();
-        seeds = new Seeds(seedNames.stream().filter(seed -> !seed.equals(address)).toList(), hosts, this::hurry);
+        seeds = new SeedAddresses(seedNames.stream().filter(seed -> !seed.equals(address)).toList(), hosts, this::hurry);
         search = new MemberSearch(
                 new io.scalecube.cluster.Member(start, null, address, NAMESPACE), seeds, addresses,
                 (to, message) -> transport.send(to, message).subscribe(), clocks);
-        alone = new AloneWatch(address, seeds, search, check::mismatch, clocks, telemetry.alarms());
+        alone = new IsolatedNodeWatch(address, seeds, search, check::mismatch, clocks, telemetry.alarms());
         members.alive(self, start, address);
     }
 
@@ -166,7 +166,7 @@ public final class Membership {
                 .handler(_ -> new Events());
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
         // Everything that can fail happens before this returns.
-        OwnName.withAddress(() -> starting.start().subscribe(null, failure::set));
+        LocalHostResolver.withAddress(() -> starting.start().subscribe(null, failure::set));
         Throwable thrown = failure.get();
         if (thrown != null) {
             throw new IOException("gossip does not start: " + FailureText.of(thrown), thrown);

@@ -6,18 +6,6 @@ import static io.openwit.base.process.ProcessSettings.MEMORY_GB;
 import static io.openwit.config.AdminSettings.ADMIN_BIND;
 import static io.openwit.config.AdminSettings.ADMIN_TLS;
 import static io.openwit.config.ClusterSettings.GOSSIP_SEEDS;
-import static io.openwit.door.DoorSettings.GRPC_ENABLED;
-import static io.openwit.door.DoorSettings.HTTP_ENABLED;
-import static io.openwit.door.DoorSettings.KAFKA_ENABLED;
-import static io.openwit.door.grpc.GrpcSettings.GRPC_BIND;
-import static io.openwit.door.grpc.GrpcSettings.GRPC_MAX_MESSAGE;
-import static io.openwit.door.grpc.GrpcSettings.GRPC_TLS;
-import static io.openwit.door.http.HttpSettings.HTTP_BIND;
-import static io.openwit.door.http.HttpSettings.HTTP_MAX_PAYLOAD_MB;
-import static io.openwit.door.http.HttpSettings.HTTP_TLS;
-import static io.openwit.door.kafka.KafkaSettings.KAFKA_BROKERS;
-import static io.openwit.door.kafka.KafkaSettings.KAFKA_PROPERTIES;
-import static io.openwit.door.kafka.KafkaSettings.KAFKA_TOPICS;
 import static io.openwit.follower.archive.ArchiveSettings.ARCHIVE_MAX_LAG;
 import static io.openwit.follower.archive.ArchiveSettings.ARCHIVE_ON_LAG;
 import static io.openwit.follower.handoff.HandoffSettings.FLIGHT_ENDPOINT;
@@ -31,6 +19,18 @@ import static io.openwit.gateway.access.AccessSettings.AUTHENTICATION;
 import static io.openwit.gateway.access.AccessSettings.TENANT_HEADER;
 import static io.openwit.gateway.access.AccessSettings.TOKENS_FILE;
 import static io.openwit.gateway.access.AccessSettings.TOKEN_HEADER;
+import static io.openwit.source.SourceSettings.GRPC_ENABLED;
+import static io.openwit.source.SourceSettings.HTTP_ENABLED;
+import static io.openwit.source.SourceSettings.KAFKA_ENABLED;
+import static io.openwit.source.grpc.GrpcSettings.GRPC_BIND;
+import static io.openwit.source.grpc.GrpcSettings.GRPC_MAX_MESSAGE;
+import static io.openwit.source.grpc.GrpcSettings.GRPC_TLS;
+import static io.openwit.source.http.HttpSettings.HTTP_BIND;
+import static io.openwit.source.http.HttpSettings.HTTP_MAX_PAYLOAD_MB;
+import static io.openwit.source.http.HttpSettings.HTTP_TLS;
+import static io.openwit.source.kafka.KafkaSettings.KAFKA_BROKERS;
+import static io.openwit.source.kafka.KafkaSettings.KAFKA_PROPERTIES;
+import static io.openwit.source.kafka.KafkaSettings.KAFKA_TOPICS;
 import static io.openwit.storage.config.StorageSettings.STORAGE_BIND;
 import static io.openwit.storage.config.StorageSettings.STORAGE_TENANT_DAYS;
 import static io.openwit.storage.config.StorageSettings.STORAGE_TENANT_MAX_BYTES;
@@ -52,8 +52,8 @@ import io.openwit.base.keys.NodeSettings.Mode;
 import io.openwit.base.keys.Role;
 import io.openwit.base.model.RoutingTable;
 import io.openwit.base.model.TenantId;
+import io.openwit.config.ConfigOverrides;
 import io.openwit.config.ConfigReader;
-import io.openwit.config.Overrides;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -88,11 +88,11 @@ public final class ConfigRules {
             Optional<String> role,
             Function<String, @Nullable String> environment)
             throws ConfigException {
-        return read(file, new Overrides(sets, role, Optional.empty()), environment);
+        return read(file, new ConfigOverrides(sets, role, Optional.empty()), environment);
     }
 
     /// Reads and checks the configuration of a node. The parameters are those of [ConfigReader#read].
-    public static Config read(Optional<Path> file, Overrides overrides, Function<String, @Nullable String> environment)
+    public static Config read(Optional<Path> file, ConfigOverrides overrides, Function<String, @Nullable String> environment)
             throws ConfigException {
         return ConfigReader.read(file, overrides, environment, ConfigRules::mistakes)
                 .withStoredNodeId(StoredNodeId::read);
@@ -112,7 +112,7 @@ public final class ConfigRules {
         rules.memory();
         rules.mistakes.addAll(TlsRules.mistakes(config));
         rules.mistakes.addAll(TokenRules.mistakes(config));
-        rules.mistakes.addAll(RuleSections.mistakes(config));
+        rules.mistakes.addAll(RowRulesReader.mistakes(config));
         rules.mistakes.addAll(OutputRules.mistakes(config));
         rules.mistakes.addAll(GossipRules.mistakes(config));
         rules.mistakes.addAll(LakeRules.mistakes(config));
@@ -200,7 +200,7 @@ public final class ConfigRules {
         warnings.addAll(PostgresRules.warnings(config));
         StandaloneRules.warning(config).ifPresent(warnings::add);
         LakeRules.warning(config).ifPresent(warnings::add);
-        warnings.addAll(RuleSections.warnings(config));
+        warnings.addAll(RowRulesReader.warnings(config));
         warnings.addAll(RetentionRules.warnings(config));
         warnings.addAll(OutputWarnings.of(config, now));
         if (config.get(DEPLOYMENT_ROLE) == Role.GATEWAY

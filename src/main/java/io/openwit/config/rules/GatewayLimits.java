@@ -4,13 +4,13 @@ import io.openwit.base.keys.Config;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.keys.Role;
 import io.openwit.base.model.RetentionDays;
-import io.openwit.door.DoorSettings;
-import io.openwit.door.grpc.GrpcSettings;
-import io.openwit.door.http.HttpSettings;
 import io.openwit.gateway.GatewayConfig;
 import io.openwit.gateway.rules.RuleSettings;
+import io.openwit.source.SourceSettings;
+import io.openwit.source.grpc.GrpcSettings;
+import io.openwit.source.http.HttpSettings;
 
-/// Gives the gateway the limits that follow from the keys of the doors and of storage.
+/// Gives the gateway the limits that follow from the keys of the ports and of storage.
 public final class GatewayLimits {
     private GatewayLimits() {}
 
@@ -22,7 +22,7 @@ public final class GatewayLimits {
                 GatewayConfig.Limits.of(Runtime.getRuntime().availableProcessors()));
     }
 
-    /// Rows that storage would drop for their age are rejected at the door, where the client learns about it. A node
+    /// Rows that storage would drop for their age are rejected at the port, where the client learns about it. A node
     /// that hands its batches to another storage does not know that storage's retention. A gateway has no storage, so
     /// the keys can only mean that of its cluster.
     private static RetentionDays retention(Config config) {
@@ -31,12 +31,12 @@ public final class GatewayLimits {
         return applies ? RetentionRules.days(config) : RetentionDays.UNLIMITED;
     }
 
-    /// The largest request that any door accepts. If Kafka is read, the limits of closed doors count as well, because a
+    /// The largest request that any port accepts. If Kafka is read, the limits of closed ports count as well, because a
     /// record may be as large as any request.
     public static long largestRequest(Config config) {
-        boolean all = config.get(DoorSettings.KAFKA_ENABLED);
-        long grpc = all || config.get(DoorSettings.GRPC_ENABLED) ? config.get(GrpcSettings.GRPC_MAX_MESSAGE) : 1;
-        long http = all || config.get(DoorSettings.HTTP_ENABLED) ? HttpSettings.maxPayloadBytes(config) : 1;
+        boolean all = config.get(SourceSettings.KAFKA_ENABLED);
+        long grpc = all || config.get(SourceSettings.GRPC_ENABLED) ? config.get(GrpcSettings.GRPC_MAX_MESSAGE) : 1;
+        long http = all || config.get(SourceSettings.HTTP_ENABLED) ? HttpSettings.maxPayloadBytes(config) : 1;
         return Math.max(grpc, http);
     }
 }

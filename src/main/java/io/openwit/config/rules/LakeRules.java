@@ -11,8 +11,8 @@ import io.openwit.base.objects.ObjectSettings;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.config.ClusterSettings;
+import io.openwit.config.ConfigOverrides;
 import io.openwit.config.ConfigReader;
-import io.openwit.config.Overrides;
 import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.storage.config.LakeSettings;
 import io.openwit.storage.config.StorageSettings;
@@ -38,7 +38,7 @@ public final class LakeRules {
     }
 
     /// Reads only the section `object_store`, for a command on a machine that lacks the other files of the node.
-    public static BucketConfig buckets(Optional<Path> file, Overrides overrides) throws ConfigException {
+    public static BucketConfig buckets(Optional<Path> file, ConfigOverrides overrides) throws ConfigException {
         return buckets(ConfigReader.read(file, overrides, System::getenv, _ -> List.of()));
     }
 

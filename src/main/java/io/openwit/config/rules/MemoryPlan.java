@@ -6,11 +6,11 @@ import io.openwit.base.keys.Role;
 import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ProcessSettings;
-import io.openwit.door.DoorSettings;
-import io.openwit.door.grpc.GrpcSettings;
-import io.openwit.door.grpc.OtlpGrpcServer;
 import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.gateway.GatewaySettings;
+import io.openwit.source.SourceSettings;
+import io.openwit.source.grpc.GrpcSettings;
+import io.openwit.source.grpc.OtlpGrpcServer;
 import io.openwit.storage.config.StorageSettings;
 import io.openwit.wal.ingest.DedupWindow;
 import io.openwit.wal.ingest.IngestConfig;
@@ -84,10 +84,10 @@ public record MemoryPlan(
         parts.put("heap", heapBytes);
         parts.put("jvm", JVM_BYTES);
         parts.put("buffers", BUFFER_BYTES);
-        if (role.hasGateway() && config.get(DoorSettings.GRPC_ENABLED)) {
+        if (role.hasGateway() && config.get(SourceSettings.GRPC_ENABLED)) {
             parts.put("arriving", OtlpGrpcServer.maxArrivingBytes(config.get(GrpcSettings.GRPC_MAX_MESSAGE)));
         }
-        if (role.hasGateway() && config.get(DoorSettings.KAFKA_ENABLED)) {
+        if (role.hasGateway() && config.get(SourceSettings.KAFKA_ENABLED)) {
             parts.put("kafka", KAFKA_BYTES);
         }
         if (role == Role.STANDALONE && config.get(PostgresSettings.POSTGRES).isEmpty()) {

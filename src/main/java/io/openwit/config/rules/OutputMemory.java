@@ -20,12 +20,12 @@ final class OutputMemory {
 
     /// 0 without outputs.
     static long heapBytes(Config config) {
-        List<OutputEntry> entries = Outputs.entries(config);
+        List<OutputEntry> entries = OutputConfigs.entries(config);
         return entries.isEmpty() ? 0 : WINDOW_BYTES + entries.stream().mapToLong(OutputMemory::heapBytes).sum();
     }
 
     private static long heapBytes(OutputEntry entry) {
-        if (!Outputs.isOtlp(entry)) {
+        if (!OutputConfigs.isOtlp(entry)) {
             return WORK_BYTES + entry.get(OutputKeys.FLIGHT_MAX_IN_FLIGHT);
         }
         long request = entry.get(OutputKeys.OTLP_MAX_REQUEST);

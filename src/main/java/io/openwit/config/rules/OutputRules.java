@@ -1,6 +1,6 @@
 package io.openwit.config.rules;
 
-import static io.openwit.base.reload.MistakenFileException.collect;
+import static io.openwit.base.reload.InvalidFileException.collect;
 import static io.openwit.follower.handoff.HandoffSettings.HANDOFF_ENABLED;
 import static io.openwit.follower.output.OutputKeys.FLIGHT_ENDPOINT;
 import static io.openwit.follower.output.OutputKeys.MAX_LAG;
@@ -21,7 +21,7 @@ import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.tls.TlsKeys;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
 import io.openwit.follower.handoff.FlightEndpoint;
-import io.openwit.follower.handoff.otlp.HeaderForm;
+import io.openwit.follower.handoff.otlp.HeaderSyntax;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
 import io.openwit.follower.output.OtlpAddress;
 import io.openwit.follower.output.OtlpAddress.Scheme;
@@ -53,7 +53,7 @@ final class OutputRules {
         if (config.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest() && !config.get(HANDOFF_ENABLED)) {
             withoutHandoff(config, mistakes);
         }
-        Outputs.entries(config).forEach(entry -> mistakes.addAll(mistakes(config, entry)));
+        OutputConfigs.entries(config).forEach(entry -> mistakes.addAll(mistakes(config, entry)));
         return mistakes;
     }
 
@@ -87,7 +87,7 @@ final class OutputRules {
     }
 
     private void otlp(OtlpAddress address) {
-        Protocol protocol = Outputs.protocol(entry, address);
+        Protocol protocol = OutputConfigs.protocol(entry, address);
         if (protocol == Protocol.HTTP && address.scheme().namesGrpc()) {
             wrong(OTLP_PROTOCOL, " is http, but otlp.endpoint is an address of gRPC: remove the protocol, or begin the"
                     + " endpoint with http:// or https://");
@@ -102,12 +102,12 @@ final class OutputRules {
             OTLP_PATHS.values().stream().filter(key -> entry.get(key).isPresent()).forEach(
                     key -> wrong(key, " is set, but gRPC cannot use a path: remove it, or use the protocol http"));
         }
-        if (address.scheme() == Scheme.HTTP && Outputs.usesTls(entry)) {
+        if (address.scheme() == Scheme.HTTP && OutputConfigs.usesTls(entry)) {
             wrong(OTLP_ACCESS.tls().enabled(), " is true, but otlp.endpoint begins with http://: write https://");
         }
         ownPort(OTLP_ENDPOINT, new HostPort(address.host(), address.port()));
         Optional<Map<String, String>> ofFile =
-                collect(() -> Outputs.headersOfFile(entry), mistake -> wrong(OTLP_HEADERS_FILE, ": " + mistake));
+                collect(() -> OutputConfigs.headersOfFile(entry), mistake -> wrong(OTLP_HEADERS_FILE, ": " + mistake));
         headers(address, ofFile.orElse(Map.of()).keySet());
     }
 
@@ -116,22 +116,22 @@ final class OutputRules {
     }
 
     private void ownPort(ConfigKey<?> endpoint, HostPort to) {
-        OwnPorts.keyOf(config, to).ifPresent(port -> wrong(endpoint, " is this node's own port " + to.port()
+        SelfAddressCheck.keyOf(config, to).ifPresent(port -> wrong(endpoint, " is this node's own port " + to.port()
                 + ", so the node would send its rows to itself: name another backend, or move the node's port with "
                 + port.name()));
     }
 
     /// Each header may come from one key only.
     private void headers(OtlpAddress address, Set<String> ofFile) {
-        Protocol protocol = Outputs.protocol(entry, address);
+        Protocol protocol = OutputConfigs.protocol(entry, address);
         Map<String, ConfigKey<?>> sources = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         addHeaders(OTLP_HEADERS, entry.get(OTLP_HEADERS).keySet(), protocol, sources);
         addHeaders(OTLP_HEADERS_FILE, ofFile, protocol, sources);
         if (address.credentials().isPresent()) {
-            addHeaders(OTLP_ENDPOINT, Set.of(Outputs.AUTHORIZATION), protocol, sources);
+            addHeaders(OTLP_ENDPOINT, Set.of(OutputConfigs.AUTHORIZATION), protocol, sources);
         }
         if (entry.get(OTLP_ACCESS.tokenFile()).isPresent()) {
-            addHeaders(OTLP_ACCESS.tokenFile(), Set.of(Outputs.AUTHORIZATION), protocol, sources);
+            addHeaders(OTLP_ACCESS.tokenFile(), Set.of(OutputConfigs.AUTHORIZATION), protocol, sources);
         }
     }
 
@@ -148,20 +148,20 @@ final class OutputRules {
     }
 
     private void token() {
-        ConfigKey<Optional<Path>> key = Outputs.access(entry).tokenFile();
+        ConfigKey<Optional<Path>> key = OutputConfigs.access(entry).tokenFile();
         entry.get(key).ifPresent(file -> collect(() -> ReloadedFiles.read(file), why -> wrong(key, ": " + why))
-                .filter(content -> !HeaderForm.isValue(HeaderForm.tokenIn(new String(content, UTF_8))))
+                .filter(content -> !HeaderSyntax.isValue(HeaderSyntax.tokenIn(new String(content, UTF_8))))
                 .ifPresent(_ -> wrong(
                         key, ": " + file + ": must hold the token alone, as one line of printable ASCII")));
     }
 
     private void tls() {
-        TlsKeys keys = Outputs.access(entry).tls();
+        TlsKeys keys = OutputConfigs.access(entry).tls();
         List<ConfigKey<Optional<Path>>> files = List.of(keys.certificate(), keys.key(), keys.authorities());
-        if (!Outputs.usesTls(entry)) {
+        if (!OutputConfigs.usesTls(entry)) {
             files.stream().filter(key -> entry.get(key).isPresent()).findFirst().ifPresent(key -> wrong(key,
                     " is set, but the endpoint uses no TLS: begin it with "
-                            + (Outputs.isOtlp(entry) ? "https://" : "grpc+tls://")));
+                            + (OutputConfigs.isOtlp(entry) ? "https://" : "grpc+tls://")));
             return;
         }
         if (!entry.get(keys.enabled()).orElse(true)) {

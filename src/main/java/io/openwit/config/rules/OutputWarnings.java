@@ -19,11 +19,11 @@ import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
 import io.openwit.follower.output.OtlpAddress;
 import io.openwit.follower.output.OutputEntry;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.otlp.find.KeyHint;
-import io.openwit.wire.otlp.rules.Normalisation;
-import io.openwit.wire.otlp.rules.Redaction;
-import io.openwit.wire.otlp.rules.Redactor;
-import io.openwit.wire.otlp.rules.TextHashes;
+import io.openwit.wire.redact.KeyHint;
+import io.openwit.wire.rules.Normalisation;
+import io.openwit.wire.rules.Redaction;
+import io.openwit.wire.rules.Redactor;
+import io.openwit.wire.rules.TextHashes;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ final class OutputWarnings {
     /// @param now decides which certificates expire soon
     static List<String> of(Config config, Instant now) {
         List<String> warnings = new ArrayList<>();
-        for (OutputEntry entry : Outputs.entries(config)) {
+        for (OutputEntry entry : OutputConfigs.entries(config)) {
             entry.get(OTLP_ENDPOINT).flatMap(address -> portOfOtherProtocol(entry, address)).ifPresent(warnings::add);
             if (entry.get(ON_LAG) != OnLag.GAP && entry.get(MAX_LAG).isPresent()) {
                 warnings.add(entry.where(MAX_LAG) + "max_lag_bytes has no effect without on_lag: gap");
@@ -54,8 +54,8 @@ final class OutputWarnings {
                 warnings.add(entry.where(ON_LAG)
                         + "on_lag is gap, and archive.enabled is false: skipped rows are lost for this output");
             }
-            ConfigKey<?> certificate = Outputs.access(entry).tls().certificate();
-            TlsFiles files = Outputs.tlsFiles(entry);
+            ConfigKey<?> certificate = OutputConfigs.access(entry).tls().certificate();
+            TlsFiles files = OutputConfigs.tlsFiles(entry);
             Stream.concat(files.ending(now).stream(), files.unfitForClients().stream())
                     .forEach(words -> warnings.add(entry.about(certificate) + ": " + words));
             warnings.addAll(exclusions(config, entry));
@@ -74,7 +74,7 @@ final class OutputWarnings {
                         + " usually belongs to the resource"
                         + (key.equals("service.name") ? ": list the wanted services in select.services" : ""));
             }
-            changeOf(key, RuleSections.normalisation(config)).ifPresent(change -> warnings.add(
+            changeOf(key, RowRulesReader.normalisation(config)).ifPresent(change -> warnings.add(
                     entry.where(EXCLUDE, key) + "select.exclude sees rows after normalisation, which " + change));
             if (isRedacted(key, String.valueOf(entry.all(EXCLUDE).get(key)), config)) {
                 warnings.add(entry.where(EXCLUDE, key) + "select.exclude sees rows after normalisation, which redacts"
@@ -86,7 +86,7 @@ final class OutputWarnings {
 
     private static boolean isRedacted(String key, String values, Config config) {
         Redactor redactor = new Redactor(new TextHashes());
-        Redaction rules = RuleSections.redaction(config);
+        Redaction rules = RowRulesReader.redaction(config);
         redactor.rules(rules);
         byte[] text = values.getBytes(StandardCharsets.UTF_8);
         return RenameRules.matching(key, rules.except()).isEmpty()
@@ -104,7 +104,7 @@ final class OutputWarnings {
     }
 
     private static Optional<String> portOfOtherProtocol(OutputEntry entry, OtlpAddress address) {
-        boolean isGrpc = Outputs.protocol(entry, address) == Protocol.GRPC;
+        boolean isGrpc = OutputConfigs.protocol(entry, address) == Protocol.GRPC;
         if (address.port() != (isGrpc ? OtlpAddress.USUAL_HTTP_PORT : OtlpAddress.USUAL_GRPC_PORT)) {
             return Optional.empty();
         }
@@ -115,7 +115,7 @@ final class OutputWarnings {
 
     /// Without the handoff, a node still acknowledges the signals and tenants that no output takes.
     private static Optional<String> rowsWithoutOutput(Config config) {
-        List<OutputEntry> entries = Outputs.entries(config);
+        List<OutputEntry> entries = OutputConfigs.entries(config);
         if (config.get(HANDOFF_ENABLED) || entries.isEmpty()) {
             return Optional.empty();
         }

@@ -4,7 +4,7 @@ import static io.openwit.follower.output.OutputKeys.OTLP_HEADERS_FILE;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
@@ -27,9 +27,9 @@ public final class ReloadedHeaders {
     /// @return empty if the output has no such file
     public static Optional<ReloadedFiles<OtlpEndpoint>> open(
             Config config, String output, OtlpEndpoint started, Clocks clocks, Telemetry telemetry)
-            throws MistakenFileException {
+            throws InvalidFileException {
         OutputEntry entry =
-                Outputs.entries(config).stream().filter(each -> each.name().equals(output)).findFirst().orElseThrow();
+                OutputConfigs.entries(config).stream().filter(each -> each.name().equals(output)).findFirst().orElseThrow();
         // A pipe gives its content only once.
         Optional<Path> file = entry.get(OTLP_HEADERS_FILE).filter(Files::isRegularFile);
         if (file.isEmpty()) {
@@ -41,16 +41,16 @@ public final class ReloadedHeaders {
     }
 
     private static OtlpEndpoint load(Config config, OutputEntry entry, OtlpEndpoint started, Path file, byte[] content)
-            throws MistakenFileException {
+            throws InvalidFileException {
         Map<String, String> ofFile = OutputHeaders.ofFile(file, content);
         List<String> mistakes = OutputRules.headerMistakes(config, entry, ofFile.keySet());
         if (!mistakes.isEmpty()) {
-            throw new MistakenFileException(mistakes);
+            throw new InvalidFileException(mistakes);
         }
-        OtlpEndpoint changed = started.withHeaders(Outputs.headers(entry, ofFile));
+        OtlpEndpoint changed = started.withHeaders(OutputConfigs.headers(entry, ofFile));
         // The start has decided whether the rows of several tenants share a request.
         if (changed.separatesTenants() != started.separatesTenants()) {
-            throw new MistakenFileException(
+            throw new InvalidFileException(
                     file + ": to add or remove " + OtlpEndpoint.TENANT + " takes a restart of the node");
         }
         return changed;

@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.config.rules.CutOffFile.Content;
-import io.openwit.gateway.rules.RuleBook;
+import io.openwit.config.rules.TruncatedConfigCheck.Content;
+import io.openwit.gateway.rules.RowRuleSet;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -34,52 +34,52 @@ public final class ReloadedRules {
     public ReloadedRules(Config started) {
         this.started = started;
         inForce = new Content("", started);
-        if (RuleSections.redaction(started).isOn()) {
+        if (RowRulesReader.redaction(started).isOn()) {
             LOG.info(OLD_ROWS); // the node does not know which rules it had before its start
         }
     }
 
     /// Reads the rules. A loop has to step the result, which reads them again when the file changes.
-    public ReloadedFiles<RuleBook> open(Path file, Clocks clocks, Telemetry telemetry) throws MistakenFileException {
+    public ReloadedFiles<RowRuleSet> open(Path file, Clocks clocks, Telemetry telemetry) throws InvalidFileException {
         return ReloadedFiles.open(Alarm.CONFIG_FILE, List.of(file), this::load, clocks, telemetry);
     }
 
     /// The configuration of the start, with the rules that are in force. Thread-safe.
     public Config config() {
-        return started.withValuesOf(inForce.config(), RuleSections.KEYS_OF_RULES::contains);
+        return started.withValuesOf(inForce.config(), RowRulesReader.KEYS_OF_RULES::contains);
     }
 
-    private RuleBook load(List<byte[]> contents, Optional<RuleBook> before) throws MistakenFileException {
+    private RowRuleSet load(List<byte[]> contents, Optional<RowRuleSet> before) throws InvalidFileException {
         Config changed = started.withContent(contents.getFirst());
         Content content = new Content(new String(contents.getFirst(), UTF_8), changed);
         checkComplete(content);
-        RuleBook book = RuleSections.read(started.withValuesOf(changed, RuleSections.KEYS_OF_RULES::contains));
-        if (RuleSections.hidesMore(changed, inForce.config())) {
+        RowRuleSet book = RowRulesReader.read(started.withValuesOf(changed, RowRulesReader.KEYS_OF_RULES::contains));
+        if (RowRulesReader.hidesMore(changed, inForce.config())) {
             LOG.warning(OLD_ROWS);
         }
         inForce = content;
         SortedSet<String> others = started.differences(changed);
-        others.removeIf(RuleSections::isReloaded);
+        others.removeIf(RowRulesReader::isReloaded);
         if (!others.isEmpty()) {
             LOG.log(Level.WARNING, "changed keys take effect after a restart: {0}", String.join(", ", others));
         }
         if (before.isPresent() && !book.hasRulesOf(before.get())) {
-            RuleSections.warnings(changed).forEach(LOG::warning);
+            RowRulesReader.warnings(changed).forEach(LOG::warning);
         }
         return before.filter(book::hasRulesOf).orElse(book);
     }
 
     /// Refuses what a failed or slow writer of the file leaves behind. Without its rules the node would store secrets.
-    private void checkComplete(Content changed) throws MistakenFileException {
+    private void checkComplete(Content changed) throws InvalidFileException {
         Path file = started.file().orElseThrow();
         if (inForce.config().fileHasKeys() && !changed.config().fileHasKeys()) {
-            throw new MistakenFileException(
+            throw new InvalidFileException(
                     file + ": the file has no keys; to remove all rules, write `normalisation.drop: []`");
         }
-        Optional<String> sign = CutOffFile.sign(inForce, changed);
+        Optional<String> sign = TruncatedConfigCheck.sign(inForce, changed);
         if (sign.isPresent()) {
-            throw new MistakenFileException(file + ": the file seems to be cut off: " + sign.get()
-                    + "; if it is complete, end it with the line `" + CutOffFile.END + "`");
+            throw new InvalidFileException(file + ": the file seems to be cut off: " + sign.get()
+                    + "; if it is complete, end it with the line `" + TruncatedConfigCheck.END + "`");
         }
     }
 }

@@ -9,11 +9,11 @@ import io.openwit.base.tls.TlsFiles;
 import io.openwit.base.tls.TlsKeys;
 import io.openwit.base.tls.TlsSettings;
 import io.openwit.config.AdminSettings;
-import io.openwit.door.DoorSettings;
-import io.openwit.door.grpc.GrpcSettings;
-import io.openwit.door.http.HttpSettings;
 import io.openwit.follower.handoff.HandoffSettings;
 import io.openwit.gateway.access.AccessSettings;
+import io.openwit.source.SourceSettings;
+import io.openwit.source.grpc.GrpcSettings;
+import io.openwit.source.http.HttpSettings;
 import io.openwit.storage.config.StorageSettings;
 import io.openwit.wire.bulk.BulkSettings;
 import java.nio.file.Path;
@@ -25,38 +25,38 @@ import java.util.stream.Stream;
 
 /// Tells where a node uses TLS, and checks the certificate files for it.
 ///
-/// The section `tls` serves each door and each client that has no keys of its own.
+/// The section `tls` serves each port and each client that has no keys of its own.
 public final class TlsRules {
-    private static final List<TlsKeys> DOORS = List.of(
+    private static final List<TlsKeys> SOURCES = List.of(
             GrpcSettings.GRPC_TLS,
             HttpSettings.HTTP_TLS,
             BulkSettings.INGEST_TLS,
             StorageSettings.STORAGE_TLS,
             AdminSettings.ADMIN_TLS);
 
-    /// The doors for other nodes. The others are for tenants.
+    /// The ports for other nodes. The others are for tenants.
     private static final List<TlsKeys> OF_NODES = List.of(BulkSettings.INGEST_TLS, StorageSettings.STORAGE_TLS);
 
     private TlsRules() {}
 
-    /// The doors of this node's role that use TLS.
-    public static List<TlsKeys> doors(Config config) {
-        return doorsOfRole(config).stream().filter(door -> isEnabled(config, door)).toList();
+    /// The ports of this node's role that use TLS.
+    public static List<TlsKeys> ports(Config config) {
+        return sourcesOfRole(config).stream().filter(server -> isEnabled(config, server)).toList();
     }
 
-    private static List<TlsKeys> doorsOfRole(Config config) {
+    private static List<TlsKeys> sourcesOfRole(Config config) {
         Role role = config.get(NodeSettings.DEPLOYMENT_ROLE);
-        return DOORS.stream()
+        return SOURCES.stream()
                 .filter(keys -> keys != GrpcSettings.GRPC_TLS
-                        || role.hasGateway() && config.get(DoorSettings.GRPC_ENABLED))
+                        || role.hasGateway() && config.get(SourceSettings.GRPC_ENABLED))
                 .filter(keys -> keys != HttpSettings.HTTP_TLS
-                        || role.hasGateway() && config.get(DoorSettings.HTTP_ENABLED))
+                        || role.hasGateway() && config.get(SourceSettings.HTTP_ENABLED))
                 .filter(keys -> keys != BulkSettings.INGEST_TLS || role.hasIngest())
                 .filter(keys -> keys != StorageSettings.STORAGE_TLS || FlightEndpoints.isStorageInside(config))
                 .toList();
     }
 
-    /// Whether a door or a client is set to use TLS.
+    /// Whether a port or a client is set to use TLS.
     public static boolean isEnabled(Config config, TlsKeys keys) {
         return config.get(keys.enabled()).orElse(config.get(TlsSettings.TLS_ENABLED));
     }
@@ -86,12 +86,12 @@ public final class TlsRules {
                 && FlightEndpoints.of(config).stream().anyMatch(to -> to.endpoint().tls());
     }
 
-    /// Whether a door takes a client certificate in place of a token.
-    public static boolean takesCertificates(Config config, TlsKeys door) {
-        return isEnabled(config, door) && config.get(inForce(config, door).authorities()).isPresent();
+    /// Whether a port takes a client certificate in place of a token.
+    public static boolean takesCertificates(Config config, TlsKeys server) {
+        return isEnabled(config, server) && config.get(inForce(config, server).authorities()).isPresent();
     }
 
-    /// The files of a door or a client: its own, or else those of the section `tls`.
+    /// The files of a port or a client: its own, or else those of the section `tls`.
     public static TlsFiles files(Config config, TlsKeys own) {
         return inForce(config, own).files(config);
     }
@@ -99,14 +99,14 @@ public final class TlsRules {
     /// Replaces the keys of files that are not set by those of the section `tls`. A certificate and its key always
     /// come from the same section.
     private static TlsKeys inForce(Config config, TlsKeys own) {
-        boolean isDoor = DOORS.contains(own);
-        boolean sharesPair = isDoor
+        boolean isSource = SOURCES.contains(own);
+        boolean sharesPair = isSource
                 ? sharesPair(config, own)
                 : needsSharedPair(config, own) && sharedPairUnfitForClients(config).isEmpty();
-        // A CA of tenants must never open a door for nodes, where a caller can send as any tenant.
+        // A CA of tenants must never open a port for nodes, where a caller can send as any tenant.
         boolean sharesAuthorities = config.get(own.authorities()).isEmpty() && !OF_NODES.contains(own);
         ConfigKey<Optional<Path>> shared =
-                isDoor ? TlsSettings.TLS_TENANT_AUTHORITIES : TlsSettings.TLS_SERVER_AUTHORITIES;
+                isSource ? TlsSettings.TLS_TENANT_AUTHORITIES : TlsSettings.TLS_SERVER_AUTHORITIES;
         return new TlsKeys(
                 own.enabled(),
                 sharesPair ? TlsSettings.TLS_CERTIFICATE : own.certificate(),
@@ -136,9 +136,9 @@ public final class TlsRules {
     /// All mistakes in the keys for TLS and in their files, one line each.
     static List<String> mistakes(Config config) {
         List<String> mistakes = new ArrayList<>();
-        for (TlsKeys door : doors(config)) {
-            ConfigKey<?> because = config.get(door.enabled()).isPresent() ? door.enabled() : TlsSettings.TLS_ENABLED;
-            mistakes.addAll(mistakes(config, inForce(config, door), Optional.of(because)));
+        for (TlsKeys server : ports(config)) {
+            ConfigKey<?> because = config.get(server.enabled()).isPresent() ? server.enabled() : TlsSettings.TLS_ENABLED;
+            mistakes.addAll(mistakes(config, inForce(config, server), Optional.of(because)));
         }
         for (TlsKeys client : clients(config)) {
             mistakes.addAll(clientMistakes(config, inForce(config, client)));
@@ -197,14 +197,14 @@ public final class TlsRules {
     /// What the operator should know, although the node starts.
     static List<String> warnings(Config config, Instant now) {
         List<String> warnings = new ArrayList<>();
-        for (TlsKeys door : DOORS) {
-            if (!isEnabled(config, door) && config.get(door.certificate()).isPresent()) {
-                warnings.add(config.about(door.certificate()) + " has no effect, because "
-                        + door.enabled().name() + " is false");
+        for (TlsKeys server : SOURCES) {
+            if (!isEnabled(config, server) && config.get(server.certificate()).isPresent()) {
+                warnings.add(config.about(server.certificate()) + " has no effect, because "
+                        + server.enabled().name() + " is false");
             }
         }
         unusedSection(config).ifPresent(warnings::add);
-        List<TlsKeys> used = new ArrayList<>(doors(config));
+        List<TlsKeys> used = new ArrayList<>(ports(config));
         used.addAll(clients(config));
         for (TlsKeys keys : used) {
             ConfigKey<?> certificate = inForce(config, keys).certificate();
@@ -219,41 +219,41 @@ public final class TlsRules {
         return warnings.stream().distinct().toList();
     }
 
-    /// Warns if the section `tls` has no effect. The example configuration of earlier releases switches off each door.
+    /// Warns if the section `tls` has no effect. The example configuration of earlier releases switches off each port.
     private static Optional<String> unusedSection(Config config) {
         if (!config.get(TlsSettings.TLS_ENABLED)) {
-            boolean isUsed = Stream.concat(doors(config).stream(), clients(config).stream())
+            boolean isUsed = Stream.concat(ports(config).stream(), clients(config).stream())
                     .anyMatch(keys -> sharesPair(config, keys));
             return isUsed || config.get(TlsSettings.TLS_CERTIFICATE).isEmpty()
                     ? Optional.empty()
                     : Optional.of(config.where(TlsSettings.TLS_CERTIFICATE)
                             + "tls.cert_path has no effect, because tls.enabled is false");
         }
-        List<TlsKeys> doors = doorsOfRole(config);
-        List<String> off = doors.stream()
-                .filter(door -> !isEnabled(config, door))
-                .map(door -> door.enabled().name())
+        List<TlsKeys> ports = sourcesOfRole(config);
+        List<String> off = ports.stream()
+                .filter(server -> !isEnabled(config, server))
+                .map(server -> server.enabled().name())
                 .toList();
-        return off.isEmpty() || doors.stream().anyMatch(door -> config.get(door.enabled()).isEmpty())
+        return off.isEmpty() || ports.stream().anyMatch(server -> config.get(server.enabled()).isEmpty())
                 ? Optional.empty()
                 : Optional.of(config.where(TlsSettings.TLS_ENABLED) + "tls.enabled has no effect on any port, because"
                         + " each has a key of its own; these are false: " + String.join(", ", off));
     }
 
-    /// Doors for nodes accept every certificate of their CA.
+    /// Ports for nodes accept every certificate of their CA.
     private static void sharedAuthorities(Config config, List<String> warnings) {
-        List<TlsKeys> doors = doors(config).stream().filter(door -> takesCertificates(config, door)).toList();
-        for (TlsKeys node : doors) {
+        List<TlsKeys> ports = ports(config).stream().filter(server -> takesCertificates(config, server)).toList();
+        for (TlsKeys node : ports) {
             if (!OF_NODES.contains(node)) {
                 continue;
             }
-            doors.stream()
-                    .filter(door -> !OF_NODES.contains(door))
-                    .map(door -> inForce(config, door))
-                    .filter(door -> config.get(door.authorities()).equals(config.get(node.authorities())))
+            ports.stream()
+                    .filter(server -> !OF_NODES.contains(server))
+                    .map(server -> inForce(config, server))
+                    .filter(server -> config.get(server.authorities()).equals(config.get(node.authorities())))
                     .findFirst()
-                    .ifPresent(door -> warnings.add(config.about(node.authorities())
-                            + " is also " + door.authorities().name() + ", so the certificate of a tenant counts as"
+                    .ifPresent(server -> warnings.add(config.about(node.authorities())
+                            + " is also " + server.authorities().name() + ", so the certificate of a tenant counts as"
                             + " that of a node: use another CA for nodes"));
         }
     }

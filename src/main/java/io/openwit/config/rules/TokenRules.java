@@ -1,6 +1,6 @@
 package io.openwit.config.rules;
 
-import static io.openwit.base.reload.MistakenFileException.collect;
+import static io.openwit.base.reload.InvalidFileException.collect;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;

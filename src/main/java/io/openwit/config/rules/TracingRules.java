@@ -3,15 +3,15 @@ package io.openwit.config.rules;
 import static io.openwit.base.process.ProcessSettings.TRACING_AUTHORITIES;
 import static io.openwit.base.process.ProcessSettings.TRACING_ENDPOINT;
 import static io.openwit.base.process.ProcessSettings.TRACING_TOKEN_FILE;
-import static io.openwit.base.reload.MistakenFileException.collect;
+import static io.openwit.base.reload.InvalidFileException.collect;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.keys.Config;
-import io.openwit.base.net.Hosts;
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.net.HostParser;
+import io.openwit.base.reload.InvalidFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.tls.TlsFiles;
-import io.openwit.follower.handoff.otlp.HeaderForm;
+import io.openwit.follower.handoff.otlp.HeaderSyntax;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
@@ -25,11 +25,11 @@ public final class TracingRules {
 
     /// The token in the bytes of its file.
     ///
-    /// @throws MistakenFileException a header cannot carry the token; the message does not show it
-    public static String token(Path file, byte[] content) throws MistakenFileException {
-        String token = HeaderForm.tokenIn(new String(content, UTF_8));
-        if (!HeaderForm.isValue(token)) {
-            throw new MistakenFileException(file + ": has no token, which is one line of printable ASCII");
+    /// @throws InvalidFileException a header cannot carry the token; the message does not show it
+    public static String token(Path file, byte[] content) throws InvalidFileException {
+        String token = HeaderSyntax.tokenIn(new String(content, UTF_8));
+        if (!HeaderSyntax.isValue(token)) {
+            throw new InvalidFileException(file + ": has no token, which is one line of printable ASCII");
         }
         return token;
     }
@@ -47,7 +47,7 @@ public final class TracingRules {
         }
         try {
             URI uri = new URI(endpoint.get());
-            if (Hosts.of(uri) == null || !endpoint.get().matches("https?:.*")) {
+            if (HostParser.of(uri) == null || !endpoint.get().matches("https?:.*")) {
                 mistakes.add(config.about(TRACING_ENDPOINT) + " must be a URL, such as http://127.0.0.1:4318");
             }
         } catch (URISyntaxException e) {

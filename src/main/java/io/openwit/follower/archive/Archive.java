@@ -4,19 +4,19 @@ import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.job.Job;
-import io.openwit.base.model.Backoff;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.MalformedBatchException;
-import io.openwit.base.model.Pace;
-import io.openwit.base.model.Stepper;
+import io.openwit.base.stepper.Backoff;
+import io.openwit.base.stepper.FollowerPacer;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.LoopTimes.State;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.handoff.DuplicateRowFilter;
 import io.openwit.follower.handoff.GapPolicy;
-import io.openwit.follower.handoff.UniqueRows;
-import io.openwit.wal.Follower;
-import io.openwit.wal.Followers;
+import io.openwit.wal.FollowerCursor;
+import io.openwit.wal.FollowerCursors;
 import io.openwit.wal.Frame;
 import io.openwit.wal.PositionFile;
 import io.openwit.wal.WalPosition;
@@ -38,9 +38,9 @@ import org.jspecify.annotations.Nullable;
 /// Copies the batches of the short-term WAL into the archive, which is the long-term WAL:
 /// `archive/day=YYYY-MM-DD/tenant=T/signal=S/*.arrows`.
 ///
-/// Each file is an Arrow stream. It has the schema message, then a note ([BatchNote]) and the sealed messages of each
-/// batch without duplicate rows, and an end mark once the file is complete. A batch belongs to the UTC day of its
-/// arrival. The archive writes to one day at a time.
+/// Each file is an Arrow stream. It has the schema message, then a note ([ArchivedBatchHeader]) and the sealed messages
+/// of each batch without duplicate rows, and an end mark once the file is complete. A batch belongs to the UTC day of
+/// its arrival. The archive writes to one day at a time.
 ///
 /// About once a second the archive forces everything it has written: the streams, their directory entries, the
 /// catalogue, and then the note `archive/state`. Only then does the follower's position advance. Each written stream
@@ -63,7 +63,7 @@ public final class Archive implements Stepper, AutoCloseable {
     /// Name of the archive's follower of the WAL.
     public static final String NAME = "archive";
 
-    /// Name of the file that holds the [ArchiveNote].
+    /// Name of the file that holds the [ArchiveCheckpoint].
     static final String STATE = "state";
 
     private static final long SECOND_NANOS = 1_000_000_000L;
@@ -92,7 +92,7 @@ public final class Archive implements Stepper, AutoCloseable {
     private static final Duration LONGEST_GATHER = Duration.ofMillis(400);
 
     private final ArchiveConfig config;
-    private final Follower follower;
+    private final FollowerCursor follower;
     private final Disk disk;
     private final Clocks clocks;
     private final Telemetry telemetry;
@@ -101,9 +101,9 @@ public final class Archive implements Stepper, AutoCloseable {
     private final ArchiveGaps gaps;
     private final ArchiveStall stall;
     private final GapPolicy gapPolicy;
-    private final UniqueRows uniqueRows = new UniqueRows();
+    private final DuplicateRowFilter uniqueRows = new DuplicateRowFilter();
 
-    private final Pace pace;
+    private final FollowerPacer pace;
     /// Batches that are written but not yet forced.
     private final List<Arrived> uncommittedBatches = new ArrayList<>();
 
@@ -115,7 +115,7 @@ public final class Archive implements Stepper, AutoCloseable {
 
     private @Nullable PositionFile state;
     private @Nullable ArchiveDay day;
-    private final LargeWrites writes = new LargeWrites();
+    private final StreamAppender writes = new StreamAppender();
     private @Nullable BatchId last;
     private @Nullable BatchId sureLast;
     private WalPosition readTo;
@@ -137,7 +137,7 @@ public final class Archive implements Stepper, AutoCloseable {
     /// @param random randomizes the pauses after failures
     public Archive(
             ArchiveConfig config,
-            Follower follower,
+            FollowerCursor follower,
             Disk disk,
             Clocks clocks,
             RandomGenerator random,
@@ -163,15 +163,15 @@ public final class Archive implements Stepper, AutoCloseable {
         archivedBytes = readTo.bytes();
         commitAtNanos = clocks.monotonicNanos();
         nextCommitNanos = commitAtNanos;
-        pace = new Pace(GATHER, LONGEST_GATHER, commitAtNanos);
+        pace = new FollowerPacer(GATHER, LONGEST_GATHER, commitAtNanos);
     }
 
     /// Records as a gap the part of the WAL that was recycled while the archive was disabled. Call this before the
     /// archive's follower is opened.
     ///
     /// @param dir the directory `archive`
-    public static void leaveMissed(Path dir, Followers followers, Disk disk, Clocks clocks) throws IOException {
-        Optional<Followers.Missed> missed = followers.missed(NAME);
+    public static void leaveMissed(Path dir, FollowerCursors followers, Disk disk, Clocks clocks) throws IOException {
+        Optional<FollowerCursors.Missed> missed = followers.missed(NAME);
         if (missed.isPresent()) {
             ArchiveGap gap = ArchiveGap.leave(
                     disk, dir, missed.get().first().bytes(), missed.get().end().bytes(), clocks);
@@ -364,7 +364,7 @@ public final class Archive implements Stepper, AutoCloseable {
                 damaged(path + " cannot be read; the archive continues in new files and may contain some batches twice,"
                         + " with the same ids");
             }
-            ArchiveNote note = file.damaged() ? ArchiveNote.NOTHING : ArchiveNote.of(file.read());
+            ArchiveCheckpoint note = file.damaged() ? ArchiveCheckpoint.NOTHING : ArchiveCheckpoint.of(file.read());
             last = note.last();
             sureLast = last;
             gaps.recover(note.gapsTo(), readTo.bytes());
@@ -512,7 +512,7 @@ public final class Archive implements Stepper, AutoCloseable {
     private void note(@Nullable LocalDate date, long catalogueBytes) throws IOException {
         PositionFile file = state;
         if (file != null) {
-            file.write(archivedBytes, new ArchiveNote(sureLast, date, catalogueBytes, gaps.surelyListedTo()).encoded());
+            file.write(archivedBytes, new ArchiveCheckpoint(sureLast, date, catalogueBytes, gaps.surelyListedTo()).encoded());
         }
     }
 

@@ -56,7 +56,7 @@ final class ArchiveCompaction {
         final List<DayCatalogue.Listed> sources;
         final int number;
         final Path folder;
-        final StreamName name;
+        final ArchiveFileName name;
         final Path draft;
         final DiskFile out;
         final ByteBuffer piece = ByteBuffer.allocateDirect(PIECE_BYTES);
@@ -70,8 +70,8 @@ final class ArchiveCompaction {
             this.number = number;
             DayCatalogue.Listed first = sources.getFirst();
             folder = DayFiles.folderOf(dayDir(), first.key);
-            StreamName firstName = requireNonNull(StreamName.parse(first.name));
-            name = StreamName.merged(firstName.first(), number);
+            ArchiveFileName firstName = requireNonNull(ArchiveFileName.parse(first.name));
+            name = ArchiveFileName.merged(firstName.first(), number);
             draft = folder.resolve(name.text() + Disk.DRAFT_SUFFIX);
             out = disk.create(draft);
         }
@@ -197,7 +197,7 @@ final class ArchiveCompaction {
         if (!disk.exists(dir)) {
             return;
         }
-        DayCatalogue catalogue = PastCatalogue.repair(disk, dir, damage);
+        DayCatalogue catalogue = PastDayCatalogue.repair(disk, dir, damage);
         removeLeftovers(dir, catalogue);
         nextFile = catalogue.nextFile();
         plan(dir, catalogue);
@@ -211,9 +211,9 @@ final class ArchiveCompaction {
         }
         for (Path folder : DayFiles.folders(disk, dir)) {
             for (String name : disk.list(folder)) {
-                StreamName stream = StreamName.parse(name);
+                ArchiveFileName stream = ArchiveFileName.parse(name);
                 boolean unknown = stream != null && stream.merged() && !catalogue.knows(dir, folder.resolve(name));
-                if (unknown && !UnlistedBytes.isNoted(disk, folder.resolve(name)) || name.endsWith(Disk.DRAFT_SUFFIX)) {
+                if (unknown && !DamagedStreamRecord.isNoted(disk, folder.resolve(name)) || name.endsWith(Disk.DRAFT_SUFFIX)) {
                     remove(folder.resolve(name));
                 }
             }
@@ -289,7 +289,7 @@ final class ArchiveCompaction {
         String what;
         try (DiskFile in = disk.openForReading(path)) {
             if (in.size() == file.length) {
-                return StreamName.parse(file.name) != null;
+                return ArchiveFileName.parse(file.name) != null;
             }
             what = "has " + in.size() + " bytes instead of " + file.length;
         } catch (NoSuchFileException _) {
@@ -310,7 +310,7 @@ final class ArchiveCompaction {
         disk.syncDirectory(done.folder);
         DayCatalogue.Listed first = done.sources.getFirst();
         List<Integer> numbers = done.sources.stream().map(source -> source.file).toList();
-        PastCatalogue.append(disk, dayDir(), new Merged(
+        PastDayCatalogue.append(disk, dayDir(), new Merged(
                 done.number,
                 first.key.tenant(),
                 first.key.signal(),

@@ -24,7 +24,7 @@ public record ArchiveDamage(Path file, long offset, long rows, String what) {
     }
 
     static ArchiveDamage of(ArchivedFile file, Archived batch, String what) {
-        long offset = BatchCutter.carrier(file.batches(), batch).offset();
+        long offset = JoinedBatchSplitter.carrier(file.batches(), batch).offset();
         return new ArchiveDamage(file.path(), offset, batch.rows(), wordsFor(batch, what));
     }
 

@@ -10,7 +10,7 @@ import io.openwit.base.system.Volume;
 import io.openwit.follower.archive.ArchiveStream.Key;
 import io.openwit.follower.archive.CatalogueEntry.Begun;
 import io.openwit.follower.archive.CatalogueEntry.Ended;
-import io.openwit.follower.archive.JoinNote.Member;
+import io.openwit.follower.archive.JoinedBatchHeader.Member;
 import io.openwit.wal.Frame;
 import io.openwit.wire.columnar.Schemas;
 import java.io.Closeable;
@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
 /// day=2026-11-24/tenant=acme/signal=logs/n1-5e0f93aa-3-8192.arrows  named by its first batch
 /// ```
 ///
-/// Batches are written to the streams at the next [#force] at the latest ([SmallBatches] and
-/// [LargeWrites]). Their catalogue entries are written by [#force], after the streams have been forced. At a start,
+/// Batches are written to the streams at the next [#force] at the latest ([SmallBatchJoiner] and
+/// [StreamAppender]). Their catalogue entries are written by [#force], after the streams have been forced. At a start,
 /// data beyond the last forced length of the catalogue is truncated, and writing continues from there.
 ///
 /// An operator may delete, truncate or replace a file that is open. So each file's length is checked by its name before
@@ -91,9 +91,9 @@ final class ArchiveDay implements Closeable {
     private final Set<ArchiveStream> dirty = new LinkedHashSet<>();
 
     private final Set<Path> directoriesToSync = new LinkedHashSet<>();
-    private final LargeWrites writes;
-    private final SmallBatches small =
-            new SmallBatches((key, members, rows) -> append(key, members, rows, OptionalInt.empty()));
+    private final StreamAppender writes;
+    private final SmallBatchJoiner small =
+            new SmallBatchJoiner((key, members, rows) -> append(key, members, rows, OptionalInt.empty()));
 
     private long appendedBytes;
 
@@ -112,7 +112,7 @@ final class ArchiveDay implements Closeable {
     static ArchiveDay open(
             ArchiveConfig config,
             Disk disk,
-            LargeWrites writes,
+            StreamAppender writes,
             LocalDate date,
             long sureBytes,
             @Nullable BatchId last,
@@ -147,7 +147,7 @@ final class ArchiveDay implements Closeable {
     }
 
     private ArchiveDay(
-            ArchiveConfig config, Disk disk, LargeWrites writes, LocalDate date, Path dir, DiskFile catalogue) {
+            ArchiveConfig config, Disk disk, StreamAppender writes, LocalDate date, Path dir, DiskFile catalogue) {
         this.writes = writes;
         this.config = config;
         this.disk = disk;
@@ -171,7 +171,7 @@ final class ArchiveDay implements Closeable {
     void append(Frame frame, ByteBuffer rows) throws IOException {
         BatchHeader header = frame.header();
         Key key = new Key(header.tenant(), header.signal());
-        Member member = new Member(new BatchNote(
+        Member member = new Member(new ArchivedBatchHeader(
                 frame.id(), frame.position().bytes(), header.rows() - frame.duplicates(), 0, frame.arrivalNanos(),
                 header.minTime(), header.maxTime()), frame.origin());
         if (!small.offer(key, member, rows)) {
@@ -182,11 +182,11 @@ final class ArchiveDay implements Closeable {
     }
 
     private void append(Key key, List<Member> members, ByteBuffer rows, OptionalInt rowsCrc32c) throws IOException {
-        JoinNote joined = new JoinNote(members);
+        JoinedBatchHeader joined = new JoinedBatchHeader(members);
         ByteBuffer second = members.size() == 1
-                ? OriginNote.message(key.signal(), members.getFirst().origin())
+                ? ArchivedBatchOrigin.message(key.signal(), members.getFirst().origin())
                 : joined.message(key.signal());
-        BatchNote note = joined.total(second.remaining() + rows.remaining());
+        ArchivedBatchHeader note = joined.total(second.remaining() + rows.remaining());
         byte[] first = rowsCrc32c.isPresent()
                 ? note.message(key.signal(), second, rowsCrc32c.getAsInt())
                 : note.message(key.signal(), second, rows);
@@ -345,9 +345,9 @@ final class ArchiveDay implements Closeable {
     /// Finds a free file name. The usual name can be taken if the archive has lost its state and reads the first batch
     /// of an existing stream again.
     private String freeName(Path signalDir, BatchId first) {
-        StreamName name = StreamName.of(first);
+        ArchiveFileName name = ArchiveFileName.of(first);
         for (int times = 1; disk.exists(signalDir.resolve(name.text())); times++) {
-            name = StreamName.again(first, times);
+            name = ArchiveFileName.again(first, times);
         }
         return name.text();
     }

@@ -3,9 +3,9 @@ package io.openwit.follower.archive;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.job.Job;
-import io.openwit.base.model.Chore;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.postgres.MetastoreConfigException;
+import io.openwit.base.stepper.IdleStepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.Telemetry;
@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /// again.
 ///
 /// Owned by the thread that steps it.
-public final class ArchiveIndex implements Chore {
+public final class ArchiveIndex implements IdleStepper {
     private static final Duration LOOK = Duration.ofSeconds(5);
 
     private final Path dir;

@@ -219,7 +219,7 @@ public final class ArchiveReader {
             List<ArchiveDamage> unlisted = unlisted(judged).stream()
                     .filter(stream -> portion.stream()
                             .anyMatch(key -> DayFiles.folderOf(judged.dir(), key).equals(stream.getParent())))
-                    .map(UnlistedBytes::damageOf)
+                    .map(DamagedStreamRecord::damageOf)
                     .toList();
             return new Day(read.catalogue().files(date, judged.dir()), unlisted);
         }
@@ -231,14 +231,14 @@ public final class ArchiveReader {
                 (read.fileBytes() == 0 ? "the catalogue is missing" : "the catalogue is damaged")
                         + "; the content of the day is read from its files"));
         DayCatalogue found = new DayCatalogue(portion::contains);
-        new DayScan(disk, judged.dir(), portion::contains, null, found::add, damages::add).run();
+        new DayStreamScanner(disk, judged.dir(), portion::contains, null, found::add, damages::add).run();
         return new Day(found.files(date, judged.dir()), damages);
     }
 
-    /// The streams of a day that have [UnlistedBytes]; none if the day has been deleted.
+    /// The streams of a day that have [DamagedStreamRecord]; none if the day has been deleted.
     List<Path> unlisted(Judged day) throws IOException {
         try {
-            return disk.exists(day.dir()) ? UnlistedBytes.noted(disk, day.dir()) : List.of();
+            return disk.exists(day.dir()) ? DamagedStreamRecord.noted(disk, day.dir()) : List.of();
         } catch (NoSuchFileException _) {
             return List.of();
         }
@@ -269,7 +269,7 @@ public final class ArchiveReader {
 
     Judged judged(LocalDate date) throws IOException {
         // The note is read before the catalogue, so that the catalogue contains at least what the note covers.
-        ArchiveNote note = ArchiveNote.of(state());
+        ArchiveCheckpoint note = ArchiveCheckpoint.of(state());
         long sure = date.equals(note.day()) ? note.catalogueBytes() : 0;
         return new Judged(dir.resolve(DayFiles.folderOf(date)), isOpen(date, note), sure);
     }
@@ -290,12 +290,12 @@ public final class ArchiveReader {
 
     /// The day to which the node currently writes; empty if there is no note.
     Optional<LocalDate> presentDay() throws IOException {
-        return Optional.ofNullable(ArchiveNote.of(state()).day());
+        return Optional.ofNullable(ArchiveCheckpoint.of(state()).day());
     }
 
     /// Whether the day may still be written to. Days before the one in the node's note are closed. Without a note, only
     /// the last day can be open.
-    private boolean isOpen(LocalDate date, ArchiveNote note) throws IOException {
+    private boolean isOpen(LocalDate date, ArchiveCheckpoint note) throws IOException {
         LocalDate noted = note.day();
         return noted == null ? days().stream().noneMatch(date::isBefore) : !date.isBefore(noted);
     }
@@ -303,7 +303,7 @@ public final class ArchiveReader {
     /// The epoch of the last batch that the archive has received from this node. Returns 0 if there is none, or if the
     /// note is damaged.
     public long lastEpoch(NodeId node) throws IOException {
-        BatchId last = ArchiveNote.of(state()).last();
+        BatchId last = ArchiveCheckpoint.of(state()).last();
         return last != null && last.node().equals(node) ? last.epoch() : 0;
     }
 

@@ -7,13 +7,13 @@ import io.openwit.base.model.TenantId;
 import io.openwit.follower.archive.ArchiveStream.Key;
 import io.openwit.follower.archive.CatalogueEntry.Archived;
 import io.openwit.follower.handoff.BatchIds;
+import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.FlightEndpoint;
-import io.openwit.follower.handoff.KeptBatch;
 import io.openwit.follower.resend.AnsweredBatches;
 import io.openwit.follower.resend.BatchSource;
-import io.openwit.follower.resend.Counts;
 import io.openwit.follower.resend.Resend;
-import io.openwit.follower.resend.Target;
+import io.openwit.follower.resend.ResendProgress;
+import io.openwit.follower.resend.ResendTarget;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -28,7 +28,7 @@ import java.util.function.Function;
 ///
 /// The batches leave in the order of their arrival. Only a day with more batches than fit into memory is sent in
 /// portions of tenants and signals, each in that order.
-public record ArchiveRestore(ArchiveReader reader, ArchiveSelection selection, Scope scope, Target to)
+public record ArchiveRestore(ArchiveReader reader, ArchiveSelection selection, Scope scope, ResendTarget to)
         implements
             BatchSource {
     /// Says which of the selected batches belong to the recipient.
@@ -44,12 +44,12 @@ public record ArchiveRestore(ArchiveReader reader, ArchiveSelection selection, S
     ///
     /// @param resends gives the loop for the opened state
     /// @throws IOException the endpoint or the archive has failed; call this again to resume
-    public static Counts toStorage(
+    public static ResendProgress toStorage(
             BatchSource archive, FlightEndpoint address, Disk disk, Path state,
             Function<AnsweredBatches, Resend> resends)
             throws IOException, InterruptedException {
         try (AnsweredBatches answered = AnsweredBatches.open(disk, state, address.toString())) {
-            Counts counts = resends.apply(answered).run(archive);
+            ResendProgress counts = resends.apply(answered).run(archive);
             answered.remove();
             return counts;
         }
@@ -75,7 +75,7 @@ public record ArchiveRestore(ArchiveReader reader, ArchiveSelection selection, S
     /// @return false if a file is missing and the day has to be read again
     private boolean restore(ArchiveReader.Day day, BatchIds passed, boolean isLast, Resend resend)
             throws IOException, InterruptedException {
-        try (OpenStreams streams = new OpenStreams(reader.disk())) {
+        try (OpenArchiveFiles streams = new OpenArchiveFiles(reader.disk())) {
             for (Placed next : inOrderOfArrival(day)) {
                 // The archive can contain a batch twice if its state was lost after a crash.
                 if (passed.contains(next.batch.id())) {
@@ -102,7 +102,7 @@ public record ArchiveRestore(ArchiveReader reader, ArchiveSelection selection, S
     }
 
     /// @return false if the file is missing, unless that counts as damage
-    private boolean offer(ArchivedFile file, Archived batch, OpenStreams streams, boolean isLast, Resend resend)
+    private boolean offer(ArchivedFile file, Archived batch, OpenArchiveFiles streams, boolean isLast, Resend resend)
             throws IOException, InterruptedException {
         ArchivedStream stream = null;
         try {
@@ -127,12 +127,12 @@ public record ArchiveRestore(ArchiveReader reader, ArchiveSelection selection, S
     /// Checks an archived batch, and sends it.
     ///
     /// @throws MalformedBatchException the data differs from what was written; nothing was sent
-    public static void send(Resend resend, Target to, TenantId tenant, Signal signal, BatchCutter.Single single)
+    public static void send(Resend resend, ResendTarget to, TenantId tenant, Signal signal, JoinedBatchSplitter.Single single)
             throws IOException, MalformedBatchException, InterruptedException {
         Archived batch = single.entry();
         ByteBuffer messages = ArchivedStream.messages(batch, single.noted());
-        OriginNote split = OriginNote.split(messages);
-        KeptBatch kept = new KeptBatch(batch.id(), split.origin(), tenant, signal, batch.rows(), split.sealed());
+        ArchivedBatchOrigin split = ArchivedBatchOrigin.split(messages);
+        BatchToResend kept = new BatchToResend(batch.id(), split.origin(), tenant, signal, batch.rows(), split.sealed());
         resend.send(to, kept, messages.remaining());
     }
 

@@ -109,7 +109,7 @@ public final class ArchiveScrub implements PacedScrub.Check {
 
         private final ArchiveReader.Judged judged;
         private final DayCatalogue catalogue = new DayCatalogue(DayCatalogue.SUMS);
-        private final Deque<StreamCheck> streams = new ArrayDeque<>();
+        private final Deque<ArchiveFileVerifier> streams = new ArrayDeque<>();
         private long catalogueAt;
         private boolean isListed;
 
@@ -149,11 +149,11 @@ public final class ArchiveScrub implements PacedScrub.Check {
                 }
             }
             for (Path stream : reader.unlisted(judged)) {
-                damaged(stream, 0, UnlistedBytes.damageOf(stream).what(), "replace the file by its copy from a backup"
+                damaged(stream, 0, DamagedStreamRecord.damageOf(stream).what(), "replace the file by its copy from a backup"
                         + " or move it away, then delete " + judged.catalogue() + " and restart the node");
             }
             catalogue.files().forEach(file -> streams.add(
-                    new StreamCheck(disk, file.path(judged.dir()), file.key.signal(), 0, file.length)));
+                    new ArchiveFileVerifier(disk, file.path(judged.dir()), file.key.signal(), 0, file.length)));
             isListed = true;
             return 0;
         }
@@ -168,7 +168,7 @@ public final class ArchiveScrub implements PacedScrub.Check {
             }
         }
 
-        private long checkStream(StreamCheck stream) throws IOException {
+        private long checkStream(ArchiveFileVerifier stream) throws IOException {
             long from = stream.position();
             try {
                 stream.checkPiece();

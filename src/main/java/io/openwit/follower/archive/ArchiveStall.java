@@ -1,8 +1,8 @@
 package io.openwit.follower.archive;
 
-import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
+import io.openwit.base.stepper.Backoff;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import java.util.random.RandomGenerator;

@@ -18,7 +18,7 @@ final class ArchiveStream {
 
     final Path path;
 
-    /// Number of bytes appended. The file may lack the last ones until [LargeWrites#finish].
+    /// Number of bytes appended. The file may lack the last ones until [StreamAppender#finish].
     long length;
 
     /// The bytes before this offset have been dropped from the page cache.

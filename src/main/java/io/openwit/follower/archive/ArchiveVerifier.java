@@ -4,7 +4,7 @@ import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.follower.archive.ArchiveStream.Key;
 import io.openwit.follower.archive.CatalogueEntry.Archived;
-import io.openwit.follower.handoff.UniqueRows;
+import io.openwit.follower.handoff.DuplicateRowFilter;
 import io.openwit.wire.columnar.Schemas;
 import io.openwit.wire.columnar.read.BatchOpener;
 import io.openwit.wire.columnar.read.SealedMessages;
@@ -29,7 +29,7 @@ public final class ArchiveVerifier {
     private final ArchiveReader reader;
     private final ArchiveSelection selection;
     private final Consumer<ArchiveDamage> damages;
-    private final BatchCutter cutter = new BatchCutter();
+    private final JoinedBatchSplitter cutter = new JoinedBatchSplitter();
 
     /// @param selection its day, tenant and signal apply; its time range is ignored
     /// @param damages receives each damage, in the order of the files
@@ -136,12 +136,12 @@ public final class ArchiveVerifier {
     }
 
     /// Checks every byte of one batch, and opens it as Arrow data.
-    public static void verify(Signal signal, BatchCutter.Single single) throws MalformedBatchException {
+    public static void verify(Signal signal, JoinedBatchSplitter.Single single) throws MalformedBatchException {
         Archived batch = single.entry();
         ByteBuffer noted = single.noted();
         ByteBuffer messages = ArchivedStream.messages(batch, noted);
-        BatchNote.at(noted).checkNote(signal, noted);
-        int rows = rowsOf(signal, OriginNote.split(messages).sealed());
+        ArchivedBatchHeader.at(noted).checkNote(signal, noted);
+        int rows = rowsOf(signal, ArchivedBatchOrigin.split(messages).sealed());
         if (rows != batch.rows()) {
             throw new MalformedBatchException(
                     "batch " + batch.id() + " holds " + rows + " rows, but the catalogue says " + batch.rows());
@@ -153,7 +153,7 @@ public final class ArchiveVerifier {
         // This call checks the lengths in the messages first, because Arrow allocates whatever length a message
         // declares.
         SealedMessages.of(messages);
-        BufferAllocator allocator = new RootAllocator(UniqueRows.MAX_BYTES);
+        BufferAllocator allocator = new RootAllocator(DuplicateRowFilter.MAX_BYTES);
         int rows;
         try (ArrowReader opened = BatchOpener.open(signal, messages, allocator)) {
             rows = opened.loadNextBatch() ? opened.getVectorSchemaRoot().getRowCount() : 0;

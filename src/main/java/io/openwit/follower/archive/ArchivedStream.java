@@ -39,7 +39,7 @@ record ArchivedStream(DiskFile file) implements Closeable {
     ///
     /// @throws MalformedBatchException the data differs from what was written
     static ByteBuffer messages(Archived entry, ByteBuffer bytes) throws MalformedBatchException {
-        BatchNote.Found found = BatchNote.at(bytes);
+        ArchivedBatchHeader.Found found = ArchivedBatchHeader.at(bytes);
         if (!found.entry(entry.file(), entry.offset()).equals(entry)) {
             throw new MalformedBatchException("the catalogue has batch " + entry.id() + " with " + entry.rows()
                     + " rows and " + entry.length() + " bytes here, but the file has another one: " + found.note());

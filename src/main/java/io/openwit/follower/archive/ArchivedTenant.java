@@ -58,7 +58,7 @@ public record ArchivedTenant(Disk disk, Path dir, TenantId tenant) {
         if (new ArchiveReader(disk, dir).presentDay().equals(Optional.of(date))) {
             withdrawFromPresentDay(date, folder, damage);
         } else {
-            withdraw(folder, PastCatalogue.repair(disk, folder, damage));
+            withdraw(folder, PastDayCatalogue.repair(disk, folder, damage));
         }
         disk.deleteTree(DayFiles.folderOf(folder, tenant));
     }
@@ -67,15 +67,15 @@ public record ArchivedTenant(Disk disk, Path dir, TenantId tenant) {
     private void withdrawFromPresentDay(LocalDate date, Path folder, Consumer<String> damage) throws IOException {
         try (PositionFile state = PositionFile.open(disk, dir.resolve(Archive.STATE))) {
             PositionFile.Value value = state.read().orElseThrow(() -> new IOException(dir + " has lost its state"));
-            ArchiveNote note = ArchiveNote.decode(value.note());
+            ArchiveCheckpoint note = ArchiveCheckpoint.decode(value.note());
             try (ArchiveDay recovered = ArchiveDay.open(
-                    ArchiveConfig.at(dir, 1), disk, new LargeWrites(), date, note.catalogueBytes(), note.last(), false,
+                    ArchiveConfig.at(dir, 1), disk, new StreamAppender(), date, note.catalogueBytes(), note.last(), false,
                     damage)) {
                 recovered.force();
             }
             Path catalogue = folder.resolve(CatalogueFormat.NAME);
             withdraw(folder, DayCatalogue.read(disk, catalogue, DayCatalogue.SUMS).catalogue());
-            byte[] covering = new ArchiveNote(note.last(), date, disk.size(catalogue), note.gapsTo()).encoded();
+            byte[] covering = new ArchiveCheckpoint(note.last(), date, disk.size(catalogue), note.gapsTo()).encoded();
             // Both slots are written, as after a commit.
             state.write(value.position(), covering);
             state.write(value.position(), covering);
@@ -84,7 +84,7 @@ public record ArchivedTenant(Disk disk, Path dir, TenantId tenant) {
 
     private void withdraw(Path folder, DayCatalogue catalogue) throws IOException {
         if (!catalogue.filesOf(tenant).isEmpty()) {
-            PastCatalogue.append(disk, folder, new TenantErased(tenant));
+            PastDayCatalogue.append(disk, folder, new TenantErased(tenant));
         } else {
             // An earlier attempt may have written the entry, and failed before its force.
             try (DiskFile file = disk.open(folder.resolve(CatalogueFormat.NAME))) {

@@ -38,7 +38,7 @@ public sealed interface CatalogueEntry {
             long arrivalNanos)
             implements
                 CatalogueEntry {
-        /// Whether the rows are in the bytes of an earlier entry, which end at [#offset]. See [JoinNote].
+        /// Whether the rows are in the bytes of an earlier entry, which end at [#offset]. See [JoinedBatchHeader].
         public boolean isJoined() {
             return length == 0;
         }

@@ -24,16 +24,16 @@ final class CatalogueRebuild {
     /// Renames the existing catalogue to `batches.catalogue.damaged-N` and writes a new one. The new catalogue is
     /// durable when this returns.
     ///
-    /// @param last see [DayScan]
+    /// @param last see [DayStreamScanner]
     /// @param damage receives a one-line description of each damage found
     static void run(Disk disk, Path dir, @Nullable BatchId last, Consumer<String> damage) throws IOException {
         Path path = dir.resolve(CatalogueFormat.NAME);
         Path draft = dir.resolve(CatalogueFormat.NAME + ".tmp");
-        DayScan scan;
+        DayStreamScanner scan;
         try (DiskFile file = disk.create(draft)) {
             BlockAppender writer = new BlockAppender(file, 0);
             writer.append(new ByteBuffer[] {ByteBuffer.wrap(CatalogueFormat.MAGIC)}, 1);
-            scan = new DayScan(
+            scan = new DayStreamScanner(
                     disk, dir, _ -> true, last,
                     entry -> writer.append(new ByteBuffer[] {CatalogueFormat.encode(entry)}, 1),
                     found -> damage.accept(found.file() + " is damaged at " + found.offset() + ": " + found.what()));
@@ -56,7 +56,7 @@ final class CatalogueRebuild {
                 file.force();
             }
         }
-        UnlistedBytes.note(disk, dir, scan.unlisted);
+        DamagedStreamRecord.note(disk, dir, scan.unlisted);
         if (disk.exists(path)) {
             int number = 1;
             while (disk.exists(dir.resolve(CatalogueFormat.NAME + ".damaged-" + number))) {

@@ -152,7 +152,7 @@ final class DayCatalogue {
                 lengths.put(file.path(dir), file.length);
             }
             for (Path path : DayFiles.streams(disk, dir)) {
-                StreamName name = StreamName.parse(String.valueOf(path.getFileName()));
+                ArchiveFileName name = ArchiveFileName.parse(String.valueOf(path.getFileName()));
                 Long length = lengths.remove(path);
                 if (length == null && !merged.contains(path) && (name == null || !name.merged())) {
                     return false;
@@ -240,7 +240,7 @@ final class DayCatalogue {
         files.put(listed.file, listed);
         // The next number must also be above the numbers in file names, because a rebuilt catalogue renumbers the
         // files.
-        StreamName name = StreamName.parse(listed.name);
+        ArchiveFileName name = ArchiveFileName.parse(listed.name);
         nextFile = Math.max(nextFile, 1 + Math.max(listed.file, name == null ? 0 : name.merges()));
     }
 
@@ -271,7 +271,7 @@ final class DayCatalogue {
     }
 
     /// Follows a batch through the merges; empty if it was erased.
-    Optional<DayTail.Located> locate(Path dir, Archived batch) {
+    Optional<CatalogueTailReader.Located> locate(Path dir, Archived batch) {
         Listed file = files.getOrDefault(batch.file(), gone.get(batch.file()));
         long offset = batch.offset();
         while (file != null && file.mergedInto != null) {
@@ -280,7 +280,7 @@ final class DayCatalogue {
         }
         return file == null || !files.containsKey(file.file)
                 ? Optional.empty()
-                : Optional.of(new DayTail.Located(file.key.tenant(), file.key.signal(), batch, file.path(dir), offset));
+                : Optional.of(new CatalogueTailReader.Located(file.key.tenant(), file.key.signal(), batch, file.path(dir), offset));
     }
 
     List<Listed> filesOf(TenantId tenant) {
@@ -309,8 +309,8 @@ final class DayCatalogue {
         try {
             for (Path path : DayFiles.streams(disk, dir)) {
                 Listed listed = unseen.remove(path);
-                StreamName name = StreamName.parse(String.valueOf(path.getFileName()));
-                if (name == null || !hasKey(path) || obsolete.contains(path) || UnlistedBytes.isNoted(disk, path)) {
+                ArchiveFileName name = ArchiveFileName.parse(String.valueOf(path.getFileName()));
+                if (name == null || !hasKey(path) || obsolete.contains(path) || DamagedStreamRecord.isNoted(disk, path)) {
                     continue;
                 }
                 if (listed == null && name.merged()) {
@@ -351,8 +351,8 @@ final class DayCatalogue {
         }
         // Sorted by first batch, because a merged file has a high number but contains early batches.
         streams.values().forEach(list -> list.sort((a, b) -> {
-            StreamName left = StreamName.parse(a.name);
-            StreamName right = StreamName.parse(b.name);
+            ArchiveFileName left = ArchiveFileName.parse(a.name);
+            ArchiveFileName right = ArchiveFileName.parse(b.name);
             return left == null || right == null
                     ? Integer.compare(a.file, b.file)
                     : left.first().compareTo(right.first());

@@ -116,7 +116,7 @@ final class DayRecovery {
     private void cut(ArchiveStream stream) throws IOException {
         try (DiskFile file = disk.open(stream.path)) {
             long size = file.size();
-            if (UnlistedBytes.isNoted(disk, stream.path)) {
+            if (DamagedStreamRecord.isNoted(disk, stream.path)) {
                 streams.remove(stream.key, stream);
             } else if (size < stream.length) {
                 damage.accept(stream.path + " has " + size + " bytes, but " + stream.length
@@ -139,7 +139,7 @@ final class DayRecovery {
         Set<Path> names = new HashSet<>();
         known.forEach(stream -> names.add(stream.path));
         for (Path path : DayFiles.streams(disk, dir)) {
-            if (!names.contains(path) && !UnlistedBytes.isNoted(disk, path)) {
+            if (!names.contains(path) && !DamagedStreamRecord.isNoted(disk, path)) {
                 LOG.info("deleting unsynced archive file, its batches are read from the WAL again: file=" + path);
                 disk.delete(path);
                 directoriesToSync.add(path.getParent());

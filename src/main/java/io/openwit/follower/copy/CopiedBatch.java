@@ -1,7 +1,7 @@
 package io.openwit.follower.copy;
 
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.Origin;
+import io.openwit.base.model.BatchOrigin;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import java.nio.ByteBuffer;
@@ -16,7 +16,7 @@ import java.util.Optional;
 /// @param sealed the sealed rows, duplicates included, from position to limit
 record CopiedBatch(
         BatchId id,
-        Optional<Origin> origin,
+        Optional<BatchOrigin> origin,
         TenantId tenant,
         Signal signal,
         String endpoint,

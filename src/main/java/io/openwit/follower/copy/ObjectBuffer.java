@@ -13,11 +13,11 @@ import java.util.List;
 /// The batches of one object, in chunks that later objects use again. The garbage collector would otherwise copy each
 /// batch while its upload runs.
 ///
-/// Owned by the thread of the [CopyFollower]. Other threads may read it between the last [#add] and [#release].
+/// Owned by the thread of the [WalCopyWriter]. Other threads may read it between the last [#add] and [#release].
 final class ObjectBuffer {
     static final int CHUNK_BYTES = 64 << 10;
 
-    private static final int MAX_FREE_CHUNKS = (int) (CopyFollower.MAX_BYTES / CHUNK_BYTES);
+    private static final int MAX_FREE_CHUNKS = (int) (WalCopyWriter.MAX_BYTES / CHUNK_BYTES);
 
     private final Deque<byte[]> free;
     private final List<byte[]> chunks = new ArrayList<>();

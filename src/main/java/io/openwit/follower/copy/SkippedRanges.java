@@ -2,22 +2,22 @@ package io.openwit.follower.copy;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.WalStart;
-import io.openwit.follower.handoff.Skipping;
+import io.openwit.follower.handoff.BacklogSkipper;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.output.OutputDirectory;
 import io.openwit.follower.output.OutputGap;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// The damaged ranges of the WAL that one follower has skipped, until the [CopyRepair] has dealt with them. Each record
-/// is an [OutputGap] below `DATA_DIR/wal-copy/skipped/FOLLOWER`. Thread-safe.
-public final class SkippedRanges implements Skipping.Recorder {
+/// The damaged ranges of the WAL that one follower has skipped, until the [WalCopyRepair] has dealt with them. Each
+/// record is an [OutputGap] below `DATA_DIR/wal-copy/skipped/FOLLOWER`. Thread-safe.
+public final class SkippedRanges implements BacklogSkipper.Recorder {
     private final OutputDirectory directory;
-    private final Follower follower;
+    private final FollowerCursor follower;
     private final WalStart start;
     private final Set<OutputGap> records = ConcurrentHashMap.newKeySet();
 
@@ -27,7 +27,7 @@ public final class SkippedRanges implements Skipping.Recorder {
     /// Call this before the follower reads.
     ///
     /// @param folder has the directories of all followers
-    public SkippedRanges(Disk disk, Path folder, Follower follower, WalStart start) throws IOException {
+    public SkippedRanges(Disk disk, Path folder, FollowerCursor follower, WalStart start) throws IOException {
         this.follower = follower;
         this.start = start;
         directory = new OutputDirectory(disk, folder.resolve(follower.name().replace(':', '.')));

@@ -5,12 +5,12 @@ import io.openwit.base.objects.ObjectContent;
 import io.openwit.wal.WalPosition;
 import java.util.List;
 
-/// An object on its way to the store. Owned by the thread of the [CopyFollower]; its content never changes.
+/// An object on its way to the store. Owned by the thread of the [WalCopyWriter]; its content never changes.
 final class Upload {
     /// A batch of the object, for the metrics.
     record Arrived(BatchId id, long arrivalNanos) {}
 
-    final CopyHead head;
+    final WalCopyHeader head;
     final ObjectBuffer body;
     final ObjectContent content;
     final List<Arrived> batches;
@@ -25,7 +25,7 @@ final class Upload {
     long nextAttemptNanos;
 
     /// @param headBytes the encoded head
-    Upload(CopyHead head, byte[] headBytes, ObjectBuffer body, List<Arrived> batches, WalPosition covers,
+    Upload(WalCopyHeader head, byte[] headBytes, ObjectBuffer body, List<Arrived> batches, WalPosition covers,
             long nowNanos) {
         this.head = head;
         this.batches = batches;

@@ -1,7 +1,7 @@
 package io.openwit.follower.copy;
 
-import io.openwit.base.model.Backoff;
 import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.stepper.Backoff;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.IOException;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// Puts objects into the store, several at a time, and gives them back in their order. A failed upload is repeated with
 /// the same bytes, for as long as it takes.
 ///
-/// Owned by the thread of the [CopyFollower]. The attempts run on the executor.
+/// Owned by the thread of the [WalCopyWriter]. The attempts run on the executor.
 final class UploadWindow {
     /// The most objects from the oldest unfinished one on.
     static final int MAX_OBJECTS = 8;
@@ -33,7 +33,7 @@ final class UploadWindow {
 
     private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(50), Duration.ofSeconds(1));
 
-    private final CopyPlace place;
+    private final WalCopyDirectory place;
     private final ObjectStore store;
     private final Executor executor;
     private final Runnable news;
@@ -52,7 +52,7 @@ final class UploadWindow {
 
     /// @param news called by the executor's threads when an attempt has ended
     UploadWindow(
-            CopyPlace place, ObjectStore store, Executor executor, Runnable news, RandomGenerator random,
+            WalCopyDirectory place, ObjectStore store, Executor executor, Runnable news, RandomGenerator random,
             Telemetry telemetry) {
         this.place = place;
         this.store = store;

@@ -2,7 +2,7 @@ package io.openwit.follower.handoff;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.TenantId;
-import io.openwit.wal.Followers;
+import io.openwit.wal.FollowerCursors;
 import io.openwit.wal.Frame;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalPosition;
@@ -178,7 +178,7 @@ public final class BatchDestinations {
         }
     }
 
-    private void updateFollowers(Followers followers) throws IOException {
+    private void updateFollowers(FollowerCursors followers) throws IOException {
         Set<String> others = new HashSet<>(followers.positions().keySet());
         for (Destination endpoint : endpoints()) {
             // The position is written before the first answer. If this file is lost, only the followers show which

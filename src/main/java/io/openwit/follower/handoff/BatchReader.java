@@ -2,7 +2,7 @@ package io.openwit.follower.handoff;
 
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.follower.handoff.select.Selection;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalPosition;
 import java.io.IOException;
@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads batches from the WAL, new ones and those that are sent again. Owned by the handoff's thread.
 public final class BatchReader {
-    private final Follower follower;
-    private final UniqueRows uniqueRows = new UniqueRows();
+    private final FollowerCursor follower;
+    private final DuplicateRowFilter uniqueRows = new DuplicateRowFilter();
 
     /// Whether the caller still needs the rows that the follower has lent last.
     private boolean isLent;
@@ -34,7 +34,7 @@ public final class BatchReader {
     private WalPosition cursor;
     private boolean caughtUp;
 
-    BatchReader(Follower follower) {
+    BatchReader(FollowerCursor follower) {
         this.follower = follower;
         readTo = follower.durable();
         cursor = readTo;
@@ -53,9 +53,9 @@ public final class BatchReader {
     /// Passes the damage that was found since the last call to the recorders, before the position is forced.
     ///
     /// @throws IOException a recorder has failed, and all get the damage again
-    void recordDamage(List<Skipping.Recorder> recorders) throws IOException {
+    void recordDamage(List<BacklogSkipper.Recorder> recorders) throws IOException {
         if (!damage.isEmpty()) {
-            for (Skipping.Recorder recorder : recorders) {
+            for (BacklogSkipper.Recorder recorder : recorders) {
                 recorder.record(damage.stream().distinct().sorted(Comparator.comparingLong(WalRange::first)).toList());
             }
             damage.forEach(range -> recordedTo = Math.max(recordedTo, range.end()));
@@ -142,10 +142,10 @@ public final class BatchReader {
     ///
     /// @throws IOException the WAL cannot be read; the call may be repeated
     /// @throws MalformedBatchException the rows are not what was sealed
-    public ChosenRows lend(Frame frame, Selection selection) throws IOException, MalformedBatchException {
-        ChosenRows rows = selection.looksAtRows(frame.header().signal())
+    public SelectedRows lend(Frame frame, Selection selection) throws IOException, MalformedBatchException {
+        SelectedRows rows = selection.looksAtRows(frame.header().signal())
                 ? uniqueRows.of(frame.header().signal(), frame.lentRows(), frame.keep(), selection)
-                : new ChosenRows(uniqueRows.of(frame), frame.header().rows() - frame.duplicates());
+                : new SelectedRows(uniqueRows.of(frame), frame.header().rows() - frame.duplicates());
         isLent = true;
         return rows;
     }
@@ -169,12 +169,12 @@ public final class BatchReader {
     ///
     /// @param owed the rows that the recipient lacks, before the selection
     /// @throws IOException the WAL cannot be read; the call may be repeated
-    public ChosenRows forLetter(Frame frame, BitSet owed, Selection selection) throws IOException {
+    public SelectedRows forLetter(Frame frame, BitSet owed, Selection selection) throws IOException {
         int count = owed.cardinality();
         try {
             return uniqueRows.of(frame.header().signal(), frame.lentRows(), owed, selection);
         } catch (MalformedBatchException _) {
-            return new ChosenRows(frame.lentRows(), count); // opening them shows an operator the same error
+            return new SelectedRows(frame.lentRows(), count); // opening them shows an operator the same error
         }
     }
 }

@@ -3,14 +3,14 @@ package io.openwit.follower.handoff;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.wal.Bookmark;
 import io.openwit.wal.Frame;
+import io.openwit.wal.FrameBookmark;
 import io.openwit.wal.WalPosition;
 import java.util.Optional;
 
 /// One batch on its way to a recipient, from the moment that the handoff reads its header until the batch and
 /// everything before it is answered. A delivery holds no rows and no header: both are read from the WAL again for each
-/// sending. Each [HandoffWire] adds its own state.
+/// sending. Each [HandoffProtocol] adds its own state.
 ///
 /// Owned by the handoff's thread.
 public abstract class Delivery {
@@ -22,7 +22,7 @@ public abstract class Delivery {
 
     public final TenantId tenant;
     public final Signal signal;
-    public final Bookmark bookmark;
+    public final FrameBookmark bookmark;
     public final WalPosition position;
     public final long arrivalNanos;
 

@@ -1,7 +1,7 @@
 package io.openwit.follower.handoff;
 
 import io.openwit.base.model.BatchId;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.WalPosition;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
 /// at its beginning. Owned by the handoff's thread.
 public final class DeliveryWindow<D extends Delivery> {
     private final int limit;
-    private final Follower follower;
+    private final FollowerCursor follower;
     private final ArrayDeque<D> deliveries = new ArrayDeque<>();
     private final Map<BatchId, D> byId = new HashMap<>();
     private @Nullable D lastStored;
     private long done;
 
     /// @param limit batches that it holds at most
-    DeliveryWindow(int limit, Follower follower) {
+    DeliveryWindow(int limit, FollowerCursor follower) {
         this.limit = limit;
         this.follower = follower;
     }

@@ -1,6 +1,6 @@
 package io.openwit.follower.handoff;
 
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -36,12 +36,12 @@ public record Destination(String name, FlightEndpoint endpoint) {
         return name.equals(other.name) || endpoint.isAt(other.endpoint);
     }
 
-    /// The name of the [Follower] that brings batches to this endpoint.
+    /// The name of the [FollowerCursor] that brings batches to this endpoint.
     public String follower() {
         return name.equals(ONLY) ? ONLY : ONLY + "." + name;
     }
 
-    /// Whether a [Follower] of this name belongs to an endpoint, present or former.
+    /// Whether a [FollowerCursor] of this name belongs to an endpoint, present or former.
     public static boolean isFollower(String name) {
         return name.equals(ONLY) || name.startsWith(ONLY + ".");
     }

@@ -2,7 +2,7 @@ package io.openwit.follower.handoff;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.base.disk.CheckedText;
+import io.openwit.base.disk.ChecksummedText;
 import io.openwit.base.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -38,7 +38,7 @@ final class EndpointFile {
 
     /// The text of a file with these lines.
     static String text(List<String> lines) {
-        return new String(CheckedText.seal("", lines), UTF_8);
+        return new String(ChecksummedText.seal("", lines), UTF_8);
     }
 
     /// The end of a line.

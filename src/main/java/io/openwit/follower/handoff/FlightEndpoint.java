@@ -1,6 +1,6 @@
 package io.openwit.follower.handoff;
 
-import io.openwit.base.net.Hosts;
+import io.openwit.base.net.HostParser;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -65,11 +65,11 @@ public record FlightEndpoint(String host, int port, boolean tls) {
             throw new IllegalArgumentException(
                     "a Flight endpoint begins with grpc://, grpc+tcp:// or grpc+tls://, not " + scheme + "://");
         }
-        String host = Hosts.of(uri);
+        String host = HostParser.of(uri);
         if (host == null) {
             throw new IllegalArgumentException("a Flight endpoint names a host, as in grpc://host:9401: " + text);
         }
-        return new FlightEndpoint(host, Hosts.portOf(uri) < 0 ? DEFAULT_PORT : Hosts.portOf(uri), tls);
+        return new FlightEndpoint(host, HostParser.portOf(uri) < 0 ? DEFAULT_PORT : HostParser.portOf(uri), tls);
     }
 
     @Override

@@ -1,7 +1,7 @@
 package io.openwit.follower.handoff;
 
 import io.openwit.base.model.Clocks;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import java.util.function.BooleanSupplier;
 
 /// Decides when the archive or an output with `on_lag: gap` skips a part of the WAL, and how much. It writes nothing.
@@ -15,7 +15,7 @@ public final class GapPolicy {
     private static final long GAP_PAUSE_NANOS = 200_000_000L;
 
     private final long maxLagBytes;
-    private final Follower follower;
+    private final FollowerCursor follower;
     private final BooleanSupplier isStalled;
     private final Clocks clocks;
 
@@ -25,7 +25,7 @@ public final class GapPolicy {
     /// Monotonic time of the last gap.
     private long gapNanos;
 
-    public GapPolicy(long maxLagBytes, Follower follower, BooleanSupplier isStalled, Clocks clocks) {
+    public GapPolicy(long maxLagBytes, FollowerCursor follower, BooleanSupplier isStalled, Clocks clocks) {
         this.maxLagBytes = maxLagBytes;
         this.follower = follower;
         this.isStalled = isStalled;

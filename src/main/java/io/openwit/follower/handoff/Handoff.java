@@ -1,15 +1,15 @@
 package io.openwit.follower.handoff;
 
-import io.openwit.base.model.Backoff;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.Erased;
-import io.openwit.base.model.Pace;
-import io.openwit.base.model.Stepper;
+import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.Backoff;
+import io.openwit.base.stepper.FollowerPacer;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.LoopTimes.State;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import java.io.IOException;
 import java.time.Duration;
@@ -22,7 +22,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Predicate;
 
 /// Follows the WAL and sends every batch to one recipient until the recipient has answered it. This loop serves storage
-/// and all outputs; a [HandoffWire] speaks the protocol and decides what each answer means.
+/// and all outputs; a [HandoffProtocol] speaks the protocol and decides what each answer means.
 ///
 /// The *window* holds each batch from the oldest unanswered one to the last that was read, in WAL order, at most
 /// [#MAX_WINDOW]. Many batches are in flight, bounded by their bytes, and are answered in any order. The follower's
@@ -50,20 +50,20 @@ public final class Handoff implements Stepper, AutoCloseable {
     /// A caught-up handoff counts as blocked when a batch has no answer this long after it has gathered.
     private static final long BLOCKED_NANOS = 100_000_000L;
 
-    private final Backlog<?> backlog;
-    private final Follower follower;
+    private final DeliveryBacklog<?> backlog;
+    private final FollowerCursor follower;
     private final BatchReader reader;
     private final DeliveryWindow<?> window;
-    private final HandoffWire wire;
+    private final HandoffProtocol wire;
     private final Telemetry telemetry;
-    private final Pace pace;
+    private final FollowerPacer pace;
     private final Queue<Request> requests = new ConcurrentLinkedQueue<>();
 
     /// Without a copy of the WAL, storage keeps no gaps. The WAL's own alarm tells of its damage.
-    private final List<Skipping.Recorder> damageRecorders = new ArrayList<>();
+    private final List<BacklogSkipper.Recorder> damageRecorders = new ArrayList<>();
 
     /// Empty if no batch is ever skipped.
-    private Optional<Skipping> skipping = Optional.empty();
+    private Optional<BacklogSkipper> skipping = Optional.empty();
 
     private int readFailures;
     private long readRetryAtNanos;
@@ -76,10 +76,10 @@ public final class Handoff implements Stepper, AutoCloseable {
     /// An operator's request to move a batch to the dead letters.
     ///
     /// @param maySetAside whether the tenant's batches may be moved
-    private record Request(BatchId batch, Predicate<TenantId> maySetAside, CompletableFuture<SetAside> result) {}
+    private record Request(BatchId batch, Predicate<TenantId> maySetAside, CompletableFuture<SetAsideResult> result) {}
 
     /// @param wire over the same backlog; owned by this from now on
-    public Handoff(Backlog<?> backlog, HandoffWire wire) {
+    public Handoff(DeliveryBacklog<?> backlog, HandoffProtocol wire) {
         this.backlog = backlog;
         this.wire = wire;
         telemetry = backlog.telemetry;
@@ -89,23 +89,23 @@ public final class Handoff implements Stepper, AutoCloseable {
         long now = backlog.clocks.monotonicNanos();
         readRetryAtNanos = now;
         nextCommitNanos = now;
-        pace = new Pace(GATHER, LONGEST_GATHER, now);
+        pace = new FollowerPacer(GATHER, LONGEST_GATHER, now);
         storedBytes = reader.readTo().bytes();
         sentBytes = storedBytes;
     }
 
-    public Follower follower() {
+    public FollowerCursor follower() {
         return follower;
     }
 
     /// Lets the handoff leave gaps, as [GapPolicy] decides. Call this before the first step.
-    public void skipBeyond(long maxLagBytes, Skipping.Recorder recorder) {
-        skipping = Optional.of(new Skipping(backlog, maxLagBytes, recorder));
+    public void skipBeyond(long maxLagBytes, BacklogSkipper.Recorder recorder) {
+        skipping = Optional.of(new BacklogSkipper(backlog, maxLagBytes, recorder));
     }
 
     /// Adds a recorder for the batches that are damaged in the WAL. The archive or the copy may have read them before.
     /// Call this before the first step.
-    public void keepDamageIn(Skipping.Recorder recorder) {
+    public void keepDamageIn(BacklogSkipper.Recorder recorder) {
         damageRecorders.addFirst(recorder);
     }
 
@@ -124,8 +124,8 @@ public final class Handoff implements Stepper, AutoCloseable {
     ///
     /// @param maySetAside tells whether the tenant's batches may be moved; a batch of another tenant counts as unknown
     /// @return completes when the handoff's thread has done it
-    public CompletableFuture<SetAside> setAside(BatchId batch, Predicate<TenantId> maySetAside) {
-        CompletableFuture<SetAside> result = new CompletableFuture<>();
+    public CompletableFuture<SetAsideResult> setAside(BatchId batch, Predicate<TenantId> maySetAside) {
+        CompletableFuture<SetAsideResult> result = new CompletableFuture<>();
         requests.add(new Request(batch, maySetAside, result));
         backlog.news();
         return result;
@@ -202,7 +202,7 @@ public final class Handoff implements Stepper, AutoCloseable {
     @Override
     public void close() throws IOException {
         for (Request request = requests.poll(); request != null; request = requests.poll()) {
-            request.result.complete(new SetAside.Refused("as the node is stopping"));
+            request.result.complete(new SetAsideResult.Refused("as the node is stopping"));
         }
         wire.close();
         reader.recordDamage(damageRecorders);
@@ -223,7 +223,7 @@ public final class Handoff implements Stepper, AutoCloseable {
 
     /// Ends the delivery of the batches whose tenant was erased after they had entered the window.
     private void dropErased() {
-        Erased erased = follower.erased();
+        ErasedTenants erased = follower.erased();
         long changes = erased.changes();
         if (changes == erasuresSeen || !backlog.letters.isIdle()) {
             return;
@@ -254,12 +254,12 @@ public final class Handoff implements Stepper, AutoCloseable {
             Delivery delivery = window.find(request.batch);
             Frame frame = delivery == null || delivery.isDone() ? null : reader.again(delivery);
             if (frame == null || !request.maySetAside.test(frame.header().tenant())) {
-                request.result.complete(new SetAside.NotWaiting());
+                request.result.complete(new SetAsideResult.NotWaiting());
             } else {
                 wire.setAside(frame, request.result);
             }
         } catch (IOException e) {
-            request.result.complete(new SetAside.Refused("as the WAL cannot be read"));
+            request.result.complete(new SetAsideResult.Refused("as the WAL cannot be read"));
             throw e;
         }
         return true;

@@ -1,6 +1,6 @@
 package io.openwit.follower.handoff;
 
-import io.openwit.base.net.Proxies;
+import io.openwit.base.net.ProxyChooser;
 import io.openwit.base.tls.ClientTls;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,8 +30,8 @@ public record HandoffConfig(
         int maxBatches,
         Compression compression,
         Optional<ClientTls> tls,
-        Optional<StorageInside> inside,
-        Optional<Proxies> ofOutput) {
+        Optional<LocalStorageConnection> inside,
+        Optional<ProxyChooser> ofOutput) {
     public static final int DEFAULT_STREAM_BATCHES = 256;
     public static final long DEFAULT_MAX_IN_FLIGHT_BYTES = 32L << 20;
     public static final Duration DEFAULT_ANSWER_TIMEOUT = Duration.ofSeconds(30);
@@ -65,7 +65,7 @@ public record HandoffConfig(
     public HandoffConfig forOutput(Optional<ClientTls> newTls) {
         return new HandoffConfig(
                 endpoint, tokenFile, acknowledge, streamBatches, maxInFlightBytes, answerTimeout, maxBatches,
-                compression, newTls, inside, Optional.of(Proxies.OF_PROCESS));
+                compression, newTls, inside, Optional.of(ProxyChooser.OF_PROCESS));
     }
 
     /// How the buffers of a batch are compressed: `handoff.flight.compression`.

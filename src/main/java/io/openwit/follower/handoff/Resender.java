@@ -14,23 +14,23 @@ public interface Resender extends AutoCloseable {
     /// An OTLP backend can take some of the rows. `taken` has the indexes of the rows in the requests that it has
     /// accepted, and `owed` those that it may lack. A `partial_success` names no row, so its request is in both.
     sealed interface Answer {
-        KeptBatch batch();
+        BatchToResend batch();
 
         /// The recipient has all rows.
-        record Taken(KeptBatch batch) implements Answer {}
+        record Taken(BatchToResend batch) implements Answer {}
 
         /// A `partial_success` has rejected rows that may belong to the batch.
-        record TakenInPart(KeptBatch batch, BitSet owed) implements Answer {}
+        record TakenInPart(BatchToResend batch, BitSet owed) implements Answer {}
 
         /// The recipient does not take the rows that are not in `taken`.
         ///
         /// @param isRejection whether it has said so only in a `partial_success` for all rows of a request
-        record Refused(KeptBatch batch, String endpoint, String why, boolean isRejection, BitSet taken, BitSet owed)
+        record Refused(BatchToResend batch, String endpoint, String why, boolean isRejection, BitSet taken, BitSet owed)
                 implements
                     Answer {}
 
         /// The work has ended when the recipient had taken only some rows.
-        record Unfinished(KeptBatch batch, BitSet taken, BitSet owed) implements Answer {}
+        record Unfinished(BatchToResend batch, BitSet taken, BitSet owed) implements Answer {}
     }
 
     /// Gets at most one answer for each batch.
@@ -64,7 +64,7 @@ public interface Resender extends AutoCloseable {
     /// @param listener called in this method or a later one
     /// @throws IOException the endpoint has failed, or is silent; the caller sends unanswered batches again
     /// @throws MalformedBatchException the bytes are no sealed batch; nothing was sent
-    void send(KeptBatch batch, Listener listener) throws IOException, MalformedBatchException, InterruptedException;
+    void send(BatchToResend batch, Listener listener) throws IOException, MalformedBatchException, InterruptedException;
 
     /// Returns when every batch has its answer.
     ///

@@ -1,5 +1,5 @@
 /// Follows the WAL, and sends each batch to storage or to an output until it is answered. [Handoff] is the loop, and a
-/// [HandoffWire] speaks the protocol.
+/// [HandoffProtocol] speaks the protocol.
 @NullMarked
 package io.openwit.follower.handoff;
 

@@ -1,10 +1,10 @@
 package io.openwit.follower.loss;
 
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.Erased;
+import io.openwit.base.model.ErasedTenants;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.EndpointHistory;
-import io.openwit.follower.loss.Tally.Copy;
+import io.openwit.follower.loss.LostBatchCounter.Copy;
 import io.openwit.follower.metastore.BatchHistory.Cursor;
 import io.openwit.follower.metastore.BatchHistory.Listed;
 import io.openwit.follower.metastore.BatchHistory.Logs;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// A *recount* reads only the batches of the open losses. A *search* also looks for new losses. It begins with the
 /// newest batch, and ends when all of this holds:
 ///
-/// - Each endpoint that answers has [#ENOUGH_PRESENT] consecutive batches from before its [Checkpoint].
+/// - Each endpoint that answers has [#ENOUGH_PRESENT] consecutive batches from before its [AcknowledgedCheckpoint].
 /// - In each WAL that the node has lost since the last search, it has reached the batches that storage acknowledged.
 ///
 /// Owned by the thread of the [LossWatch].
@@ -45,11 +45,11 @@ final class LossScan {
     private final long epoch;
     private final Optional<LocalDate> firstArchived;
     private final EndpointHistory history;
-    private final LossLedger ledger;
-    private final Erased erased;
+    private final LossWatchState ledger;
+    private final ErasedTenants erased;
 
     /// By follower.
-    private final Map<String, Sighting> sightings;
+    private final Map<String, EndpointSnapshot> sightings;
 
     /// The endpoints that are still searched, each with the number of consecutive batches that it has.
     private final Map<String, Integer> present = new HashMap<>();
@@ -57,7 +57,7 @@ final class LossScan {
     /// The arrival of the oldest batch of each endpoint so far.
     private final Map<String, Instant> oldest = new HashMap<>();
 
-    private final Map<String, Tally> tallies = new TreeMap<>();
+    private final Map<String, LostBatchCounter> tallies = new TreeMap<>();
 
     /// The subjects of the open losses whose oldest batch Postgres still lists.
     private final Set<String> complete = new HashSet<>();
@@ -69,7 +69,7 @@ final class LossScan {
     private Optional<Cursor> cursor;
     private boolean hasReadAll;
 
-    LossScan(boolean isSearch, Logs logs, WatchedNode node, Map<String, Sighting> sightings, LossLedger ledger) {
+    LossScan(boolean isSearch, Logs logs, WatchedNode node, Map<String, EndpointSnapshot> sightings, LossWatchState ledger) {
         this.isSearch = isSearch;
         this.logs = logs;
         epoch = node.start().epoch();
@@ -83,7 +83,7 @@ final class LossScan {
             lostLog = logs.handoffs().headMap(logs.current(), false).ceilingKey(ledger.searchedLog);
             cursor = Optional.of(Cursor.END);
         } else {
-            cursor = countedLosses().stream().map(Loss::to).max(Comparator.naturalOrder()).map(Cursor::after);
+            cursor = countedLosses().stream().map(LostBatchRange::to).max(Comparator.naturalOrder()).map(Cursor::after);
         }
     }
 
@@ -106,7 +106,7 @@ final class LossScan {
                     .ifPresent(subject -> subjects.put(batch, subject));
         }
         Set<BatchId> stored = new HashSet<>();
-        for (Sighting sighting : sightings.values()) {
+        for (EndpointSnapshot sighting : sightings.values()) {
             if (sighting.answers()) {
                 stored.addAll(askFor(subjects, sighting));
             }
@@ -120,7 +120,7 @@ final class LossScan {
         if (newest == null) {
             newest = batch.arrival();
         }
-        Sighting own = endpointOf(batch);
+        EndpointSnapshot own = endpointOf(batch);
         if (own != null) {
             oldest.put(own.endpoint().follower(), batch.arrival());
         }
@@ -133,12 +133,12 @@ final class LossScan {
     }
 
     /// The endpoint that the batch went to, under its present name; null if it has left the configuration.
-    private @Nullable Sighting endpointOf(Listed batch) {
+    private @Nullable EndpointSnapshot endpointOf(Listed batch) {
         // Every single endpoint has the same follower, so only the history tells a moved one from a successor.
         Optional<Destination> owner = batch.logEpoch() == logs.current()
                 ? history.ownerOf(batch.id(), batch.endPosition() - 1, batch.tenant())
                 : Optional.empty();
-        Sighting named = sightings.get(batch.follower());
+        EndpointSnapshot named = sightings.get(batch.follower());
         if (named != null && (owner.isEmpty() || named.isAt(owner.get()))) {
             return named;
         }
@@ -151,22 +151,22 @@ final class LossScan {
 
     /// The loss that the batch belongs to if storage lacks it; empty if the batch may be on its way.
     private Optional<String> subjectOf(Listed batch) {
-        Sighting own = endpointOf(batch);
+        EndpointSnapshot own = endpointOf(batch);
         boolean isInThisWal = batch.logEpoch() == logs.current();
         if (logs.isStored(batch) || isInThisWal && own != null && batch.endPosition() <= own.acknowledged()) {
-            return Optional.ofNullable(own).filter(Sighting::answers).map(its -> its.endpoint().follower());
+            return Optional.ofNullable(own).filter(EndpointSnapshot::answers).map(its -> its.endpoint().follower());
         }
         // An older copy of the WAL keeps its log epoch if it has outgrown the lost one before Postgres answers.
         boolean isGone = !isInThisWal || batch.id().epoch() < epoch && own != null && own.isConclusive();
-        return isGone ? Optional.of(Loss.WAL) : Optional.empty();
+        return isGone ? Optional.of(LostBatchRange.WAL) : Optional.empty();
     }
 
     /// The batches that the endpoint has. It is asked for all batches of lost WALs, because the list of endpoints may
     /// have changed since.
-    private static List<BatchId> askFor(Map<Listed, String> subjects, Sighting sighting) throws IOException {
+    private static List<BatchId> askFor(Map<Listed, String> subjects, EndpointSnapshot sighting) throws IOException {
         WatchedEndpoint endpoint = sighting.endpoint();
         List<Wanted> wanted = subjects.entrySet().stream()
-                .filter(each -> each.getValue().equals(Loss.WAL) || each.getValue().equals(endpoint.follower()))
+                .filter(each -> each.getValue().equals(LostBatchRange.WAL) || each.getValue().equals(endpoint.follower()))
                 .map(each -> new Wanted(each.getKey().id(), each.getKey().day(), each.getKey().tenant()))
                 .toList();
         if (wanted.isEmpty()) {
@@ -180,24 +180,24 @@ final class LossScan {
     }
 
     private void count(Listed batch, String subject, boolean isStored) {
-        Loss open = ledger.open.get(subject);
+        LostBatchRange open = ledger.open.get(subject);
         boolean isOpen = open != null && open.spans(batch.arrival());
-        boolean isCertain = !subject.equals(Loss.WAL) || isConclusive(batch);
-        boolean isNew = subject.equals(Loss.WAL)
+        boolean isCertain = !subject.equals(LostBatchRange.WAL) || isConclusive(batch);
+        boolean isNew = subject.equals(LostBatchRange.WAL)
                 ? isSearch && (isCertain || batch.logEpoch() >= ledger.searchedLog)
                 : present.containsKey(subject);
         if (!isStored && (isOpen || isNew)) {
-            tallies.computeIfAbsent(subject, _ -> new Tally(batch)).add(batch, copyOf(batch), isCertain);
+            tallies.computeIfAbsent(subject, _ -> new LostBatchCounter(batch)).add(batch, copyOf(batch), isCertain);
         }
-        Checkpoint checkpoint = ledger.checkpoints.get(subject);
+        AcknowledgedCheckpoint checkpoint = ledger.checkpoints.get(subject);
         boolean counts = isStored && checkpoint != null && checkpoint.isAfter(batch, logs.current());
         present.computeIfPresent(subject, (_, before) -> counts ? before + 1 : 0);
         present.remove(subject, ENOUGH_PRESENT);
     }
 
     private boolean isConclusive(Listed batch) {
-        Sighting own = endpointOf(batch);
-        return own != null ? own.isConclusive() : sightings.values().stream().allMatch(Sighting::isConclusive);
+        EndpointSnapshot own = endpointOf(batch);
+        return own != null ? own.isConclusive() : sightings.values().stream().allMatch(EndpointSnapshot::isConclusive);
     }
 
     private Copy copyOf(Listed batch) {
@@ -217,36 +217,37 @@ final class LossScan {
                 || countedLosses().stream().anyMatch(loss -> !arrival.isBefore(loss.from()));
     }
 
-    private List<Loss> countedLosses() {
+    private List<LostBatchRange> countedLosses() {
         return ledger.open.values().stream().filter(loss -> canCount(loss.subject())).toList();
     }
 
     /// Whether the result of this scan says anything about the subject.
     boolean canCount(String subject) {
-        if (subject.equals(Loss.WAL)) {
-            return isSearch || sightings.values().stream().anyMatch(Sighting::answers);
+        if (subject.equals(LostBatchRange.WAL)) {
+            return isSearch || sightings.values().stream().anyMatch(EndpointSnapshot::answers);
         }
-        Sighting sighting = sightings.get(subject);
+        EndpointSnapshot sighting = sightings.get(subject);
         return sighting != null && sighting.answers();
     }
 
-    /// See [Checkpoint#noneBefore]. It spares later searches the whole table for an endpoint that gets few batches.
+    /// See [AcknowledgedCheckpoint#noneBefore]. It spares later searches the whole table for an endpoint that gets few
+    /// batches.
     Instant noneBefore(String follower) {
         if (isSearch && hasReadAll && newest != null) {
             return oldest.getOrDefault(follower, newest);
         }
-        Checkpoint checkpoint = ledger.checkpoints.get(follower);
+        AcknowledgedCheckpoint checkpoint = ledger.checkpoints.get(follower);
         return checkpoint == null ? Instant.EPOCH : checkpoint.noneBefore();
     }
 
     /// Whether Postgres has forgotten batches of the open loss. Valid when the scan is finished.
-    boolean isPartial(Loss open) {
+    boolean isPartial(LostBatchRange open) {
         return open.isPartial() || !complete.contains(open.subject());
     }
 
-    /// See [Loss#hasBeginning]. Valid when the scan is finished.
-    boolean hasBeginning(String subject, Tally tally) {
-        Loss open = ledger.open.get(subject);
+    /// See [LostBatchRange#hasBeginning]. Valid when the scan is finished.
+    boolean hasBeginning(String subject, LostBatchCounter tally) {
+        LostBatchRange open = ledger.open.get(subject);
         Instant first = tally.oldestArrival();
         // A restore brings back old batches first, so a recount finds earlier ones in any case.
         return open != null && !first.isBefore(open.from())
@@ -255,11 +256,11 @@ final class LossScan {
     }
 
     /// The missing batches so far, by subject.
-    Map<String, Tally> tallies() {
+    Map<String, LostBatchCounter> tallies() {
         return tallies;
     }
 
-    Map<String, Sighting> sightings() {
+    Map<String, EndpointSnapshot> sightings() {
         return sightings;
     }
 

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// the storage behind an endpoint has. It searches once more when the endpoint has caught up, because until then a
 /// missing batch may be on its way. While an alarm stands, it recounts the batches of that loss. At all other times it
 /// only asks each endpoint for the name of its start.
-public final class LossWatch extends PagedWatch {
+public final class LossWatch extends PagedBatchScan {
     private static final Logger LOG = Logger.getLogger(LossWatch.class.getName());
 
     /// The checkpoints are written this often. An outdated one only makes a search longer.
@@ -37,12 +37,12 @@ public final class LossWatch extends PagedWatch {
 
     private final WatchedNode node;
     private final BatchHistory history;
-    private final LossLedger ledger;
+    private final LossWatchState ledger;
     private final LossAlarms alarms;
-    private final List<EndpointProbe> probes;
+    private final List<StorageRestartProbe> probes;
 
     /// The endpoints at the time of the last search, by follower; empty before the first one of this start.
-    private Map<String, Sighting> searched = Map.of();
+    private Map<String, EndpointSnapshot> searched = Map.of();
 
     private @Nullable LossScan scan;
     private long scanBeganNanos;
@@ -60,15 +60,15 @@ public final class LossWatch extends PagedWatch {
         this.node = node;
         this.history = history;
         Path directory = node.directory().resolve("losses");
-        ledger = LossLedger.read(disk, directory.resolve("ledger"));
+        ledger = LossWatchState.read(disk, directory.resolve("ledger"));
         this.alarms = new LossAlarms(
                 disk, directory, alarms,
-                subject -> subject.equals(Loss.WAL) ? Alarm.WAL_ROWS_LOST : Alarm.STORAGE_ROWS_LOST);
-        probes = node.endpoints().stream().map(endpoint -> new EndpointProbe(endpoint, node.walEnd())).toList();
+                subject -> subject.equals(LostBatchRange.WAL) ? Alarm.WAL_ROWS_LOST : Alarm.STORAGE_ROWS_LOST);
+        probes = node.endpoints().stream().map(endpoint -> new StorageRestartProbe(endpoint, node.walEnd())).toList();
         ledger.noteEndpoints(node.endpoints().stream().map(WatchedEndpoint::to).toList());
         ledger.checkpoints.keySet().retainAll(node.endpoints().stream().map(WatchedEndpoint::follower).toList());
         for (WatchedEndpoint endpoint : node.endpoints()) {
-            Checkpoint first = new Checkpoint(node.start().epoch(), endpoint.acknowledged().getAsLong(), Instant.EPOCH);
+            AcknowledgedCheckpoint first = new AcknowledgedCheckpoint(node.start().epoch(), endpoint.acknowledged().getAsLong(), Instant.EPOCH);
             ledger.checkpoints.putIfAbsent(endpoint.follower(), first);
         }
         node.start().lostArchive().ifPresent(held -> {
@@ -115,7 +115,7 @@ public final class LossWatch extends PagedWatch {
 
     private void noteAccepted() throws IOException {
         alarms.clearDeleted();
-        for (Loss loss : List.copyOf(ledger.open.values())) {
+        for (LostBatchRange loss : List.copyOf(ledger.open.values())) {
             if (!alarms.hasNote(loss.subject())) {
                 LOG.info("the operator has accepted a loss: subject=" + loss.subject() + " from=" + loss.from() + " to="
                         + loss.to());
@@ -143,22 +143,22 @@ public final class LossWatch extends PagedWatch {
     }
 
     private Optional<LossScan> nextScan(long now) throws IOException {
-        Map<String, Sighting> sightings = new LinkedHashMap<>();
+        Map<String, EndpointSnapshot> sightings = new LinkedHashMap<>();
         boolean isSearch = searched.isEmpty();
-        for (EndpointProbe probe : probes) {
-            Sighting sighting = probe.look(now);
+        for (StorageRestartProbe probe : probes) {
+            EndpointSnapshot sighting = probe.look(now);
             String follower = sighting.endpoint().follower();
             sightings.put(follower, sighting);
-            Sighting before = searched.get(follower);
+            EndpointSnapshot before = searched.get(follower);
             boolean isCovered = before != null && sighting.isCoveredBy(before);
             isSearch |= sighting.answers() && !isCovered;
             if (probe.isForeign() || isCovered && sighting.isConclusive()) {
                 ledger.checkpoints.computeIfPresent(follower,
-                        (_, last) -> new Checkpoint(node.start().epoch(), sighting.acknowledged(), last.noneBefore()));
+                        (_, last) -> new AcknowledgedCheckpoint(node.start().epoch(), sighting.acknowledged(), last.noneBefore()));
             }
         }
         boolean isRecount = !ledger.open.isEmpty() && now - nextRecountNanos >= 0;
-        long needed = probes.stream().mapToLong(EndpointProbe::walEndAtLastStart).max().orElse(0);
+        long needed = probes.stream().mapToLong(StorageRestartProbe::walEndAtLastStart).max().orElse(0);
         if (isSearch ? node.inPostgres().getAsLong() < needed : !isRecount) {
             return Optional.empty();
         }
@@ -180,7 +180,7 @@ public final class LossWatch extends PagedWatch {
             current.take(history.before(cursor.get()), new HashSet<>(node.letters().get()));
         }
         long now = clocks.monotonicNanos();
-        LossTexts texts = new LossTexts(node, ledger.lostArchive, current.isArchiving());
+        LossAlarmTexts texts = new LossAlarmTexts(node, ledger.lostArchive, current.isArchiving());
         if (current.cursor().isPresent()) {
             if (now - scanBeganNanos > ROUND_NANOS) {
                 current.tallies().forEach((subject, tally) -> alarms.raiseEarly(subject, texts.early(tally)));
@@ -197,36 +197,36 @@ public final class LossWatch extends PagedWatch {
         }
     }
 
-    private void finish(LossScan done, LossTexts texts) throws IOException {
-        report(Loss.WAL, done, texts);
+    private void finish(LossScan done, LossAlarmTexts texts) throws IOException {
+        report(LostBatchRange.WAL, done, texts);
         for (String follower : done.sightings().keySet()) {
             report(follower, done, texts);
         }
         if (done.isSearch()) {
             ledger.searchedLog = done.currentLog();
             ledger.checkpoints.replaceAll(
-                    (follower, last) -> new Checkpoint(last.epoch(), last.position(), done.noneBefore(follower)));
+                    (follower, last) -> new AcknowledgedCheckpoint(last.epoch(), last.position(), done.noneBefore(follower)));
             searched = done.sightings();
         }
         ledger.save();
     }
 
-    private void report(String subject, LossScan done, LossTexts texts) throws IOException {
+    private void report(String subject, LossScan done, LossAlarmTexts texts) throws IOException {
         if (!done.canCount(subject)) {
             return;
         }
-        Loss before = ledger.open.get(subject);
-        Tally tally = done.tallies().get(subject);
+        LostBatchRange before = ledger.open.get(subject);
+        LostBatchCounter tally = done.tallies().get(subject);
         boolean isPartial = before != null && done.isPartial(before);
         if (tally != null) {
             // An upper bound says less than an earlier count of the same loss.
             if (tally.isCertain() || before == null || ledger.searchedLog != done.currentLog()) {
-                Loss loss = tally.loss(subject, isPartial, done.hasBeginning(subject, tally));
+                LostBatchRange loss = tally.loss(subject, isPartial, done.hasBeginning(subject, tally));
                 alarms.raise(subject, texts.of(loss, tally));
                 ledger.open.put(subject, loss);
             }
         } else if (before != null && isPartial) {
-            alarms.raise(subject, LossTexts.forgotten(before));
+            alarms.raise(subject, LossAlarmTexts.forgotten(before));
             ledger.open.put(subject, before.asPartial());
         } else if (before != null || !alarms.hasNote(subject)) {
             // A note without an entry in the ledger stays, because this scan may not have covered its batches.

@@ -1,6 +1,6 @@
 package io.openwit.follower.loss;
 
-import io.openwit.base.disk.CheckedText;
+import io.openwit.base.disk.ChecksummedText;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Clocks;
@@ -34,7 +34,7 @@ import java.util.logging.Logger;
 ///   NAME-LOG_EPOCH.missing   the note of an alarm
 ///   counted                  the log epoch before which all WALs are counted
 /// ```
-public final class OutputLossWatch extends PagedWatch {
+public final class OutputLossWatch extends PagedBatchScan {
     private static final Logger LOG = Logger.getLogger(OutputLossWatch.class.getName());
     private static final String COUNTED = "counted";
 
@@ -48,7 +48,7 @@ public final class OutputLossWatch extends PagedWatch {
     /// The outputs of the lost WALs that the count has yet to cover, by log epoch.
     private final NavigableMap<Long, List<StartedOutput>> lost = new TreeMap<>();
 
-    private final Map<Subject, Tally> tallies = new LinkedHashMap<>();
+    private final Map<Subject, LostBatchCounter> tallies = new LinkedHashMap<>();
 
     /// The log epoch of the WAL that the node has; 0 until Postgres has said it.
     private long currentLog;
@@ -116,7 +116,7 @@ public final class OutputLossWatch extends PagedWatch {
 
     private long readCounted() throws IOException {
         try {
-            return CheckedText.read(disk, directory.resolve(COUNTED), COUNTED, lines -> Long.valueOf(lines.get(0)))
+            return ChecksummedText.read(disk, directory.resolve(COUNTED), COUNTED, lines -> Long.valueOf(lines.get(0)))
                     .orElse(0L);
         } catch (DamagedFileException e) {
             LOG.warning(e.getMessage() + "; it is written anew, and accepted losses may be reported again");
@@ -146,14 +146,14 @@ public final class OutputLossWatch extends PagedWatch {
         }
         for (StartedOutput output : behind) {
             if (output.takes(batch.tenant(), batch.signal()) && !isRecovered.test(batch.id().epoch())) {
-                tallies.computeIfAbsent(new Subject(output.name(), batch.logEpoch()), _ -> new Tally(batch))
-                        .add(batch, Tally.Copy.EARLIER_DISK, false);
+                tallies.computeIfAbsent(new Subject(output.name(), batch.logEpoch()), _ -> new LostBatchCounter(batch))
+                        .add(batch, LostBatchCounter.Copy.EARLIER_DISK, false);
             }
         }
     }
 
     private void finish() throws IOException {
-        for (Map.Entry<Subject, Tally> loss : tallies.entrySet()) {
+        for (Map.Entry<Subject, LostBatchCounter> loss : tallies.entrySet()) {
             String output = loss.getKey().output();
             alarms.raise(output + "-" + loss.getKey().logEpoch(), "up to " + loss.getValue().rows()
                     + " acknowledged rows never reached output " + output + ", because this node started with an empty"
@@ -162,7 +162,7 @@ public final class OutputLossWatch extends PagedWatch {
                     + " cannot see whether they have arrived");
         }
         disk.createDirectories(directory);
-        disk.replace(directory.resolve(COUNTED), CheckedText.encode(COUNTED, List.of(Long.toString(currentLog))));
+        disk.replace(directory.resolve(COUNTED), ChecksummedText.encode(COUNTED, List.of(Long.toString(currentLog))));
         isCounted = true;
     }
 }

@@ -1,7 +1,7 @@
 package io.openwit.follower.loss;
 
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.Erased;
+import io.openwit.base.model.ErasedTenants;
 import io.openwit.follower.handoff.EndpointHistory;
 import io.openwit.follower.metastore.ArchiveExtent;
 import io.openwit.follower.metastore.ArchiveTables;
@@ -32,8 +32,8 @@ public record WatchedNode(
         LongSupplier walEnd,
         LongSupplier inPostgres,
         Supplier<Collection<BatchId>> letters,
-        OwnArchive archive,
-        Erased erased) {
+        LocalArchive archive,
+        ErasedTenants erased) {
     /// What the node found on its disk when it started.
     ///
     /// @param keptEnd the batches of an earlier WAL up to this position are in this disk's archive, or will be
@@ -47,7 +47,7 @@ public record WatchedNode(
 
         /// @param index of the node's archive. It describes the earlier disk until this start updates it. Empty if
         ///     Postgres is new
-        public static Start withoutWal(long epoch, OwnArchive archive, Optional<ArchiveTables> index) {
+        public static Start withoutWal(long epoch, LocalArchive archive, Optional<ArchiveTables> index) {
             if (!archive.days().isEmpty()) {
                 return new Start(epoch, Long.MAX_VALUE, Optional.empty());
             }

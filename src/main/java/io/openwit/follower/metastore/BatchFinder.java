@@ -5,7 +5,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.Sql;
-import io.openwit.follower.WatchedPosition;
+import io.openwit.follower.ReportedPosition;
 import io.openwit.follower.metastore.BatchInfo.AtOutput;
 import io.openwit.follower.metastore.BatchInfo.Failure;
 import io.openwit.follower.metastore.BatchInfo.OutputState;
@@ -44,7 +44,7 @@ public final class BatchFinder {
             when b.end_position <= %s then 'STORED'
             when b.end_position <= %s then 'HANDED_OFF'
             else 'WAL_WRITTEN' end"""
-            .formatted(POSITION.formatted(""), POSITION.formatted(" || '" + WatchedPosition.SENT + "'"));
+            .formatted(POSITION.formatted(""), POSITION.formatted(" || '" + ReportedPosition.SENT + "'"));
 
     /// The time at which a follower passed batch `b`.
     private static final String PASSED_AT = """
@@ -59,9 +59,9 @@ public final class BatchFinder {
             where b.id = ?"""
             .formatted(
                     STATE,
-                    PASSED_AT.formatted("b.follower || '" + WatchedPosition.SENT + "'"),
+                    PASSED_AT.formatted("b.follower || '" + ReportedPosition.SENT + "'"),
                     PASSED_AT.formatted("b.follower"),
-                    PASSED_AT.formatted("'" + WatchedPosition.ARCHIVED + "'"));
+                    PASSED_AT.formatted("'" + ReportedPosition.ARCHIVED + "'"));
 
     /// Whether batch `b` lies in a range of this kind, of the output of row `r`.
     private static final String IS_IN = """
@@ -92,7 +92,7 @@ public final class BatchFinder {
                     IS_IN.formatted("SKIPPED"),
                     IS_IN.formatted("REMOVED"),
                     OutputRanges.POSITION.formatted(""),
-                    OutputRanges.POSITION.formatted(" || '" + WatchedPosition.SENT + "'"));
+                    OutputRanges.POSITION.formatted(" || '" + ReportedPosition.SENT + "'"));
 
     /// Reads batches from the newest to the oldest, and stops at the limit.
     private static final String SEARCH = """

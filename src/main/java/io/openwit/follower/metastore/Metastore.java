@@ -1,18 +1,18 @@
 package io.openwit.follower.metastore;
 
-import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.model.Pace;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.postgres.MetastoreConfigException;
 import io.openwit.base.postgres.StaleNodeException;
+import io.openwit.base.stepper.Backoff;
+import io.openwit.base.stepper.FollowerPacer;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.LoopTimes.State;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.WatchedPosition;
+import io.openwit.follower.ReportedPosition;
 import io.openwit.follower.metastore.MetadataTables.Known;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalPosition;
 import java.io.IOException;
@@ -71,8 +71,8 @@ public final class Metastore implements Stepper {
     private static final Duration GATHER = Duration.ofMillis(500);
 
     private final MetadataTables tables;
-    private final Follower follower;
-    private final List<WatchedPosition> watched;
+    private final FollowerCursor follower;
+    private final List<ReportedPosition> watched;
     private final Function<Frame, String> followerOf;
     private final Supplier<List<FailedBatch>> failed;
     private final SkippedBatches skipped;
@@ -80,7 +80,7 @@ public final class Metastore implements Stepper {
     private final RandomGenerator random;
     private final Telemetry telemetry;
 
-    private final Pace pace;
+    private final FollowerPacer pace;
     private final List<BatchRow> pending = new ArrayList<>();
     private final ArrayDeque<PositionSample> samples = new ArrayDeque<>();
     private final Map<String, Long> lastSampled = new HashMap<>();
@@ -132,9 +132,9 @@ public final class Metastore implements Stepper {
     /// @param failed the batches that are FAILED at the time of the call
     public Metastore(
             MetadataTables tables,
-            Follower follower,
+            FollowerCursor follower,
             NodeStart start,
-            List<WatchedPosition> watched,
+            List<ReportedPosition> watched,
             Function<Frame, String> followerOf,
             Supplier<List<FailedBatch>> failed,
             SkippedBatches skipped,
@@ -160,7 +160,7 @@ public final class Metastore implements Stepper {
         nextCommitNanos = now;
         nextCareNanos = now;
         askedNanos = now;
-        pace = new Pace(GATHER, Duration.ofNanos(SAMPLE_NANOS), now);
+        pace = new FollowerPacer(GATHER, Duration.ofNanos(SAMPLE_NANOS), now);
     }
 
     /// Why this process may not write to Postgres any more: another start of the node has replaced it. Empty if none
@@ -257,7 +257,7 @@ public final class Metastore implements Stepper {
     /// Samples the followers whose position has changed.
     private void sample() {
         long at = clocks.wallNanos();
-        for (WatchedPosition position : watched) {
+        for (ReportedPosition position : watched) {
             sample(position.follower(), position.position().getAsLong(), at);
         }
         failedToTell = !failed.get().equals(toldFailed);
@@ -277,7 +277,7 @@ public final class Metastore implements Stepper {
     /// Asks Postgres up to which position it has the batches, and goes back to it in the WAL.
     private Known connect() throws IOException, MetastoreConfigException {
         tables.prepare();
-        List<String> followed = watched.stream().map(WatchedPosition::follower).toList();
+        List<String> followed = watched.stream().map(ReportedPosition::follower).toList();
         Known found = tables.recordStart(start, followed, clocks.wallNanos());
         long ours = Math.max(told, Math.max(advanced.bytes(), follower.durable().bytes()));
         if (found.position() > Math.max(start.logEnd(), ours)) {

@@ -3,7 +3,7 @@ package io.openwit.follower.metastore;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.Sql;
-import io.openwit.follower.WatchedPosition;
+import io.openwit.follower.ReportedPosition;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -66,8 +66,8 @@ public final class NodeBacklogs {
     public List<NodeBacklog> except(NodeId own) throws IOException {
         return database.ask(connection -> {
             List<NodeBacklog> nodes = new ArrayList<>();
-            Sql positions = Sql.of(connection, POSITIONS, WatchedPosition.SENT, own.value(),
-                    WatchedPosition.ALL_OUTPUTS, WatchedPosition.ARCHIVED, MAX_FOLLOWERS);
+            Sql positions = Sql.of(connection, POSITIONS, ReportedPosition.SENT, own.value(),
+                    ReportedPosition.ALL_OUTPUTS, ReportedPosition.ARCHIVED, MAX_FOLLOWERS);
             positions.forEach(row -> {
                 if (nodes.isEmpty() || !nodes.getLast().node.equals(row.getString(1))) {
                     Instant now = Sql.instant(row, "now");

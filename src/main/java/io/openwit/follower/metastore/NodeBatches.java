@@ -6,7 +6,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.Sql;
-import io.openwit.follower.WatchedPosition;
+import io.openwit.follower.ReportedPosition;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -47,7 +47,7 @@ public final class NodeBatches implements BatchHistory {
             order by arrival desc, id desc""";
 
     /// Storage is not owed the batches that arrived while the handoff was switched off.
-    private static final String FOR_STORAGE = PAGE.formatted(PAGE_BATCHES, "follower <> '" + WatchedPosition.ALL_OUTPUTS
+    private static final String FOR_STORAGE = PAGE.formatted(PAGE_BATCHES, "follower <> '" + ReportedPosition.ALL_OUTPUTS
             + "' and (select true from openwit_batch_failures f where f.id = b.id) is null");
 
     private static final String ALL = PAGE.formatted(PAGE_BATCHES, "true");

@@ -1,11 +1,11 @@
 package io.openwit.follower.metastore;
 
+import io.openwit.base.model.ClasspathText;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.ResourceText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.MetadataDatabase;
-import io.openwit.base.postgres.Rights;
+import io.openwit.base.postgres.PostgresPrivileges;
 import io.openwit.base.postgres.Sql;
 import io.openwit.base.postgres.StaleNodeException;
 import io.openwit.follower.metastore.MetadataTables.Known;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// `db/outputs.sql`. If the user of Postgres may not create or change the table, nothing is recorded. Thread-safe.
 final class OutputRanges {
     private static final Logger LOG = Logger.getLogger(OutputRanges.class.getName());
-    private static final String CREATE = ResourceText.read("/db/outputs.sql");
+    private static final String CREATE = ClasspathText.read("/db/outputs.sql");
 
     /// The position of the output of row `r`; with a suffix, a related position.
     static final String POSITION = """
@@ -189,7 +189,7 @@ final class OutputRanges {
                     where node = ? and end_position is not null and now() - at > ? * interval '1 day'""",
                     log.node().value(), keptDays + 1.0).update();
         } catch (SQLException e) {
-            if (!Rights.INSUFFICIENT_PRIVILEGE.equals(e.getSQLState())) {
+            if (!PostgresPrivileges.INSUFFICIENT_PRIVILEGE.equals(e.getSQLState())) {
                 throw e;
             }
             connection.rollback(before);

@@ -4,13 +4,13 @@ import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.erase.Eraser;
 import io.openwit.base.erase.Erasure;
-import io.openwit.base.erase.Place;
+import io.openwit.base.erase.ErasurePlace;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.Sql;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Wal;
 import java.io.IOException;
 import java.util.Optional;
@@ -19,7 +19,7 @@ import java.util.Optional;
 /// own rows up to its cut, and those of nodes that are gone up to the time of the erasure.
 ///
 /// @param metastore the follower that writes batches to Postgres
-public record PostgresEraser(MetadataDatabase database, Wal wal, Follower metastore) implements Eraser {
+public record PostgresEraser(MetadataDatabase database, Wal wal, FollowerCursor metastore) implements Eraser {
     /// Limits the work of one call, so that other erasures get their turn.
     private static final int MAX_TRANSACTIONS = 10;
 
@@ -42,8 +42,8 @@ public record PostgresEraser(MetadataDatabase database, Wal wal, Follower metast
             select count(*) from deleted""";
 
     @Override
-    public Place place() {
-        return Place.POSTGRES;
+    public ErasurePlace place() {
+        return ErasurePlace.POSTGRES;
     }
 
     @Override

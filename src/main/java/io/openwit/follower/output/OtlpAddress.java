@@ -3,7 +3,7 @@ package io.openwit.follower.output;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.keys.ValueType.WrongValueException;
-import io.openwit.base.net.Hosts;
+import io.openwit.base.net.HostParser;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Base64;
@@ -79,9 +79,9 @@ public record OtlpAddress(
     static OtlpAddress parse(String text) {
         Scheme scheme = Scheme.of(text);
         URI uri = uri(text.substring(scheme.prefix.length()));
-        String host = Objects.requireNonNull(Hosts.of(uri));
+        String host = Objects.requireNonNull(HostParser.of(uri));
         if (scheme.namesTls() && host.contains("_")) {
-            throw new WrongValueException(Hosts.NOT_FOR_TLS);
+            throw new WrongValueException(HostParser.NOT_FOR_TLS);
         }
         String path = uri.getRawPath().replaceFirst("/+$", "");
         Matcher signal = SIGNAL_PATH.matcher(path);
@@ -92,10 +92,10 @@ public record OtlpAddress(
         return new OtlpAddress(
                 scheme,
                 host,
-                Hosts.portOf(uri),
+                HostParser.portOf(uri),
                 path,
                 Optional.ofNullable(uri.getRawQuery()).filter(query -> !query.isEmpty()),
-                Hosts.credentialsOf(uri).filter(user -> !user.isEmpty()));
+                HostParser.credentialsOf(uri).filter(user -> !user.isEmpty()));
     }
 
     /// @param rest an endpoint without its scheme
@@ -107,10 +107,10 @@ public record OtlpAddress(
             throw new WrongValueException(NOT_A_URL); // the exception quotes the text
         }
         // With an unencoded slash in the password, the rest of the password would count as the path, which is shown.
-        if (Hosts.of(uri) == null || uri.getRawFragment() != null || uri.getRawPath().contains("@")) {
+        if (HostParser.of(uri) == null || uri.getRawFragment() != null || uri.getRawPath().contains("@")) {
             throw new WrongValueException(NOT_A_URL);
         }
-        if (Hosts.portOf(uri) == 0 || Hosts.portOf(uri) > 65_535) {
+        if (HostParser.portOf(uri) == 0 || HostParser.portOf(uri) > 65_535) {
             throw new WrongValueException("must have a port from 1 to 65535");
         }
         return uri;

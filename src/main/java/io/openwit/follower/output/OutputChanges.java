@@ -6,7 +6,7 @@ import io.openwit.base.process.CommandException;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.handoff.otlp.ProgressFile;
-import io.openwit.wal.Followers;
+import io.openwit.wal.FollowerCursors;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
@@ -35,7 +35,7 @@ public final class OutputChanges {
     private final Disk disk;
     private final Path data;
     private final Wal wal;
-    private final Followers followers;
+    private final FollowerCursors followers;
 
     /// @param data the data directory, which has the WAL
     public OutputChanges(Disk disk, Path data, Wal wal) {

@@ -13,9 +13,9 @@ import io.openwit.base.keys.YamlValue.Field;
 import io.openwit.base.keys.YamlValue.Fields;
 import io.openwit.base.keys.YamlValue.Items;
 import io.openwit.base.keys.YamlValue.Text;
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import io.openwit.base.reload.ReloadedFiles;
-import io.openwit.follower.handoff.otlp.HeaderForm;
+import io.openwit.follower.handoff.otlp.HeaderSyntax;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -42,26 +42,26 @@ public final class OutputHeaders {
 
     /// Reads lines of the form `Name: value`, or YAML. In both, `#` begins a comment.
     ///
-    /// @throws MistakenFileException the file cannot be read or has mistakes
-    public static Map<String, String> ofFile(Path file) throws MistakenFileException {
+    /// @throws InvalidFileException the file cannot be read or has mistakes
+    public static Map<String, String> ofFile(Path file) throws InvalidFileException {
         return ofFile(file, ReloadedFiles.read(file));
     }
 
     /// As [#ofFile(Path)], for a file that has been read.
-    public static Map<String, String> ofFile(Path file, byte[] content) throws MistakenFileException {
+    public static Map<String, String> ofFile(Path file, byte[] content) throws InvalidFileException {
         String text = new String(content, UTF_8).replaceFirst("^\\uFEFF", "");
         YamlForm form = new YamlForm(file);
         Map<String, String> headers = YAML_LINE.matcher(text).find() ? ofYaml(text, form) : ofLines(text, form);
         form.failIfMistaken();
         if (headers.isEmpty()) {
-            throw new MistakenFileException(file + ": has no header");
+            throw new InvalidFileException(file + ": has no header");
         }
         return headers;
     }
 
     /// Why gRPC cannot carry a header that HTTP can; empty if it can.
     public static Optional<String> unfitForGrpc(String name) {
-        return HeaderForm.isName(name, Protocol.GRPC)
+        return HeaderSyntax.isName(name, Protocol.GRPC)
                 ? Optional.empty()
                 : Optional.of("gRPC cannot carry " + name + ": a name consists of letters, digits and . _ -, and"
                         + " neither begins with grpc- nor ends in -bin");
@@ -110,13 +110,13 @@ public final class OutputHeaders {
 
     private static void add(String name, String written, int line, Map<String, String> headers, YamlForm form) {
         String value = written.strip();
-        if (!HeaderForm.isName(name, Protocol.HTTP)) {
+        if (!HeaderSyntax.isName(name, Protocol.HTTP)) {
             form.wrong(line, FORM + ", with a name of letters, digits and signs such as - and _");
-        } else if (HeaderForm.isSetByTheClient(name)) {
+        } else if (HeaderSyntax.isSetByTheClient(name)) {
             form.wrong(line, name + " is set by the output itself: remove it");
         } else if (value.isEmpty()) {
             form.wrong(line, name + " has no value");
-        } else if (!HeaderForm.isValue(value)) {
+        } else if (!HeaderSyntax.isValue(value)) {
             form.wrong(line, "the value of " + name + " must be one line of printable ASCII");
         } else if (headers.keySet().stream().anyMatch(name::equalsIgnoreCase)) {
             form.wrong(line, name + " is set twice");

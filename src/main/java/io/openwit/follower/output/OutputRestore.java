@@ -5,11 +5,11 @@ import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveRestore;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.handoff.select.Selection;
-import io.openwit.follower.output.GapReview.Obstacle;
+import io.openwit.follower.output.FilledGapCheck.Obstacle;
 import io.openwit.follower.resend.AnsweredBatches;
-import io.openwit.follower.resend.Counts;
 import io.openwit.follower.resend.Resend;
-import io.openwit.follower.resend.Target;
+import io.openwit.follower.resend.ResendProgress;
+import io.openwit.follower.resend.ResendTarget;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -52,7 +52,7 @@ public final class OutputRestore {
     /// @param filledGaps gaps whose files were deleted
     /// @param stayingGaps one line for each reason why gaps stay
     /// @param isComplete whether the backend has all batches that were asked for
-    public record Result(Counts counts, int filledGaps, List<String> stayingGaps, boolean isComplete) {}
+    public record Result(ResendProgress counts, int filledGaps, List<String> stayingGaps, boolean isComplete) {}
 
     /// Lists the gaps. Those that the node leaves later are not part of this restore.
     public OutputRestore(Disk disk, ArchiveReader archive, Request request) throws IOException {
@@ -91,10 +91,10 @@ public final class OutputRestore {
     /// @param to has [Request#selection]
     /// @param resends gives the loop for the opened state
     /// @throws IOException the backend or the disk failed; the same request continues
-    public Result run(Target to, Path state, Function<AnsweredBatches, Resend> resends)
+    public Result run(ResendTarget to, Path state, Function<AnsweredBatches, Resend> resends)
             throws IOException, InterruptedException {
         GapBatches gapBatches = GapBatches.read(disk, archive, gaps);
-        GapReview review = new GapReview(disk, data, archive, gapBatches);
+        FilledGapCheck review = new FilledGapCheck(disk, data, archive, gapBatches);
         ArchiveRestore restore = new ArchiveRestore(
                 archive, request.part, (_, batch) -> !request.gapsOnly || !gapBatches.gapsOf(batch).isEmpty(), to);
         boolean fillsGaps = directory.ownerOfGaps().map(request.output::deliversAs).orElse(true);
@@ -102,7 +102,7 @@ public final class OutputRestore {
         // Both files are locked before anything is sent.
         try (AnsweredBatches answered = open(state, request.gapsOnly);
                 AnsweredBatches ofGaps = fillsGapsInPassing ? open(stateOf(key(true)), true) : null) {
-            Counts counts = resends.apply(answered).run(restore);
+            ResendProgress counts = resends.apply(answered).run(restore);
             Result result = fillsGaps
                     ? result(counts, review, removeFilled(review, answered, ofGaps == null ? answered : ofGaps))
                     : resultForOtherOutput(counts);
@@ -120,8 +120,8 @@ public final class OutputRestore {
     /// @param ofGaps takes the answered batches of the gaps, and is deleted with the last gap
     /// @return the gaps that stay
     private Map<OutputGap, Set<Obstacle>> removeFilled(
-            GapReview review, AnsweredBatches answered, AnsweredBatches ofGaps) throws IOException {
-        GapReview.Answers answers = id -> {
+            FilledGapCheck review, AnsweredBatches answered, AnsweredBatches ofGaps) throws IOException {
+        FilledGapCheck.Answers answers = id -> {
             if (answered.contains(id) && !ofGaps.contains(id)) {
                 ofGaps.add(id);
             }
@@ -140,7 +140,7 @@ public final class OutputRestore {
         return staying;
     }
 
-    private Result result(Counts counts, GapReview review, Map<OutputGap, Set<Obstacle>> staying)
+    private Result result(ResendProgress counts, FilledGapCheck review, Map<OutputGap, Set<Obstacle>> staying)
             throws IOException {
         List<String> lines = linesOf(staying);
         long later = OutputGap.list(directory).stream().filter(Predicate.not(Set.copyOf(gaps)::contains)).count();
@@ -154,7 +154,7 @@ public final class OutputRestore {
     }
 
     /// The gaps are owed to another backend, or have other rows, so they all stay.
-    private Result resultForOtherOutput(Counts counts) {
+    private Result resultForOtherOutput(ResendProgress counts) {
         Map<OutputGap, Set<Obstacle>> staying = new LinkedHashMap<>();
         gaps.forEach(gap -> staying.put(gap, Set.of(Obstacle.OTHER_OUTPUT)));
         return new Result(counts, 0, linesOf(staying), counts.complete() && (!request.gapsOnly || gaps.isEmpty()));

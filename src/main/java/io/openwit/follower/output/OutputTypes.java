@@ -5,7 +5,7 @@ import io.openwit.base.keys.ValueType.WrongValueException;
 import io.openwit.base.keys.YamlValue;
 import io.openwit.base.keys.YamlValue.Items;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.net.Hosts;
+import io.openwit.base.net.HostParser;
 import io.openwit.follower.handoff.FlightEndpoint;
 import java.util.List;
 import java.util.Locale;
@@ -54,7 +54,7 @@ final class OutputTypes {
                 }
                 FlightEndpoint endpoint = FlightEndpoint.parse(text);
                 if (endpoint.tls() && endpoint.host().contains("_")) {
-                    throw new WrongValueException(Hosts.NOT_FOR_TLS);
+                    throw new WrongValueException(HostParser.NOT_FOR_TLS);
                 }
                 return endpoint;
             }, FlightEndpoint::toString);

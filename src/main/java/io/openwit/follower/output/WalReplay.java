@@ -2,17 +2,17 @@ package io.openwit.follower.output;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.BatchOrigin;
 import io.openwit.base.model.MalformedBatchException;
-import io.openwit.base.model.Origin;
-import io.openwit.follower.handoff.ChosenRows;
+import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.Destination;
-import io.openwit.follower.handoff.KeptBatch;
-import io.openwit.follower.handoff.OwedBatches;
+import io.openwit.follower.handoff.SelectedRows;
+import io.openwit.follower.handoff.UndeliveredWalBatches;
 import io.openwit.follower.handoff.otlp.ProgressFile;
 import io.openwit.follower.handoff.select.Selection;
 import io.openwit.follower.resend.BatchSource;
 import io.openwit.follower.resend.Resend;
-import io.openwit.follower.resend.Target;
+import io.openwit.follower.resend.ResendTarget;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
 import io.openwit.wal.WalVerifier.Damage;
@@ -35,7 +35,7 @@ public final class WalReplay implements BatchSource {
     /// The position before which nothing is owed.
     private final WalPosition first;
 
-    private final Collection<Target> targets;
+    private final Collection<ResendTarget> targets;
     private final Debt debt;
 
     private interface Debt {
@@ -44,12 +44,12 @@ public final class WalReplay implements BatchSource {
     }
 
     /// Where a batch goes, and which of its rows.
-    private record Way(Target to, BitSet rows) {}
+    private record Way(ResendTarget to, BitSet rows) {}
 
-    /// The [OwedBatches], divided among the endpoints that an operator names as [Destination#among] says.
-    public static WalReplay toStorage(Disk disk, WalVerifier wal, Map<Destination, Target> endpoints)
+    /// The [UndeliveredWalBatches], divided among the endpoints that an operator names as [Destination#among] says.
+    public static WalReplay toStorage(Disk disk, WalVerifier wal, Map<Destination, ResendTarget> endpoints)
             throws IOException {
-        OwedBatches owed = OwedBatches.read(disk, wal, List.copyOf(endpoints.keySet()));
+        UndeliveredWalBatches owed = UndeliveredWalBatches.read(disk, wal, List.copyOf(endpoints.keySet()));
         Set<Destination> unnamed = new HashSet<>();
         return new WalReplay(wal, owed.first(), endpoints.values(), (batch, resend) -> {
             Destination owner = owed.owedTo(batch).orElse(null);
@@ -68,7 +68,7 @@ public final class WalReplay implements BatchSource {
     /// The rows behind an output's position, except what its [ProgressFile] shows as taken or done.
     ///
     /// @param progress empty for a Flight endpoint, which drops the batches that it has
-    public static WalReplay toOutput(WalVerifier wal, WalPosition first, Optional<ProgressFile> progress, Target to) {
+    public static WalReplay toOutput(WalVerifier wal, WalPosition first, Optional<ProgressFile> progress, ResendTarget to) {
         return new WalReplay(wal, first, List.of(to), (batch, resend) -> {
             if (!to.selection().takes(batch.header().tenant(), batch.header().signal())) {
                 return Optional.empty();
@@ -79,7 +79,7 @@ public final class WalReplay implements BatchSource {
         });
     }
 
-    private WalReplay(WalVerifier wal, WalPosition first, Collection<Target> targets, Debt debt) {
+    private WalReplay(WalVerifier wal, WalPosition first, Collection<ResendTarget> targets, Debt debt) {
         this.wal = wal;
         this.first = first;
         this.targets = targets;
@@ -114,7 +114,7 @@ public final class WalReplay implements BatchSource {
 
     private final class Reading implements WalVerifier.BatchReader {
         private final Resend resend;
-        private final Set<Target> working = new HashSet<>(targets);
+        private final Set<ResendTarget> working = new HashSet<>(targets);
 
         /// Where the batch of the last call of [#wants] stands, and its way. The verifier asks twice for most batches.
         private long position = -1;
@@ -143,10 +143,10 @@ public final class WalReplay implements BatchSource {
 
         private void send(StoredBatch batch, ByteBuffer sealed, Way its) throws IOException, InterruptedException {
             BatchHeader header = batch.header();
-            Optional<Origin> origin = header.origin().map(name -> new Origin(name, batch.duplicates()));
+            Optional<BatchOrigin> origin = header.origin().map(name -> new BatchOrigin(name, batch.duplicates()));
             try {
-                ChosenRows rows = resend.filter().of(header.signal(), sealed, its.rows, Selection.ALL);
-                KeptBatch kept = new KeptBatch(
+                SelectedRows rows = resend.filter().of(header.signal(), sealed, its.rows, Selection.ALL);
+                BatchToResend kept = new BatchToResend(
                         batch.id(), origin, header.tenant(), header.signal(), rows.count(), rows.sealed());
                 resend.send(its.to, kept, rows.sealed().remaining());
             } catch (MalformedBatchException e) {
@@ -157,7 +157,7 @@ public final class WalReplay implements BatchSource {
             }
         }
 
-        void attempt(Target to, BatchSource work) {
+        void attempt(ResendTarget to, BatchSource work) {
             try {
                 if (!isInterrupted && !resend.attempt(to, work, why -> why + "; the same command sends the rest")) {
                     working.remove(to);

@@ -2,11 +2,11 @@ package io.openwit.follower.resend;
 
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.MalformedBatchException;
-import io.openwit.follower.handoff.KeptBatch;
+import io.openwit.follower.handoff.BatchToResend;
+import io.openwit.follower.handoff.DuplicateRowFilter;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.Resender.Answer;
 import io.openwit.follower.handoff.Resender.RowResults;
-import io.openwit.follower.handoff.UniqueRows;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.HashSet;
@@ -26,8 +26,8 @@ import java.util.function.UnaryOperator;
 public final class Resend {
     private final Optional<AnsweredBatches> state;
     private final Listener listener;
-    private final UniqueRows filter = new UniqueRows();
-    private final Map<Target, Resender> connections = new LinkedHashMap<>();
+    private final DuplicateRowFilter filter = new DuplicateRowFilter();
+    private final Map<ResendTarget, Resender> connections = new LinkedHashMap<>();
 
     /// A source that reads a place twice finds the same damage again.
     private final Set<String> damages = new HashSet<>();
@@ -53,7 +53,7 @@ public final class Resend {
         /// Called when the source has passed a batch, which may not be owed.
         ///
         /// @param amount since the last call, in the unit of the source
-        default void passed(long amount, Counts counts) {}
+        default void passed(long amount, ResendProgress counts) {}
     }
 
     /// @param state what earlier runs have delivered; takes the answers of this run
@@ -65,7 +65,7 @@ public final class Resend {
     /// Sends all batches, waits for the answers, and closes the connections.
     ///
     /// @throws IOException the source, a recipient, the state or the listener has failed
-    public Counts run(BatchSource source) throws IOException, InterruptedException {
+    public ResendProgress run(BatchSource source) throws IOException, InterruptedException {
         try {
             source.read(this);
             awaitAnswers();
@@ -80,8 +80,8 @@ public final class Resend {
         }
     }
 
-    private Counts counts() {
-        return new Counts(batches, answered, answeredBefore, refused, sent, damages.size(), failures, rows, bytes);
+    private ResendProgress counts() {
+        return new ResendProgress(batches, answered, answeredBefore, refused, sent, damages.size(), failures, rows, bytes);
     }
 
     /// What has become of the selected rows so far. Also valid after a failure.
@@ -106,7 +106,7 @@ public final class Resend {
     }
 
     /// Lets the source remove duplicates within the same limit of memory.
-    public UniqueRows filter() {
+    public DuplicateRowFilter filter() {
         return filter;
     }
 
@@ -115,12 +115,12 @@ public final class Resend {
     /// @param batch of a tenant and a signal that the recipient takes; the state has the indexes of its rows
     /// @param size of the batch in its source
     /// @throws MalformedBatchException the rows cannot be opened; nothing was sent
-    public void send(Target to, KeptBatch batch, long size)
+    public void send(ResendTarget to, BatchToResend batch, long size)
             throws IOException, MalformedBatchException, InterruptedException {
         BitSet wanted = batch.allRows();
         state.flatMap(known -> known.owedRows(batch.id())).ifPresent(wanted::and);
         boolean isWhole = wanted.cardinality() == batch.rows() && !to.selection().looksAtRows(batch.signal());
-        KeptBatch chosen =
+        BatchToResend chosen =
                 isWhole ? batch : batch.with(filter.of(batch.signal(), batch.sealed(), wanted, to.selection()));
         if (chosen.rows() == 0) {
             hear(new Answer.Taken(chosen), wanted);
@@ -140,7 +140,7 @@ public final class Resend {
     }
 
     /// Waits for the answers of one recipient, and closes its connection.
-    public void finish(Target to) throws IOException, InterruptedException {
+    public void finish(ResendTarget to) throws IOException, InterruptedException {
         Resender connection = connections.get(to);
         if (connection != null) {
             connection.awaitAnswers();
@@ -152,7 +152,7 @@ public final class Resend {
     ///
     /// @param line describes the failure, given its message
     /// @return false if the work has failed; the connection is closed then
-    public boolean attempt(Target to, BatchSource work, UnaryOperator<String> line) throws InterruptedException {
+    public boolean attempt(ResendTarget to, BatchSource work, UnaryOperator<String> line) throws InterruptedException {
         try {
             work.read(this);
             return true;
@@ -193,7 +193,7 @@ public final class Resend {
 
     // --- connections and answers
 
-    private Resender connectionTo(Target to) throws IOException {
+    private Resender connectionTo(ResendTarget to) throws IOException {
         Resender connection = connections.get(to);
         if (connection == null) {
             connection = to.connector().connect();
@@ -202,7 +202,7 @@ public final class Resend {
         return connection;
     }
 
-    private void close(Target to, Resender connection) {
+    private void close(ResendTarget to, Resender connection) {
         connection.close();
         connections.remove(to);
         ofClosedConnections = ofClosedConnections.plus(connection.results());

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.limits.Quota;
@@ -27,9 +27,9 @@ public final class TokenFile implements Tokens {
     private final Clocks clocks;
     private final ReloadedFiles<TokenSet> file;
 
-    /// @throws MistakenFileException the file cannot be read or is invalid
+    /// @throws InvalidFileException the file cannot be read or is invalid
     public static TokenFile open(Path file, Clocks clocks, Telemetry telemetry)
-            throws MistakenFileException {
+            throws InvalidFileException {
         return new TokenFile(
                 ReloadedFiles.open(
                         Alarm.TOKENS_FILE,
@@ -41,7 +41,7 @@ public final class TokenFile implements Tokens {
     }
 
     /// Reads a tokens file once.
-    public static TokenSet read(Path file) throws MistakenFileException {
+    public static TokenSet read(Path file) throws InvalidFileException {
         return tokens(file, ReloadedFiles.read(file), Optional.empty());
     }
 
@@ -80,16 +80,16 @@ public final class TokenFile implements Tokens {
     }
 
     private static TokenSet tokens(Path file, byte[] content, Optional<TokenSet> before)
-            throws MistakenFileException {
+            throws InvalidFileException {
         TokenSet found;
         try {
             found = TokensFileParser.parse(file, UTF_8.newDecoder().decode(ByteBuffer.wrap(content)).toString());
         } catch (CharacterCodingException e) {
-            throw new MistakenFileException(file + ": not UTF-8");
+            throw new InvalidFileException(file + ": not UTF-8");
         }
         // A file that is being copied, or that a full disk has truncated, must not lock all clients out.
         if (!found.hasList() && before.isPresent() && !before.get().tokens().isEmpty()) {
-            throw new MistakenFileException(file + ": has no tokens; to revoke the last one, write tokens: []");
+            throw new InvalidFileException(file + ": has no tokens; to revoke the last one, write tokens: []");
         }
         return found;
     }

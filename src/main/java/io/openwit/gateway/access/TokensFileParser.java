@@ -9,7 +9,7 @@ import io.openwit.base.keys.YamlValue.Fields;
 import io.openwit.base.keys.YamlValue.Text;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import io.openwit.gateway.limits.Quota;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -43,8 +43,8 @@ public final class TokensFileParser {
     private TokensFileParser() {}
 
     /// @param file for messages
-    /// @throws MistakenFileException the text is invalid; the exception has all mistakes
-    public static TokenSet parse(Path file, String text) throws MistakenFileException {
+    /// @throws InvalidFileException the text is invalid; the exception has all mistakes
+    public static TokenSet parse(Path file, String text) throws InvalidFileException {
         YamlForm form = new YamlForm(file);
         YamlValue document = form.document(text);
         Map<String, Field> sections =

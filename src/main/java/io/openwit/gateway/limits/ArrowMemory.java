@@ -1,17 +1,17 @@
 package io.openwit.gateway.limits;
 
 import io.openwit.wire.columnar.foreign.ForeignRows;
-import io.openwit.wire.otlp.wire.NoRoomException;
+import io.openwit.wire.encoding.NoRoomException;
 
 /// Takes permits for the rows of an Arrow request while they are being translated. Owned by one worker.
 public final class ArrowMemory implements ForeignRows.Memory {
-    private final Permits permits;
+    private final MemoryPermits permits;
     private long takenBytes;
 
     /// What the request needed when it found no room; 0 if there was room.
     private long refusedBytes;
 
-    public ArrowMemory(Permits permits) {
+    public ArrowMemory(MemoryPermits permits) {
         this.permits = permits;
     }
 

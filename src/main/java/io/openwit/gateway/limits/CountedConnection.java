@@ -6,15 +6,15 @@ import java.util.List;
 /// A connection of a client, as the quotas count it: once for each tenant that has sent a request on it. Only tenants
 /// with a quota are remembered. Thread-safe.
 ///
-/// The door creates one for each connection, and closes it when the connection ends.
+/// The source creates one for each connection, and closes it when the connection ends.
 public final class CountedConnection implements AutoCloseable {
-    private final List<TenantUse> tenants = new ArrayList<>(1);
+    private final List<TenantQuotaUsage> tenants = new ArrayList<>(1);
     private boolean closed;
 
     /// Counts the connection for a tenant, if that was not done before.
     ///
     /// @return false if the tenant has too many connections; then this one does not count
-    public synchronized boolean count(TenantUse tenant) {
+    public synchronized boolean count(TenantQuotaUsage tenant) {
         if (closed || tenants.contains(tenant)) {
             return true;
         }

@@ -4,7 +4,7 @@ package io.openwit.gateway.limits;
 ///
 /// @param bytesPerSecond after decompression
 /// @param burstSeconds how many seconds' worth of bytes and rows may come at once after a pause
-/// @param connections open connections at the gRPC and HTTP doors together
+/// @param connections open connections at the gRPC and HTTP sources together
 public record Quota(long bytesPerSecond, long rowsPerSecond, double burstSeconds, long connections) {
     public static final long UNLIMITED = Long.MAX_VALUE;
     public static final double DEFAULT_BURST_SECONDS = 2;

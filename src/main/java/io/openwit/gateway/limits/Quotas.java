@@ -8,7 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The [TenantUse] of each tenant that has a quota. Each gateway counts for itself. Thread-safe.
+/// The [TenantQuotaUsage] of each tenant that has a quota. Each gateway counts for itself. Thread-safe.
 public final class Quotas {
     private final Supplier<Map<TenantId, Quota>> quotas;
     private final Clocks clocks;
@@ -16,7 +16,7 @@ public final class Quotas {
     private final Jitter jitter;
 
     /// The use of each tenant that has, or had, a quota.
-    private final Map<TenantId, TenantUse> uses = new ConcurrentHashMap<>();
+    private final Map<TenantId, TenantQuotaUsage> uses = new ConcurrentHashMap<>();
 
     /// @param quotas the present quotas; a tenant that is not in the map has none
     public Quotas(Supplier<Map<TenantId, Quota>> quotas, Clocks clocks, Telemetry telemetry, Jitter jitter) {
@@ -27,14 +27,14 @@ public final class Quotas {
     }
 
     /// The use of a tenant's quota; null if the tenant has none.
-    public @Nullable TenantUse of(TenantId tenant) {
+    public @Nullable TenantQuotaUsage of(TenantId tenant) {
         Quota quota = quotas.get().get(tenant);
         if (quota == null) {
             return null;
         }
-        TenantUse use = uses.get(tenant);
+        TenantQuotaUsage use = uses.get(tenant);
         if (use == null) {
-            use = uses.computeIfAbsent(tenant, _ -> new TenantUse(tenant, quota, clocks, telemetry, jitter));
+            use = uses.computeIfAbsent(tenant, _ -> new TenantQuotaUsage(tenant, quota, clocks, telemetry, jitter));
         }
         if (use.quota() != quota) {
             use.adopt(quota);

@@ -11,7 +11,7 @@ import java.nio.ByteBuffer;
 
 /// The bytes of one request after decompression. It grows as bytes arrive, and takes permits for them first.
 ///
-/// Only one thread uses it at a time: first the door's thread, and after `Gateway.submit` the gateway's. While it
+/// Only one thread uses it at a time: first the source's thread, and after `Gateway.submit` the gateway's. While it
 /// grows, the old array exists for the time of one copy without permits.
 public final class RequestBody implements AutoCloseable {
     /// Unused bytes after the request. The wire reader may read them.
@@ -25,7 +25,7 @@ public final class RequestBody implements AutoCloseable {
 
     private static final byte[] NONE = new byte[SLACK_BYTES];
 
-    private final Permits permits;
+    private final MemoryPermits permits;
     private final BufferPool pool;
     private final Metrics metrics;
     private final Clocks clocks;
@@ -48,7 +48,7 @@ public final class RequestBody implements AutoCloseable {
 
     /// The caller has taken the permit for the request.
     public RequestBody(
-            Permits permits, BufferPool pool, Metrics metrics, Clocks clocks, TenantId tenant, String source) {
+            MemoryPermits permits, BufferPool pool, Metrics metrics, Clocks clocks, TenantId tenant, String source) {
         this.clocks = clocks;
         beganNanos = clocks.monotonicNanos();
         this.permits = permits;
@@ -62,16 +62,16 @@ public final class RequestBody implements AutoCloseable {
     /// Reserves room for an announced length, so that less is copied later. It reserves at most [#MAX_EXPECTED_BYTES],
     /// because the client may send less than it announced.
     ///
-    /// @throws BodyRefusedException as in [#write(byte\[\], int, int)]
-    public void expect(long bytes) throws BodyRefusedException {
+    /// @throws BodyRejectedException as in [#write(byte\[\], int, int)]
+    public void expect(long bytes) throws BodyRejectedException {
         refuseBeyondLimit(bytes);
         ensure(Math.min(bytes, MAX_EXPECTED_BYTES));
     }
 
     /// Appends the remaining bytes of a buffer.
     ///
-    /// @throws BodyRefusedException as in [#write(byte\[\], int, int)]
-    public void write(ByteBuffer bytes) throws BodyRefusedException {
+    /// @throws BodyRejectedException as in [#write(byte\[\], int, int)]
+    public void write(ByteBuffer bytes) throws BodyRejectedException {
         int count = bytes.remaining();
         ensure((long) length + count);
         bytes.get(array, length, count);
@@ -80,9 +80,9 @@ public final class RequestBody implements AutoCloseable {
 
     /// Appends bytes.
     ///
-    /// @throws BodyRefusedException TOO_LARGE if the request exceeds the limit, *Throttled* if there is no room. The
+    /// @throws BodyRejectedException TOO_LARGE if the request exceeds the limit, *Throttled* if there is no room. The
     ///     body is unchanged, and the caller closes it
-    public void write(byte[] bytes, int offset, int count) throws BodyRefusedException {
+    public void write(byte[] bytes, int offset, int count) throws BodyRejectedException {
         ensure((long) length + count);
         System.arraycopy(bytes, offset, array, length, count);
         length += count;
@@ -97,9 +97,9 @@ public final class RequestBody implements AutoCloseable {
 
     /// Appends `count` bytes that `filler` writes in place.
     ///
-    /// @throws BodyRefusedException as in [#write(byte\[\], int, int)]
+    /// @throws BodyRejectedException as in [#write(byte\[\], int, int)]
     /// @throws IOException thrown by the filler; the body is unchanged
-    public void fill(int count, Filler filler) throws IOException, BodyRefusedException {
+    public void fill(int count, Filler filler) throws IOException, BodyRejectedException {
         ensure((long) length + count);
         filler.fill(array, length);
         length += count;
@@ -109,8 +109,8 @@ public final class RequestBody implements AutoCloseable {
     /// available, so that it can decompress them in one step.
     ///
     /// @return false if the body would exceed `limit` bytes; the caller closes it
-    /// @throws BodyRefusedException *Throttled* if there is no room, or TOO_LARGE if `limit` exceeds that of a request
-    public boolean readAll(InputStream in, int limit) throws IOException, BodyRefusedException {
+    /// @throws BodyRejectedException *Throttled* if there is no room, or TOO_LARGE if `limit` exceeds that of a request
+    public boolean readAll(InputStream in, int limit) throws IOException, BodyRejectedException {
         int announced = in.available();
         if (announced <= limit - length) {
             ensure((long) length + announced);
@@ -141,11 +141,11 @@ public final class RequestBody implements AutoCloseable {
         /// Appends to the body, which is empty.
         ///
         /// @param former has the bytes from 0 to `length`; borrowed until this returns
-        void rewrite(byte[] former, int length) throws IOException, BodyRefusedException;
+        void rewrite(byte[] former, int length) throws IOException, BodyRejectedException;
     }
 
     /// Empties the body and lets `rewriter` write it again. The former bytes keep their permits meanwhile.
-    public void replace(Rewriter rewriter) throws IOException, BodyRefusedException {
+    public void replace(Rewriter rewriter) throws IOException, BodyRejectedException {
         byte[] former = array;
         int formerLength = length;
         long formerPermits = takenBytes;
@@ -202,7 +202,7 @@ public final class RequestBody implements AutoCloseable {
         permits.giveRequest(tenant);
     }
 
-    /// Says that the gateway has taken the request. Each door closes the body as it answers, so [#close] then records
+    /// Says that the gateway has taken the request. Each source closes the body as it answers, so [#close] then records
     /// the latency of the request.
     ///
     /// @return false if the request was submitted before
@@ -235,8 +235,8 @@ public final class RequestBody implements AutoCloseable {
 
     /// Takes permits until [#close] for data that is made from the request, as far as it is larger than the request.
     ///
-    /// @throws BodyRefusedException *Throttled* if there is no room
-    public void cover(long bytes) throws BodyRefusedException {
+    /// @throws BodyRejectedException *Throttled* if there is no room
+    public void cover(long bytes) throws BodyRejectedException {
         long more = bytes - length - extraBytes;
         if (more <= 0) {
             return;
@@ -247,7 +247,7 @@ public final class RequestBody implements AutoCloseable {
         extraBytes += more;
     }
 
-    private void refuseBeyondLimit(long bytes) throws BodyRefusedException {
+    private void refuseBeyondLimit(long bytes) throws BodyRejectedException {
         if (bytes > maxBytes) {
             throw refused(
                     "too_large",
@@ -257,7 +257,7 @@ public final class RequestBody implements AutoCloseable {
         }
     }
 
-    private void ensure(long bytes) throws BodyRefusedException {
+    private void ensure(long bytes) throws BodyRejectedException {
         refuseBeyondLimit(bytes);
         if (bytes + SLACK_BYTES <= array.length) {
             return;
@@ -278,8 +278,8 @@ public final class RequestBody implements AutoCloseable {
         array = larger;
     }
 
-    private BodyRefusedException refused(String reason, Outcome outcome) {
+    private BodyRejectedException refused(String reason, Outcome outcome) {
         metrics.requestRefused(source, tenant, reason);
-        return new BodyRefusedException(outcome);
+        return new BodyRejectedException(outcome);
     }
 }

@@ -1,6 +1,6 @@
 package io.openwit.gateway.limits;
 
-import io.openwit.wire.otlp.wire.ByteSink;
+import io.openwit.wire.encoding.ByteSink;
 import org.jspecify.annotations.Nullable;
 
 /// Lends pooled arrays for requests that are converted to protobuf, and takes permits for them as for request bodies.
@@ -8,11 +8,11 @@ import org.jspecify.annotations.Nullable;
 /// Owned by one worker. While a sink grows, its old array exists for the time of one copy without permits, as in
 /// [RequestBody].
 public final class TranscodingMemory implements ByteSink.Memory {
-    private final Permits permits;
+    private final MemoryPermits permits;
     private final BufferPool pool;
     private long takenBytes;
 
-    public TranscodingMemory(Permits permits, BufferPool pool) {
+    public TranscodingMemory(MemoryPermits permits, BufferPool pool) {
         this.permits = permits;
         this.pool = pool;
     }

@@ -13,11 +13,11 @@ import io.openwit.base.keys.KeySection;
 import io.openwit.base.keys.Settings;
 import io.openwit.base.keys.ValueType;
 import io.openwit.base.keys.YamlValue;
-import io.openwit.wire.otlp.find.Sensitive;
-import io.openwit.wire.otlp.find.UserPattern;
-import io.openwit.wire.otlp.rules.Normalisation.KeyCase;
-import io.openwit.wire.otlp.rules.ReaderLimits;
-import io.openwit.wire.otlp.rules.TenantSchema;
+import io.openwit.wire.redact.SensitiveKind;
+import io.openwit.wire.redact.UserPattern;
+import io.openwit.wire.rules.Normalisation.KeyCase;
+import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.TenantSchema;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -82,8 +82,8 @@ public final class RuleSettings {
             "normalisation.hash_key_file", ValueType.optional(ValueType.PATH), Optional.empty(),
             "file with a secret of at least 16 bytes, the same on all gateways; with it a hash is an HMAC-SHA256, and"
                     + " without it a SHA-256; read again when the configuration file changes");
-    public static final ConfigKey<List<Sensitive>> REDACT_FIND = SECTION.key(
-            "normalisation.redact.find", list(choice(Sensitive.class)), List.of(),
+    public static final ConfigKey<List<SensitiveKind>> REDACT_FIND = SECTION.key(
+            "normalisation.redact.find", list(choice(SensitiveKind.class)), List.of(),
             "kinds of values that are replaced in all texts of rows; read again when the file changes");
     public static final ConfigKey<String> REDACT_PATTERNS = SECTION.key(
             "normalisation.redact.patterns.<name>", PATTERN, "",

@@ -2,8 +2,8 @@ package io.openwit.gateway.rules;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.wire.otlp.rules.SeenKey;
-import io.openwit.wire.otlp.rules.SeenKeys;
+import io.openwit.wire.rules.SeenKey;
+import io.openwit.wire.rules.SeenKeys;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -2,7 +2,7 @@ package io.openwit.gateway.rules;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.wire.otlp.rules.RowRules;
+import io.openwit.wire.rules.RowRules;
 
 /// Supplies the operator's rules for rows. The gateway asks before it reads a request, so a change takes effect with
 /// the next request. Thread-safe.

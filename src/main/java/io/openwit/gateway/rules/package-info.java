@@ -1,7 +1,7 @@
 /// Finds the operator's rules for the rows of a tenant. The package `wire.otlp.rules` says what they mean.
 ///
-/// 1. [TenantRules] supplies the rules of a request, from the current [RuleBook].
-/// 2. [StableNames] renames attributes to their stable successors.
+/// 1. [TenantRules] supplies the rules of a request, from the current [RowRuleSet].
+/// 2. [StableAttributeNames] renames attributes to their stable successors.
 /// 3. [SeenSchemas] counts the attributes that each tenant has sent.
 @NullMarked
 package io.openwit.gateway.rules;

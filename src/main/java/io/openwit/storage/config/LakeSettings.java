@@ -34,8 +34,8 @@ public final class LakeSettings {
     public static final ConfigKey<Long> LAKE_QUERY_CACHE = SECTION.key(
             "lake.query_cache_bytes", size(MIB, 1024 * TIB), 4 * GIB,
             "room on the disk of storage for the files of the lake that queries read; a query that needs more fails");
-    public static final ConfigKey<MaintainedBy> LAKE_MAINTENANCE = SECTION.key(
-            "lake.maintenance", choice(MaintainedBy.class), MaintainedBy.INTERNAL,
+    public static final ConfigKey<LakeMaintainer> LAKE_MAINTENANCE = SECTION.key(
+            "lake.maintenance", choice(LakeMaintainer.class), LakeMaintainer.INTERNAL,
             "internal: the node that commits merges files, expires snapshots and deletes orphans; external: a catalog"
                     + " or another engine does, and the node only drops old days");
     public static final ConfigKey<Optional<String>> LAKE_ADVERTISE = SECTION.key(

@@ -18,7 +18,7 @@ public record StorageConfig(
         PeerConfig peers) {
     /// The limits that have no key.
     ///
-    /// @param flushBytes size, as sent, at which a landing file is closed
+    /// @param flushBytes size, as sent, at which a staging file is closed
     /// @param pendingRows rows that may wait for conversion to Parquet; above this, streams are not read
     /// @param batchBytes size of a message in a stream
     /// @param streams open streams; further ones get UNAVAILABLE
@@ -26,7 +26,7 @@ public record StorageConfig(
     /// @param queries running queries; others wait for at most the timeout of a query
     public record Limits(
             long flushBytes, long pendingRows, int batchBytes, int streams, long bytesInFlight, int queries) {
-        /// A landing file becomes a Parquet file for each of its tenants. With a lower limit for its bytes, the small
+        /// A staging file becomes a Parquet file for each of its tenants. With a lower limit for its bytes, the small
         /// batches of 1,000 tenants would close it every few seconds.
         public static Limits of(Config keys) {
             long pendingRows = Math.max(1_000_000, keys.get(StorageSettings.STORAGE_FLUSH_ROWS));

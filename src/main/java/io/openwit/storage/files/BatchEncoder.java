@@ -8,8 +8,8 @@ import io.openwit.storage.parquet.ExpandedSize;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.parquet.ParquetSchema;
 import io.openwit.storage.parquet.ParquetWriter;
-import io.openwit.storage.parquet.RowGroups;
-import io.openwit.storage.parquet.RowGroups.Guard;
+import io.openwit.storage.parquet.RowGroupPlanner;
+import io.openwit.storage.parquet.RowGroupPlanner.Guard;
 import io.openwit.wire.columnar.read.IpcCheck;
 import io.openwit.wire.columnar.read.SealedColumns;
 import io.openwit.wire.columnar.read.SealedMessages;
@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// Writes batches of a landing file as a Parquet file. It keeps the memory of its largest column, so
+/// Writes batches of a staging file as a Parquet file. It keeps the memory of its largest column, so
 /// an idle owner drops it. Not thread-safe.
 public final class BatchEncoder {
     private static final Logger LOG = Logger.getLogger(BatchEncoder.class.getName());
@@ -51,41 +51,41 @@ public final class BatchEncoder {
 
     /// Takes a batch that cannot be written.
     public interface Refused {
-        void take(LandedBatch batch, Exception cause) throws IOException;
+        void take(StagedBatch batch, Exception cause) throws IOException;
     }
 
     /// Writes the batches that can be written, and reports the others. The caller must force the file.
     ///
-    /// @param landed the landing file with the batches
+    /// @param staged the staging file with the batches
     /// @param batches of the schema's signal
     /// @return empty if no batch can be written; then there is no file
-    /// @throws IOException the landing file cannot be read, or the new file cannot be written
-    public Optional<Encoded> write(Target target, ParquetSchema schema, LandedRows landed, List<LandedBatch> batches,
+    /// @throws IOException the staging file cannot be read, or the new file cannot be written
+    public Optional<Encoded> write(Target target, ParquetSchema schema, StagedRowReader staged, List<StagedBatch> batches,
             Refused refused)
             throws IOException {
         try {
-            return encode(target, schema, landed, batches);
+            return encode(target, schema, staged, batches);
         } catch (MalformedBatchException | RuntimeException e) {
             LOG.log(Level.FINE, "a batch cannot be written as Parquet: {0}", FailureText.of(e));
         }
-        List<LandedBatch> good = new ArrayList<>();
-        for (LandedBatch batch : batches) {
+        List<StagedBatch> good = new ArrayList<>();
+        for (StagedBatch batch : batches) {
             try {
-                encode(target, schema, landed, List.of(batch));
+                encode(target, schema, staged, List.of(batch));
                 good.add(batch);
             } catch (MalformedBatchException | RuntimeException e) {
                 refused.take(batch, e);
             }
         }
         try {
-            return encode(target, schema, landed, good);
+            return encode(target, schema, staged, good);
         } catch (MalformedBatchException | RuntimeException e) {
             throw new IOException("batches can be written alone, but not together: " + FailureText.of(e), e);
         }
     }
 
     private Optional<Encoded> encode(
-            Target target, ParquetSchema schema, LandedRows landed, List<LandedBatch> batches)
+            Target target, ParquetSchema schema, StagedRowReader staged, List<StagedBatch> batches)
             throws IOException, MalformedBatchException {
         if (batches.isEmpty()) {
             return Optional.empty();
@@ -93,15 +93,15 @@ public final class BatchEncoder {
         Signal signal = schema.signal();
         BatchRanges ids = new BatchRanges();
         try (ParquetWriter out = new ParquetWriter(disk, target.prepare(), schema, columns)) {
-            RowGroups groups = new RowGroups(out, guard);
-            for (LandedBatch batch : batches) {
+            RowGroupPlanner groups = new RowGroupPlanner(out, guard);
+            for (StagedBatch batch : batches) {
                 batch.names().forEach(ids::add);
-                add(signal, landed, batch, groups);
+                add(signal, staged, batch, groups);
             }
             groups.write();
             return Optional.of(new Encoded(out.finish(ParquetFile.metadata(signal, ids)), ids));
         } finally {
-            landed.clear();
+            staged.clear();
             if (hadLargeBatch) {
                 columns = new ParquetWriter.Memory();
                 meter = new ExpandedSize.Meter();
@@ -110,33 +110,33 @@ public final class BatchEncoder {
         }
     }
 
-    private void add(Signal signal, LandedRows landed, LandedBatch batch, RowGroups groups)
+    private void add(Signal signal, StagedRowReader staged, StagedBatch batch, RowGroupPlanner groups)
             throws IOException, MalformedBatchException {
-        ParquetWriter.Batch rows = read(signal, landed, batch);
+        ParquetWriter.Batch rows = read(signal, staged, batch);
         if (!groups.hasRoomFor(rows)) {
             groups.write();
-            landed.clear();
+            staged.clear();
             // Clearing has given up the memory of this batch too.
-            rows = read(signal, landed, batch);
+            rows = read(signal, staged, batch);
         }
         groups.add(rows, batch.sealedBytes());
         if (groups.isFull()) {
             groups.write();
-            landed.clear();
+            staged.clear();
         }
     }
 
-    private ParquetWriter.Batch read(Signal signal, LandedRows landed, LandedBatch batch)
+    private ParquetWriter.Batch read(Signal signal, StagedRowReader staged, StagedBatch batch)
             throws IOException, MalformedBatchException {
-        SealedMessages sealed = SealedMessages.of(landed.read(batch));
+        SealedMessages sealed = SealedMessages.of(staged.read(batch));
         long opened = IpcCheck.openedBytes(sealed);
         hadLargeBatch |= opened > LARGE_BATCH_BYTES;
         SealedColumns rows = columns(signal, batch, sealed);
         return new ParquetWriter.Batch(
-                batch.id(), LandedBatch.dayOf(batch.newestNanos()), rows, meter.measure(signal, rows, opened));
+                batch.id(), StagedBatch.dayOf(batch.newestNanos()), rows, meter.measure(signal, rows, opened));
     }
 
-    private static SealedColumns columns(Signal signal, LandedBatch batch, SealedMessages sealed)
+    private static SealedColumns columns(Signal signal, StagedBatch batch, SealedMessages sealed)
             throws MalformedBatchException {
         SealedColumns columns = new SealedColumns(signal, sealed);
         if (columns.rows() != batch.rows()) {

@@ -16,14 +16,14 @@ import java.util.TreeMap;
 /// 2026-01-06                                     first kept day of tenants without days of their own
 /// today 2026-01-10 5                             the last trusted day, and the general days
 /// days acme 30                                   a tenant's own days
-/// size acme 2026-01-03 SIZE 2026-01-10 1048576   a tenant's [SizeCut]
+/// size acme 2026-01-03 SIZE 2026-01-10 1048576   a tenant's [SizeLimitCutoff]
 /// ```
 ///
 /// Earlier releases write and read only the first line.
 ///
 /// @param today the last day on which the clock was trusted
 /// @param days the retention that was applied on that day
-public record DroppedDays(LocalDate today, RetentionDays days, Map<TenantId, SizeCut> cuts) {
+public record DroppedDays(LocalDate today, RetentionDays days, Map<TenantId, SizeLimitCutoff> cuts) {
     public static final DroppedDays NONE = new DroppedDays(LocalDate.EPOCH, RetentionDays.UNLIMITED, Map.of());
 
     public DroppedDays {
@@ -33,7 +33,7 @@ public record DroppedDays(LocalDate today, RetentionDays days, Map<TenantId, Siz
     /// [LocalDate#MIN] if no day of the tenant is dropped.
     public LocalDate firstKept(TenantId tenant) {
         LocalDate byDays = firstKept(today, days.of(tenant));
-        SizeCut cut = cuts.get(tenant);
+        SizeLimitCutoff cut = cuts.get(tenant);
         return cut != null && cut.firstKept().isAfter(byDays) ? cut.firstKept() : byDays;
     }
 
@@ -51,7 +51,7 @@ public record DroppedDays(LocalDate today, RetentionDays days, Map<TenantId, Siz
     ///
     /// @param day one of these days
     public DropReason reason(TenantId tenant, LocalDate day) {
-        SizeCut cut = cuts.get(tenant);
+        SizeLimitCutoff cut = cuts.get(tenant);
         return cut == null || day.isBefore(firstKept(today, days.of(tenant))) ? DropReason.DAYS : cut.reason();
     }
 
@@ -62,25 +62,25 @@ public record DroppedDays(LocalDate today, RetentionDays days, Map<TenantId, Siz
     /// What stays dropped after a start with this configuration. A longer retention or a higher limit applies at once,
     /// so that the correction of a mistyped value saves what is not yet deleted.
     DroppedDays under(RetentionConfig config) {
-        Map<TenantId, SizeCut> holding = new HashMap<>(cuts);
+        Map<TenantId, SizeLimitCutoff> holding = new HashMap<>(cuts);
         holding.entrySet().removeIf(cut -> !cut.getValue().holds(cut.getKey(), config));
         return new DroppedDays(today, days.atLeast(config.days()), holding);
     }
 
     DroppedDays asOf(LocalDate day, RetentionDays configured) {
-        Map<TenantId, SizeCut> current = new HashMap<>(cuts);
+        Map<TenantId, SizeLimitCutoff> current = new HashMap<>(cuts);
         current.replaceAll((tenant, cut) -> cut.asOf(day));
         return new DroppedDays(day, configured, current);
     }
 
-    DroppedDays with(Map<TenantId, SizeCut> further) {
-        Map<TenantId, SizeCut> all = new HashMap<>(cuts);
+    DroppedDays with(Map<TenantId, SizeLimitCutoff> further) {
+        Map<TenantId, SizeLimitCutoff> all = new HashMap<>(cuts);
         all.putAll(further);
         return new DroppedDays(today, days, all);
     }
 
     DroppedDays withoutCut(TenantId tenant) {
-        Map<TenantId, SizeCut> others = new HashMap<>(cuts);
+        Map<TenantId, SizeLimitCutoff> others = new HashMap<>(cuts);
         others.remove(tenant);
         return new DroppedDays(today, days, others);
     }
@@ -100,7 +100,7 @@ public record DroppedDays(LocalDate today, RetentionDays days, Map<TenantId, Siz
         int general = configuredDays;
         LocalDate today = LocalDate.parse(lines.get(0)).plusDays(Math.max(0, general - 1));
         Map<TenantId, Integer> ofTenants = new HashMap<>();
-        Map<TenantId, SizeCut> cuts = new HashMap<>();
+        Map<TenantId, SizeLimitCutoff> cuts = new HashMap<>();
         for (String line : lines.subList(1, lines.size())) {
             String[] words = line.split(" ", -1);
             switch (words[0]) {
@@ -109,7 +109,7 @@ public record DroppedDays(LocalDate today, RetentionDays days, Map<TenantId, Siz
                     general = Integer.parseInt(words[2]);
                 }
                 case "days" -> ofTenants.put(new TenantId(words[1]), Integer.parseInt(words[2]));
-                case "size" -> cuts.put(new TenantId(words[1]), new SizeCut(
+                case "size" -> cuts.put(new TenantId(words[1]), new SizeLimitCutoff(
                         LocalDate.parse(words[2]),
                         DropReason.valueOf(words[3]),
                         LocalDate.parse(words[4]),

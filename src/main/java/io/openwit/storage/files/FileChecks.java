@@ -2,7 +2,7 @@ package io.openwit.storage.files;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
-import io.openwit.base.disk.CheckedText;
+import io.openwit.base.disk.ChecksummedText;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
@@ -34,7 +34,7 @@ public final class FileChecks {
 
     private static final int MAX_TRUSTED = 16_384;
 
-    private final Layout layout;
+    private final StorageLayout layout;
     private final Disk disk;
     private final Clocks clocks;
 
@@ -49,7 +49,7 @@ public final class FileChecks {
         }
     }
 
-    FileChecks(Layout layout, Clocks clocks) {
+    FileChecks(StorageLayout layout, Clocks clocks) {
         this.clocks = clocks;
         this.layout = layout;
         this.disk = layout.disk();
@@ -124,7 +124,7 @@ public final class FileChecks {
 
     private Optional<Noted> noted(Path file) throws IOException {
         try {
-            return CheckedText.read(disk, layout.checksumsOf(file), KIND, Noted::parse);
+            return ChecksummedText.read(disk, layout.checksumsOf(file), KIND, Noted::parse);
         } catch (DamagedFileException e) {
             LOG.log(Level.WARNING, "{0}; the checksums are taken again", e.getMessage());
             disk.delete(layout.checksumsOf(file));
@@ -138,9 +138,9 @@ public final class FileChecks {
         List<String> lines = List.of(Integer.toHexString(noted.end), Integer.toHexString(noted.whole));
         try {
             try (DiskFile out = disk.create(draft)) {
-                out.write(new ByteBuffer[] {CheckedText.encode(KIND, lines)}, 1, 0);
+                out.write(new ByteBuffer[] {ChecksummedText.encode(KIND, lines)}, 1, 0);
             }
-            disk.createUnsyncedDirectories(Layout.directoryOf(note));
+            disk.createUnsyncedDirectories(StorageLayout.directoryOf(note));
             disk.rename(draft, note);
         } catch (IOException e) {
             LOG.log(Level.FINE, "{0} is written at the next check: {1}", new Object[] {note, e.getMessage()});
@@ -152,7 +152,7 @@ public final class FileChecks {
         Path note = layout.checksumsOf(file);
         if (disk.exists(note)) {
             disk.delete(note);
-            layout.deleteIfEmpty(Layout.directoryOf(note));
+            layout.deleteIfEmpty(StorageLayout.directoryOf(note));
         }
     }
 }

@@ -32,9 +32,9 @@ public record MissingRows(Alarm alarm, String finding, SortedMap<DayPartition, O
         return new MissingRows(alarm, finding, new TreeMap<>(Map.of(partition, batches)), false);
     }
 
-    public static MissingRows of(Alarm alarm, String finding, Collection<LandedBatch> lost, boolean isAnywhere) {
+    public static MissingRows of(Alarm alarm, String finding, Collection<StagedBatch> lost, boolean isAnywhere) {
         SortedMap<DayPartition, Optional<BatchRanges>> batches = new TreeMap<>();
-        for (LandedBatch batch : lost) {
+        for (StagedBatch batch : lost) {
             BatchRanges ranges = batches.computeIfAbsent(batch.partition(), absent -> Optional.of(new BatchRanges()))
                     .orElseThrow();
             // A copy from another node has another id, but the same origin.

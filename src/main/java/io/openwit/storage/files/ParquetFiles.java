@@ -25,15 +25,15 @@ import org.jspecify.annotations.Nullable;
 
 /// Finds the Parquet files of a partition when they are needed, and takes damaged ones out of service. Thread-safe.
 ///
-/// The directories and [ExpectedFiles] are the only lists of the files. Neither a start nor the heap therefore depends
-/// on how many there are.
+/// The directories and [ExpectedFileMarkers] are the only lists of the files. Neither a start nor the heap therefore
+/// depends on how many there are.
 public final class ParquetFiles {
     private static final Logger LOG = Logger.getLogger(ParquetFiles.class.getName());
 
-    private final Layout layout;
-    private final Catalogue catalogue;
+    private final StorageLayout layout;
+    private final StorageCatalogue catalogue;
     private final FileChecks checks;
-    private final Gaps gaps;
+    private final MissingRowGaps gaps;
     private final StorageQuarantine quarantine;
     private final Telemetry telemetry;
     private final FileCache cache;
@@ -45,10 +45,10 @@ public final class ParquetFiles {
     public record Described(ParquetFile file, BatchRanges batches) {}
 
     ParquetFiles(
-            Layout layout,
-            Catalogue catalogue,
+            StorageLayout layout,
+            StorageCatalogue catalogue,
             FileChecks checks,
-            Gaps gaps,
+            MissingRowGaps gaps,
             StorageQuarantine quarantine,
             Telemetry telemetry) {
         this.layout = layout;
@@ -62,33 +62,33 @@ public final class ParquetFiles {
 
     /// The paths of the files that the view sees, oldest first, also of those that have disappeared. No file
     /// is opened.
-    public List<Path> paths(DayPartition partition, Catalogue.View view) throws IOException {
+    public List<Path> paths(DayPartition partition, StorageCatalogue.View view) throws IOException {
         return allPaths(partition).stream().filter(view::sees).toList();
     }
 
     /// The number and the size of the files that the view sees.
-    public Usage.Held measure(List<DayPartition> partitions, Catalogue.View view) throws IOException {
-        Usage.Held held = Usage.Held.NOTHING;
+    public TenantDiskUsage.Held measure(List<DayPartition> partitions, StorageCatalogue.View view) throws IOException {
+        TenantDiskUsage.Held held = TenantDiskUsage.Held.NOTHING;
         for (DayPartition partition : partitions) {
             held = held.plus(measure(partition, paths(partition, view)));
         }
         return held;
     }
 
-    private Usage.Held measure(DayPartition partition, List<Path> files) throws IOException {
+    private TenantDiskUsage.Held measure(DayPartition partition, List<Path> files) throws IOException {
         return files.isEmpty()
-                ? Usage.Held.NOTHING
-                : Usage.Held.of(partition.day(), files.size(), layout.bytesOf(files));
+                ? TenantDiskUsage.Held.NOTHING
+                : TenantDiskUsage.Held.of(partition.day(), files.size(), layout.bytesOf(files));
     }
 
     /// Hides all files of a partition from later views. The keeper deletes them when no query reads them. Called by the
     /// keeper's thread, so that no merge is in progress.
     ///
     /// @return what was hidden
-    public Usage.Held drop(DayPartition partition) throws IOException {
-        try (Catalogue.View view = catalogue.view(partition::equals)) {
+    public TenantDiskUsage.Held drop(DayPartition partition) throws IOException {
+        try (StorageCatalogue.View view = catalogue.view(partition::equals)) {
             List<Path> files = paths(partition, view);
-            Usage.Held dropped = measure(partition, files);
+            TenantDiskUsage.Held dropped = measure(partition, files);
             if (!files.isEmpty()) {
                 catalogue.remove(partition, files);
             }
@@ -100,29 +100,29 @@ public final class ParquetFiles {
         Path directory = layout.directory(partition);
         List<String> names = layout.expectedNames(directory).stream().filter(ParquetFile::isFileName).toList();
         if (!names.isEmpty()) {
-            catalogue.noteNumber(LandedFile.numberOf(names.getLast()));
+            catalogue.noteNumber(StagingFileSnapshot.numberOf(names.getLast()));
         }
         return names.stream().map(directory::resolve).toList();
     }
 
     /// The path for a new file, with a higher number than all others of the partition. No view sees it until the
-    /// [Catalogue] is told that it is finished.
+    /// [StorageCatalogue] is told that it is finished.
     public Path reserve(DayPartition partition) throws IOException {
         allPaths(partition);
-        Path path = layout.directory(partition).resolve(LandedFile.stem(catalogue.nextNumber()) + ParquetFile.SUFFIX);
+        Path path = layout.directory(partition).resolve(StagingFileSnapshot.stem(catalogue.nextNumber()) + ParquetFile.SUFFIX);
         catalogue.reserve(path, partition);
         return path;
     }
 
     /// The files that the view sees, oldest first. Those whose metadata is damaged become gaps, and are left out.
-    public List<ParquetFile> list(DayPartition partition, Catalogue.View view) throws IOException {
+    public List<ParquetFile> list(DayPartition partition, StorageCatalogue.View view) throws IOException {
         Map<Path, ParquetFile> cached = cache.files(partition);
         SortedSet<Path> expected = new TreeSet<>(paths(partition, view));
         cached.keySet().stream().filter(view::sees).forEach(expected::add);
         Set<String> present = new HashSet<>(layout.names(layout.directory(partition)));
         List<ParquetFile> files = new ArrayList<>();
         for (Path path : expected) {
-            if (!present.contains(Layout.nameOf(path))) {
+            if (!present.contains(StorageLayout.nameOf(path))) {
                 setAside(partition, path, new NoSuchFileException(path.toString()));
                 continue;
             }
@@ -176,7 +176,7 @@ public final class ParquetFiles {
                 later.removeAll(sharing);
             } else {
                 setAside(partition, file.path(), new DamagedFileException(file.path() + " has batches that "
-                        + Layout.nameOf(sharing.getFirst().path()) + " has too, so rows would count twice"));
+                        + StorageLayout.nameOf(sharing.getFirst().path()) + " has too, so rows would count twice"));
                 files.remove(file);
             }
         }
@@ -209,7 +209,7 @@ public final class ParquetFiles {
                 .filter(file -> !layout.expected().has(file) && layout.disk().exists(file))
                 .toList();
         if (!unmarked.isEmpty()) {
-            layout.disk().syncDirectory(Layout.directoryOf(unmarked.getFirst()));
+            layout.disk().syncDirectory(StorageLayout.directoryOf(unmarked.getFirst()));
             // A file that another thread has just set aside must not get its mark back.
             synchronized (gaps) {
                 unmarked.stream().filter(layout.disk()::exists).forEach(layout.expected()::addLoosely);
@@ -326,7 +326,7 @@ public final class ParquetFiles {
             throw new IOException("it was damaged after other files had taken its rows", finding);
         }
         String name = partition.tenant() + "." + partition.signal().label() + "." + partition.day() + "."
-                + Layout.nameOf(path) + ".damaged";
+                + StorageLayout.nameOf(path) + ".damaged";
         boolean exists = layout.disk().exists(path);
         if (exists || !gaps.isOpen(name)) {
             String text = exists ? OneLine.of(finding) : path + " has disappeared";

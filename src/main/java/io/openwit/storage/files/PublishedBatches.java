@@ -6,10 +6,10 @@ import java.io.IOException;
 import java.util.Collection;
 import java.util.Set;
 
-/// What the lake knows of batches that have left the landing files of any storage node. Thread-safe.
+/// What the lake knows of batches that have left the staging files of any storage node. Thread-safe.
 ///
-/// The calls wait for Postgres, so the lander's thread never makes them. An [IOException] means that there is no answer
-/// at the moment.
+/// The calls wait for Postgres, so the staging writer's thread never makes them. An [IOException] means that there is
+/// no answer at the moment.
 public interface PublishedBatches {
     /// Those of the names whose rows are in the lake.
     Set<BatchId> claimed(Collection<BatchId> names) throws IOException;

@@ -1,6 +1,6 @@
 package io.openwit.storage.files;
 
-import io.openwit.base.disk.CheckedText;
+import io.openwit.base.disk.ChecksummedText;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskError;
 import io.openwit.base.disk.DiskFile;
@@ -56,13 +56,13 @@ public final class Retention {
         this.clocks = clocks;
         this.wallNanos = clocks.wallNanos();
         this.behindAtStartNanos = Math.max(0, TimeUnit.DAYS.toNanos(dropped.today().toEpochDay()) - wallNanos);
-        this.dropped = untrusted(dropped, LandedBatch.dayOf(wallNanos));
+        this.dropped = untrusted(dropped, StagedBatch.dayOf(wallNanos));
         this.monotonicNanos = clocks.monotonicNanos();
         this.steadySinceNanos = monotonicNanos;
     }
 
     /// @throws IOException the file cannot be read, or has another format
-    static Retention open(Layout layout, StorageQuarantine quarantine, RetentionConfig config, Clocks clocks)
+    static Retention open(StorageLayout layout, StorageQuarantine quarantine, RetentionConfig config, Clocks clocks)
             throws IOException {
         Path file = layout.root().resolve(KIND);
         if (config.days().isUnlimited() && !config.limitsSize()) {
@@ -100,7 +100,7 @@ public final class Retention {
     /// Whether storage is meant to keep the tenant's rows of this day. Unlike [#drops], it does not wait until the
     /// clock is trusted.
     public boolean keeps(TenantId tenant, LocalDate day) {
-        LocalDate first = DroppedDays.firstKept(LandedBatch.dayOf(clocks.wallNanos()), config.days().of(tenant));
+        LocalDate first = DroppedDays.firstKept(StagedBatch.dayOf(clocks.wallNanos()), config.days().of(tenant));
         return !isBefore(day, first) && !isBefore(day, dropped.firstKept(tenant));
     }
 
@@ -141,7 +141,7 @@ public final class Retention {
         wallNanos = wall;
         monotonicNanos = monotonic;
         // A jump ahead is followed only as far as it makes up for a clock that was behind the saved day at the start.
-        LocalDate today = LandedBatch.dayOf(wall - Math.max(0, clocks.jumpNanos() - behindAtStartNanos));
+        LocalDate today = StagedBatch.dayOf(wall - Math.max(0, clocks.jumpNanos() - behindAtStartNanos));
         boolean hasLeapt = today.isAfter(dropped.today().plusDays(1));
         boolean isTrusted = monotonic - steadySinceNanos >= (hasLeapt ? TRUST_AFTER_LEAP_NANOS : TRUST_NANOS);
         change(isTrusted ? dropped.asOf(today, config.days()) : untrusted(dropped, today));
@@ -158,7 +158,7 @@ public final class Retention {
     /// Drops days because of a size limit.
     ///
     /// @throws IOException the change cannot be saved, and has no effect
-    public void cut(Map<TenantId, SizeCut> cuts) throws IOException {
+    public void cut(Map<TenantId, SizeLimitCutoff> cuts) throws IOException {
         change(dropped.with(cuts));
     }
 
@@ -171,7 +171,7 @@ public final class Retention {
     private void change(DroppedDays next) throws IOException {
         boolean isNew = !next.equals(dropped);
         if (!isSaved || (isNew && isLimited)) {
-            isSaved = save(CheckedText.encode(KIND, next.lines()));
+            isSaved = save(ChecksummedText.encode(KIND, next.lines()));
         }
         if (isNew) {
             dropped = next;
@@ -200,7 +200,7 @@ public final class Retention {
             old.write(new ByteBuffer[] {text}, 1, 0);
             old.force();
         }
-        disk.syncDirectory(Layout.directoryOf(file));
+        disk.syncDirectory(StorageLayout.directoryOf(file));
         return true;
     }
 }

@@ -1,6 +1,6 @@
 package io.openwit.storage.files;
 
-import io.openwit.base.disk.CheckedText;
+import io.openwit.base.disk.ChecksummedText;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.BatchId;
@@ -36,9 +36,9 @@ public final class StorageQuarantine {
     private static final String NOTE_KIND = "partition";
     private static final String NOTE_SUFFIX = "." + NOTE_KIND;
     private static final Pattern FILE_NUMBER = Pattern.compile("([0-9]{10})\\.(land|parquet)");
-    private static final Pattern LANDING_FILE = Pattern.compile("[0-9]{10}\\.land(\\.[0-9]+)?");
+    private static final Pattern STAGING_FILE = Pattern.compile("[0-9]{10}\\.land(\\.[0-9]+)?");
 
-    private final Layout layout;
+    private final StorageLayout layout;
     private final Disk disk;
     private final Telemetry telemetry;
 
@@ -46,7 +46,7 @@ public final class StorageQuarantine {
     /// Changed under the lock, and read without it.
     private final Map<String, Optional<DayPartition>> batches = new ConcurrentHashMap<>();
 
-    StorageQuarantine(Layout layout, Telemetry telemetry) {
+    StorageQuarantine(StorageLayout layout, Telemetry telemetry) {
         this.layout = layout;
         this.disk = layout.disk();
         this.telemetry = telemetry;
@@ -61,7 +61,7 @@ public final class StorageQuarantine {
         }
         disk.rename(file, kept);
         disk.syncDirectory(layout.quarantine());
-        disk.syncDirectory(Layout.directoryOf(file));
+        disk.syncDirectory(StorageLayout.directoryOf(file));
     }
 
     /// Reads a small file of storage. A damaged one is moved here and counts as missing, with an alarm.
@@ -70,9 +70,9 @@ public final class StorageQuarantine {
     public <T> Optional<T> readOrKeep(Path file, String kind, Function<List<String>, T> parser, String consequence)
             throws IOException {
         try {
-            return CheckedText.read(disk, file, kind, parser);
+            return ChecksummedText.read(disk, file, kind, parser);
         } catch (DamagedFileException e) {
-            keep(file, Layout.nameOf(file) + ".damaged");
+            keep(file, StorageLayout.nameOf(file) + ".damaged");
             telemetry.alarms().raise(Alarm.STORAGE_STATE_DAMAGED, file.toString(),
                     e.getMessage() + "; its bytes are kept in "
                             + layout.quarantine() + "; no row is lost and nothing must be restored, but "
@@ -82,13 +82,13 @@ public final class StorageQuarantine {
     }
 
     /// Keeps a batch that cannot be converted, as an Arrow stream. It counts as stored while its file is here.
-    public synchronized void keep(LandedBatch batch, ByteBuffer sealed, String reason) throws IOException {
+    public synchronized void keep(StagedBatch batch, ByteBuffer sealed, String reason) throws IOException {
         disk.createDirectories(layout.quarantine());
         Path file = fileOf(batch.id());
         ByteBuffer end = ByteBuffer.allocate(8).putInt(0xffffffff).putInt(0).flip();
-        disk.replace(noteOf(Layout.nameOf(file)), CheckedText.encode(NOTE_KIND, List.of(batch.partition().toString())));
+        disk.replace(noteOf(StorageLayout.nameOf(file)), ChecksummedText.encode(NOTE_KIND, List.of(batch.partition().toString())));
         disk.replace(file, ByteBuffer.wrap(Schemas.schemaMessage(batch.signal())), sealed, end);
-        batches.put(Layout.nameOf(file), Optional.of(batch.partition()));
+        batches.put(StorageLayout.nameOf(file), Optional.of(batch.partition()));
         raise(file + ": " + OneLine.of(reason) + "; its " + batch.rows() + " rows are missing from SQL");
     }
 
@@ -123,7 +123,7 @@ public final class StorageQuarantine {
 
     private Optional<DayPartition> noted(String batch) {
         try {
-            return CheckedText.read(disk, noteOf(batch), NOTE_KIND, lines -> DayPartition.parse(lines.get(0)));
+            return ChecksummedText.read(disk, noteOf(batch), NOTE_KIND, lines -> DayPartition.parse(lines.get(0)));
         } catch (IOException e) {
             LOG.log(Level.FINE, "all queries are warned of {0}: {1}", new Object[] {batch, e.getMessage()});
             return Optional.empty();
@@ -157,16 +157,16 @@ public final class StorageQuarantine {
         look();
     }
 
-    /// The files that may have rows of any tenant: damaged landing files, and batches without their note.
+    /// The files that may have rows of any tenant: damaged staging files, and batches without their note.
     public List<Path> ofUnknownTenants() throws IOException {
         return layout.names(layout.quarantine()).stream()
-                .filter(name -> LANDING_FILE.matcher(name).matches()
+                .filter(name -> STAGING_FILE.matcher(name).matches()
                         || Optional.empty().equals(batches.get(name)))
                 .map(layout.quarantine()::resolve)
                 .toList();
     }
 
-    /// The highest number of a landing or Parquet file that is here or has a note here; 0 if there is none.
+    /// The highest number of a staging or Parquet file that is here or has a note here; 0 if there is none.
     long highestNumber() throws IOException {
         return layout.names(layout.quarantine()).stream()
                 .map(FILE_NUMBER::matcher)

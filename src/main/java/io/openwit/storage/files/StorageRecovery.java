@@ -12,52 +12,52 @@ import java.util.TreeSet;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// Finds the landing files of an earlier run at startup. Parquet files are read only where a landed batch may be in
+/// Finds the staging files of an earlier run at startup. Parquet files are read only where a staged batch may be in
 /// one.
 final class StorageRecovery {
     private static final Logger LOG = Logger.getLogger(StorageRecovery.class.getName());
 
-    private final Store store;
-    private final Layout layout;
+    private final DiskStore store;
+    private final StorageLayout layout;
     private final Disk disk;
 
-    /// Partitions with landed batches that were converted already.
+    /// Partitions with staged batches that were converted already.
     private final Set<DayPartition> alreadyConverted = new TreeSet<>();
 
-    private StorageRecovery(Store store) {
+    private StorageRecovery(DiskStore store) {
         this.store = store;
         layout = store.layout;
         disk = layout.disk();
     }
 
-    /// Adds the landing files to the store's catalogue, as closed files.
-    static void run(Store store) throws IOException {
+    /// Adds the staging files to the store's catalogue, as closed files.
+    static void run(DiskStore store) throws IOException {
         new StorageRecovery(store).run();
     }
 
     private void run() throws IOException {
         store.catalogue.noteNumber(store.quarantine.highestNumber());
         store.quarantine.look();
-        List<Path> landed = new ArrayList<>();
-        for (String name : layout.expectedNames(layout.landing())) {
-            Path file = layout.landing().resolve(name);
-            if (LandedFile.isFileName(name)) {
-                store.catalogue.noteNumber(LandedFile.numberOf(name));
+        List<Path> staged = new ArrayList<>();
+        for (String name : layout.expectedNames(layout.staging())) {
+            Path file = layout.staging().resolve(name);
+            if (StagingFileSnapshot.isFileName(name)) {
+                store.catalogue.noteNumber(StagingFileSnapshot.numberOf(name));
                 if (!setAsideIfLost(file)) {
-                    landed.add(file);
+                    staged.add(file);
                 }
             } else if (name.endsWith(Disk.DRAFT_SUFFIX)) {
                 disk.delete(file);
             }
         }
         // A file that the earlier process has deleted must not come back when its rows have moved on.
-        disk.syncDirectory(layout.landing());
-        for (Path file : landed) {
-            add(file, file.equals(landed.getLast()));
+        disk.syncDirectory(layout.staging());
+        for (Path file : staged) {
+            add(file, file.equals(staged.getLast()));
         }
         // The earlier process may have ended before the names of its Parquet files were on disk.
         for (DayPartition partition : alreadyConverted) {
-            for (Path at = layout.directory(partition); !at.equals(layout.root()); at = Layout.directoryOf(at)) {
+            for (Path at = layout.directory(partition); !at.equals(layout.root()); at = StorageLayout.directoryOf(at)) {
                 if (disk.exists(at)) {
                     disk.syncDirectory(at);
                 }
@@ -75,34 +75,34 @@ final class StorageRecovery {
         boolean exists = disk.exists(file);
         if (exists) {
             try (DiskFile in = disk.openForReading(file)) {
-                if (in.size() >= LandingFile.FILE_HEAD_BYTES) {
+                if (in.size() >= StagingFile.FILE_HEAD_BYTES) {
                     return false;
                 }
             }
         }
         String finding = file + (exists ? " is damaged: it has lost all its batches" : " has disappeared");
-        store.gaps.open(Layout.nameOf(file), MissingRows.of(Alarm.STORAGE_LANDING_DAMAGED, finding, List.of(), true));
+        store.gaps.open(StorageLayout.nameOf(file), MissingRows.of(Alarm.STORAGE_LANDING_DAMAGED, finding, List.of(), true));
         layout.expected().remove(List.of(file));
         if (exists) {
-            store.quarantine.keep(file, Layout.nameOf(file));
+            store.quarantine.keep(file, StorageLayout.nameOf(file));
         }
         return true;
     }
 
     private void add(Path file, boolean isLast) throws IOException {
-        long number = LandedFile.numberOf(Layout.nameOf(file));
-        LandingScan.Contents contents = LandingScan.of(disk, file);
+        long number = StagingFileSnapshot.numberOf(StorageLayout.nameOf(file));
+        StagingFileScanner.Contents contents = StagingFileScanner.of(disk, file);
         report(file, contents);
         if (isLast) {
             // The earlier run may have ended before or during the force of this data.
-            LandingFile.rewrite(disk, file, contents.keptBytes(), contents.header());
+            StagingFile.rewrite(disk, file, contents.keptBytes(), contents.header());
         }
-        // A batch can also be in Parquet, if the conversion was not finished, or in an older landing file, if the
+        // A batch can also be in Parquet, if the conversion was not finished, or in an older staging file, if the
         // process ended between a failed write and its answer. That copy counts.
-        List<LandedBatch> own = new ArrayList<>();
-        for (LandedBatch batch : contents.batches()) {
-            if (store.known.copyOf(batch.id(), batch.origin(), batch.partition()) == KnownBatches.Copy.FIRST) {
-                store.known.addLanded(number, batch);
+        List<StagedBatch> own = new ArrayList<>();
+        for (StagedBatch batch : contents.batches()) {
+            if (store.known.copyOf(batch.id(), batch.origin(), batch.partition()) == StoredBatchIndex.Copy.FIRST) {
+                store.known.addStaged(number, batch);
                 own.add(batch);
             } else {
                 alreadyConverted.add(batch.partition());
@@ -112,16 +112,16 @@ final class StorageRecovery {
             layout.expected().addLoosely(file);
         }
         boolean isDamaged = contents.lacksRows() || contents.isHeaderDamaged();
-        store.catalogue.add(new LandedFile(number, file, own, store.clocks.monotonicNanos(), true, isDamaged));
+        store.catalogue.add(new StagingFileSnapshot(number, file, own, store.clocks.monotonicNanos(), true, isDamaged));
     }
 
-    private void report(Path file, LandingScan.Contents contents) throws IOException {
+    private void report(Path file, StagingFileScanner.Contents contents) throws IOException {
         if (contents.lacksRows()) {
             String finding = file + " is damaged: " + (contents.lostBytes() > 0
                     ? contents.lostBytes() + " acknowledged bytes are missing or make no sense"
                     : "the rows of batch " + contents.damaged().getFirst().id()
                             + (contents.damaged().size() == 1 ? "" : " and others") + " have changed");
-            store.gaps.open(Layout.nameOf(file), MissingRows.of(
+            store.gaps.open(StorageLayout.nameOf(file), MissingRows.of(
                     Alarm.STORAGE_LANDING_DAMAGED, finding, contents.damaged(), contents.lostBytes() > 0));
         } else if (contents.isHeaderDamaged()) {
             store.telemetry.alarms().raise(Alarm.STORAGE_LANDING_DAMAGED, file.toString(),

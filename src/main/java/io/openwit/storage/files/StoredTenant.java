@@ -12,54 +12,54 @@ import java.util.regex.Pattern;
 
 /// The files of one tenant in storage, and the steps of its erasure.
 ///
-/// Landing files are shared with other tenants, so the tenant's rows leave them by the usual conversion. Its Parquet
+/// Staging files are shared with other tenants, so the tenant's rows leave them by the usual conversion. Its Parquet
 /// files then go as those of a dropped day do: new queries do not see them, and running ones keep them.
-public record StoredTenant(Store store, TenantId tenant) {
-    /// The name of a landing file, or of a copy of its rows for queries.
-    private static final Pattern OF_LANDING = Pattern.compile("[0-9]{10}\\.(land|landed-.*)");
+public record StoredTenant(DiskStore store, TenantId tenant) {
+    /// The name of a staging file, or of a copy of its rows for queries.
+    private static final Pattern OF_STAGING = Pattern.compile("[0-9]{10}\\.(land|landed-.*)");
 
     /// How much of the tenant is stored.
-    public record Size(long files, long bytes, long landedRows) {}
+    public record Size(long files, long bytes, long stagedRows) {}
 
     /// Reads no file. May be called by any thread.
     public Size size() throws IOException {
-        Catalogue.ViewWithLandings moment = store.catalogue.viewWithLandings(this::owns);
-        try (Catalogue.View view = moment.view()) {
-            Usage.Held held = store.parquet.measure(store.layout.partitions(tenant), view);
-            long landed = moment.pending().stream()
-                    .flatMap(landing -> landing.batches().stream())
+        StorageCatalogue.ViewWithStagingFiles moment = store.catalogue.viewWithStagingFiles(this::owns);
+        try (StorageCatalogue.View view = moment.view()) {
+            TenantDiskUsage.Held held = store.parquet.measure(store.layout.partitions(tenant), view);
+            long staged = moment.pending().stream()
+                    .flatMap(staging -> staging.batches().stream())
                     .filter(batch -> batch.tenant().equals(tenant))
-                    .mapToLong(LandedBatch::rows)
+                    .mapToLong(StagedBatch::rows)
                     .sum();
-            return new Size(held.files(), held.bytes(), landed);
+            return new Size(held.files(), held.bytes(), staged);
         }
     }
 
-    /// Has the landing files before a number converted without delay. May be called by any thread.
+    /// Has the staging files before a number converted without delay. May be called by any thread.
     ///
     /// @return the newest of these files; empty when all are off the disk
-    public Optional<Path> convertLandingsBefore(long number) throws IOException {
-        Optional<Path> newest = newestBefore(store.layout.landing(), number);
+    public Optional<Path> convertStagingFilesBefore(long number) throws IOException {
+        Optional<Path> newest = newestBefore(store.layout.staging(), number);
         if (newest.isPresent()) {
-            store.catalogue.requestClose(LandedFile.numberOf(Layout.nameOf(newest.get())));
+            store.catalogue.requestClose(StagingFileSnapshot.numberOf(StorageLayout.nameOf(newest.get())));
         } else {
-            store.layout.disk().syncDirectory(store.layout.landing());
+            store.layout.disk().syncDirectory(store.layout.staging());
         }
         return newest;
     }
 
-    /// Whether a query still reads a copy of a landing file before this number. May be called by any thread.
+    /// Whether a query still reads a copy of a staging file before this number. May be called by any thread.
     public boolean hasCopiesBefore(long number) throws IOException {
         return newestBefore(store.layout.temporary(), number).isPresent();
     }
 
-    /// The temporary files that do not come from this node's landing files. May be called by any thread.
+    /// The temporary files that do not come from this node's staging files. May be called by any thread.
     public List<Path> downloads() throws IOException {
         Disk disk = store.layout.disk();
         List<Path> files = new ArrayList<>();
         for (Path directory : List.of(store.layout.temporary(), store.layout.temporary().resolve("lake"))) {
             for (String name : disk.isDirectory(directory) ? disk.list(directory) : List.<String>of()) {
-                if (!OF_LANDING.matcher(name).matches() && !disk.isDirectory(directory.resolve(name))) {
+                if (!OF_STAGING.matcher(name).matches() && !disk.isDirectory(directory.resolve(name))) {
                     files.add(directory.resolve(name));
                 }
             }
@@ -69,7 +69,7 @@ public record StoredTenant(Store store, TenantId tenant) {
 
     private Optional<Path> newestBefore(Path directory, long number) throws IOException {
         return store.layout.expectedNames(directory).stream()
-                .filter(name -> OF_LANDING.matcher(name).matches() && LandedFile.numberOf(name) < number)
+                .filter(name -> OF_STAGING.matcher(name).matches() && StagingFileSnapshot.numberOf(name) < number)
                 .max(Comparator.naturalOrder())
                 .map(directory::resolve);
     }
@@ -85,7 +85,7 @@ public record StoredTenant(Store store, TenantId tenant) {
         return !store.catalogue.hasLeaving(this::owns);
     }
 
-    /// As [#dropParquet], and then deletes all that is left. Called when no landing file has rows of the tenant.
+    /// As [#dropParquet], and then deletes all that is left. Called when no staging file has rows of the tenant.
     ///
     /// @return whether nothing is left
     public boolean remove() throws IOException {

@@ -4,14 +4,14 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.postgres.MetadataDatabase;
-import io.openwit.storage.lake.ledger.Ledger;
+import io.openwit.storage.lake.ledger.LakeLedger;
 import io.openwit.storage.lake.ledger.PostgresLedger;
 
 /// One node's access to the lake. All parts are thread-safe.
 ///
 /// @param postgres the same ledger, with the calls for repair, erasure and retention, which no simulation replaces
 public record Lake(
-        NodeId node, LakeConfig config, ObjectStore objects, Ledger ledger, PostgresLedger postgres,
+        NodeId node, LakeConfig config, ObjectStore objects, LakeLedger ledger, PostgresLedger postgres,
         LakeTables tables) {
     /// With the ledger, and by default the catalog, in this Postgres. Connects to nothing yet.
     public static Lake open(
@@ -19,6 +19,6 @@ public record Lake(
         PostgresLedger ledger = new PostgresLedger(database, config.toString());
         return new Lake(
                 node, config, objects, ledger, ledger,
-                new LakeTables(config, () -> Catalogs.open(config, objects, database, clocks), objects, clocks));
+                new LakeTables(config, () -> IcebergCatalogs.open(config, objects, database, clocks), objects, clocks));
     }
 }

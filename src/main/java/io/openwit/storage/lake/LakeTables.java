@@ -6,7 +6,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.files.OneLine;
-import io.openwit.storage.lake.ledger.LakeSetBackException;
+import io.openwit.storage.lake.ledger.OutdatedLedgerException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -106,7 +106,7 @@ public final class LakeTables implements Closeable {
 
     /// The table as it is at this moment. The caller owns the result.
     ///
-    /// @throws LakeSetBackException the warehouse has the table, and the catalog does not
+    /// @throws OutdatedLedgerException the warehouse has the table, and the catalog does not
     public LakeTable load(Signal signal) throws IOException {
         Catalog used = checked(this::catalog);
         try {
@@ -137,7 +137,7 @@ public final class LakeTables implements Closeable {
         TableIdentifier name = TableIdentifier.of(config.namespace(), signal.label());
         try {
             return current.loadTable(name);
-        } catch (ObjectFiles.MetadataOutOfReachException e) {
+        } catch (IcebergFileIo.MetadataOutOfReachException e) {
             throw e;
         } catch (NotFoundException e) {
             // Superseded metadata is deleted after a hundred commits.
@@ -145,14 +145,14 @@ public final class LakeTables implements Closeable {
             if (hint.isEmpty() || String.valueOf(e.getMessage()).contains(hint.get().name())) {
                 throw e;
             }
-            throw new LakeSetBackException(
+            throw new OutdatedLedgerException(
                     "the catalog has an old version of the table " + name + ": " + e.getMessage());
         } catch (NoSuchTableException _) {
             // Another node may have created the table, and written its hint, since the line above.
             if (VersionHint.read(objects, config.directoryOf(signal)).isEmpty()) {
                 create(current, name, signal);
             } else if (!current.tableExists(name)) {
-                throw new LakeSetBackException(
+                throw new OutdatedLedgerException(
                         "the catalog lacks the table " + name + ", which " + config.directoryOf(signal) + " has");
             }
             return current.loadTable(name);
@@ -162,9 +162,9 @@ public final class LakeTables implements Closeable {
     private void create(Catalog current, TableIdentifier name, Signal signal) {
         createNamespace(current, name.namespace());
         try {
-            Schema schema = TableShape.schemaOf(signal);
+            Schema schema = TableSchema.schemaOf(signal);
             var _ = current.buildTable(name, schema)
-                    .withPartitionSpec(TableShape.partitionsOf(schema))
+                    .withPartitionSpec(TableSchema.partitionsOf(schema))
                     .withLocation(config.directoryOf(signal).toString())
                     .withProperties(PROPERTIES)
                     .create();

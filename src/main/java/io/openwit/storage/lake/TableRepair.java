@@ -2,7 +2,7 @@ package io.openwit.storage.lake;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectUrl;
-import io.openwit.storage.lake.ledger.LakeSetBackException;
+import io.openwit.storage.lake.ledger.OutdatedLedgerException;
 import java.io.IOException;
 import java.util.Optional;
 import org.apache.iceberg.Transaction;
@@ -17,7 +17,8 @@ public final class TableRepair {
         this.signal = signal;
     }
 
-    /// @throws LakeSetBackException the table, its hint and the ledger disagree, or the ledger is known to be set back
+    /// @throws OutdatedLedgerException the table, its hint and the ledger disagree, or the ledger is known to be set
+    ///     back
     public void check() throws IOException {
         var _ = TableState.read(lake, signal, 1);
     }
@@ -28,7 +29,7 @@ public final class TableRepair {
         try {
             LakeTable table = lake.tables().load(signal);
             return hint.isPresent() && hint.get().isAheadOf(table, lake) ? hint : Optional.empty();
-        } catch (LakeSetBackException _) {
+        } catch (OutdatedLedgerException _) {
             return hint;
         }
     }

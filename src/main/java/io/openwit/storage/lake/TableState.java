@@ -1,9 +1,9 @@
 package io.openwit.storage.lake;
 
 import io.openwit.base.model.Signal;
-import io.openwit.storage.lake.ledger.LakeSetBackException;
-import io.openwit.storage.lake.ledger.Ledger.Entry;
-import io.openwit.storage.lake.ledger.Ledger.FilesAbove;
+import io.openwit.storage.lake.ledger.LakeLedger.Entry;
+import io.openwit.storage.lake.ledger.LakeLedger.FilesAbove;
+import io.openwit.storage.lake.ledger.OutdatedLedgerException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -18,7 +18,7 @@ public record TableState(
     /// The table as it is at this moment, for work that must not run while the lake is set back. The version hint names
     /// it afterwards, so `lake repair` never returns to metadata whose files the caller deletes.
     ///
-    /// @throws LakeSetBackException the catalog or the ledger was set back
+    /// @throws OutdatedLedgerException the catalog or the ledger was set back
     public static LakeTable load(Lake lake, Signal signal) throws IOException {
         TableState state = read(lake, signal, 0);
         state.moveHint(lake);
@@ -34,11 +34,11 @@ public record TableState(
     }
 
     /// @param maxPublishes limits the publishes whose files are listed; one more may be listed
-    /// @throws LakeSetBackException the catalog or the ledger was set back
+    /// @throws OutdatedLedgerException the catalog or the ledger was set back
     static TableState read(Lake lake, Signal signal, int maxPublishes) throws IOException {
         try {
             return readOnce(lake, signal, maxPublishes);
-        } catch (LakeSetBackException e) {
+        } catch (OutdatedLedgerException e) {
             if (e.isNoted()) {
                 throw e;
             }
@@ -63,23 +63,23 @@ public record TableState(
             throws IOException {
         String name = table.signal().label();
         if (hint.isPresent() && hint.get().isAheadOf(table, lake)) {
-            throw new LakeSetBackException("the catalog has version " + table.version().name() + " of the table "
+            throw new OutdatedLedgerException("the catalog has version " + table.version().name() + " of the table "
                     + name + ", but the warehouse has " + hint.get().name());
         }
         if (table.mark() > listed.newest()) {
-            throw new LakeSetBackException("the table " + name + " has upload " + table.mark()
+            throw new OutdatedLedgerException("the table " + name + " has upload " + table.mark()
                     + ", but Postgres ends at " + listed.newest());
         }
         // A restored ledger gives its numbers a second time. The commits would skip those up to the mark.
         String last = table.iceberg().properties().get(LakeTable.MARK_FILE);
         if (last != null && listed.pruned() < table.mark()
                 && listed.entries().stream().noneMatch(entry -> entry.file().url().name().equals(last))) {
-            throw new LakeSetBackException(
+            throw new OutdatedLedgerException(
                     "the table " + name + " has another upload " + table.mark() + " than Postgres");
         }
         // Another committer may have committed and pruned since the table was loaded.
         if (listed.pruned() > table.mark() && listed.pruned() > lake.tables().load(table.signal()).mark()) {
-            throw new LakeSetBackException("the table " + name + " ends at upload " + table.mark()
+            throw new OutdatedLedgerException("the table " + name + " ends at upload " + table.mark()
                     + ", but has had upload " + listed.pruned());
         }
     }

@@ -63,7 +63,7 @@ public record VersionHint(String name) {
             return false;
         }
         String location = metadataIn(lake.config().directoryOf(table.signal())).toString();
-        InputFile file = new ObjectFiles(lake.objects()).newInputFile(location);
+        InputFile file = new IcebergFileIo(lake.objects()).newInputFile(location);
         return LakeTables.checked(() -> {
             try {
                 TableMetadata hinted = TableMetadataParser.read(file);
@@ -71,7 +71,7 @@ public record VersionHint(String name) {
                 return !Collections.disjoint(known, historyOf(hinted))
                         || hinted.lastSequenceNumber() > ofCatalog.lastSequenceNumber()
                         || !Objects.equals(hinted.uuid(), ofCatalog.uuid());
-            } catch (ObjectFiles.MetadataOutOfReachException e) {
+            } catch (IcebergFileIo.MetadataOutOfReachException e) {
                 throw e;
             } catch (NotFoundException _) {
                 // Superseded metadata is deleted, so only a higher number shows that this file was newer.

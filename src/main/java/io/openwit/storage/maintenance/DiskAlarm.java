@@ -4,7 +4,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.config.RetentionConfig;
-import io.openwit.storage.files.Usage;
+import io.openwit.storage.files.TenantDiskUsage;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.List;
@@ -39,15 +39,15 @@ final class DiskAlarm {
     /// @param share of the room that storage holds; its room is what it holds and what is free
     /// @param usualHours until the volume is full at [GrowthForecast#usualRate]
     /// @param recentHours until the volume is full at [GrowthForecast#recentRate]
-    /// @param margin share of the size limit that must fit on the volume in addition, for landing files and merges
+    /// @param margin share of the size limit that must fit on the volume in addition, for staging files and merges
     private record Thresholds(double share, int usualHours, int recentHours, double margin) {}
 
     /// @param parquetBytes of each tenant
     /// @param freeBytes of the volume
     /// @param isLimitStuck see [SizeLimits#isStuck]
-    record Reading(Map<TenantId, Long> parquetBytes, long landingBytes, long freeBytes, boolean isLimitStuck) {
+    record Reading(Map<TenantId, Long> parquetBytes, long stagingBytes, long freeBytes, boolean isLimitStuck) {
         long storedBytes() {
-            return landingBytes + Amounts.sum(parquetBytes);
+            return stagingBytes + TenantByteTotals.sum(parquetBytes);
         }
     }
 
@@ -59,7 +59,7 @@ final class DiskAlarm {
         telemetry.metrics().storageFullInSeconds.set(Double.POSITIVE_INFINITY);
     }
 
-    /// @param growth is asked once an hour; see [Usage#takeGrowth]
+    /// @param growth is asked once an hour; see [TenantDiskUsage#takeGrowth]
     void look(Reading reading, Supplier<Map<TenantId, Long>> growth, long now) {
         long stored = reading.storedBytes();
         noteHistory(stored, growth, now);
@@ -99,11 +99,11 @@ final class DiskAlarm {
 
     private static String detail(Reading reading, long free, double hours) {
         String time = hours < 48 ? (long) Math.ceil(hours) + " h" : Math.round(hours / 24) + " days";
-        // With a lake, the disk has only landing files, and retention frees nothing on it.
-        boolean hasParquet = reading.storedBytes() > reading.landingBytes;
-        return "storage holds " + Amounts.size(reading.storedBytes()) + " "
-                + (hasParquet ? Amounts.largest(reading.parquetBytes) : "in staging files")
-                + ", and its volume has room for " + Amounts.size(free) + " more"
+        // With a lake, the disk has only staging files, and retention frees nothing on it.
+        boolean hasParquet = reading.storedBytes() > reading.stagingBytes;
+        return "storage holds " + TenantByteTotals.size(reading.storedBytes()) + " "
+                + (hasParquet ? TenantByteTotals.largest(reading.parquetBytes) : "in staging files")
+                + ", and its volume has room for " + TenantByteTotals.size(free) + " more"
                 + (Double.isFinite(hours) ? ", which lasts about " + time : "")
                 + "; enlarge the volume"
                 + (hasParquet ? ", or set or lower days or max_bytes in storage_node.retention" : "");

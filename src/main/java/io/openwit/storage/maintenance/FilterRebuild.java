@@ -1,39 +1,40 @@
 package io.openwit.storage.maintenance;
 
-import io.openwit.storage.files.BatchFilter;
-import io.openwit.storage.files.Catalogue;
+import io.openwit.storage.files.ConvertedBatchFilter;
 import io.openwit.storage.files.DayPartition;
-import io.openwit.storage.files.LandedFile;
+import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.ParquetFiles;
-import io.openwit.storage.files.Store;
+import io.openwit.storage.files.StagingFileSnapshot;
+import io.openwit.storage.files.StorageCatalogue;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Sets the bits of an incomplete [BatchFilter] from the metadata of all Parquet files. Owned by the [Scrub].
+/// Sets the bits of an incomplete [ConvertedBatchFilter] from the metadata of all Parquet files. Owned by the
+/// [ParquetScrubber].
 final class FilterRebuild {
-    private final Store store;
+    private final DiskStore store;
     private @Nullable Pass pass;
 
     private static final class Pass {
         private final long generation;
-        private final BatchFilter.Additions bits;
+        private final ConvertedBatchFilter.Additions bits;
 
-        /// The landing file whose conversion may have set its bits before they were lost. The tour begins when its
+        /// The staging file whose conversion may have set its bits before they were lost. The tour begins when its
         /// Parquet files are visible.
         private final Optional<Long> converting;
 
-        private @Nullable Tour tour;
+        private @Nullable PartitionIterator tour;
 
-        Pass(Store store) {
+        Pass(DiskStore store) {
             generation = store.filter.generation();
             bits = store.filter.additions();
-            converting = store.catalogue.oldestClosed().map(LandedFile::number);
+            converting = store.catalogue.oldestClosed().map(StagingFileSnapshot::number);
         }
     }
 
-    FilterRebuild(Store store) {
+    FilterRebuild(DiskStore store) {
         this.store = store;
     }
 
@@ -46,7 +47,7 @@ final class FilterRebuild {
         if (current.converting.filter(store.catalogue::isPending).isPresent()) {
             return false;
         }
-        Tour tour = current.tour != null ? current.tour : Tour.oldestFirst(store.layout, day -> true);
+        PartitionIterator tour = current.tour != null ? current.tour : PartitionIterator.oldestFirst(store.layout, day -> true);
         current.tour = tour;
         Optional<DayPartition> partition = tour.current();
         if (partition.isEmpty()) {
@@ -60,8 +61,8 @@ final class FilterRebuild {
     }
 
     /// @return false if storage stops before all files are read
-    private boolean add(DayPartition partition, BatchFilter.Additions bits) throws IOException {
-        try (Catalogue.View view = store.catalogue.view(partition::equals)) {
+    private boolean add(DayPartition partition, ConvertedBatchFilter.Additions bits) throws IOException {
+        try (StorageCatalogue.View view = store.catalogue.view(partition::equals)) {
             for (Path file : store.parquet.paths(partition, view)) {
                 if (store.isStopping()) {
                     return false;

@@ -3,16 +3,16 @@ package io.openwit.storage.maintenance;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.files.BatchEncoder.Encoded;
-import io.openwit.storage.files.BatchFilter;
 import io.openwit.storage.files.BatchRanges;
+import io.openwit.storage.files.ConvertedBatchFilter;
+import io.openwit.storage.files.CrashLoopGuard;
 import io.openwit.storage.files.DayPartition;
-import io.openwit.storage.files.Drafts;
-import io.openwit.storage.files.LandedBatch;
-import io.openwit.storage.files.LandedFile;
-import io.openwit.storage.files.Layout;
+import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.DraftFiles;
 import io.openwit.storage.files.ParquetFile;
-import io.openwit.storage.files.RiskyWork;
-import io.openwit.storage.files.Store;
+import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.files.StagingFileSnapshot;
+import io.openwit.storage.files.StorageLayout;
 import io.openwit.storage.parquet.ParquetSchema;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -25,46 +25,47 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/// Makes a Parquet file on this disk of each tenant, signal and day of a landing file.
+/// Makes a Parquet file on this disk of each tenant, signal and day of a staging file.
 ///
-/// The batches get their bits in [BatchFilter]; then the files are written in `tmp/`, forced and renamed. If the landing
-/// file is still there at the next start, `StorageRecovery` leaves out those of its batches that are in Parquet.
-public final class LocalConversion implements Conversion {
-    private final Store store;
+/// The batches get their bits in [ConvertedBatchFilter]; then the files are written in `tmp/`, forced and renamed. If
+/// the staging file is still there at the next start, `StorageRecovery` leaves out those of its batches that are in
+/// Parquet.
+public final class LocalConversion implements ConversionTarget {
+    private final DiskStore store;
     private final Disk disk;
 
-    /// The Parquet files of the landing file that is next. A failed attempt may have left some of them on the disk, so
+    /// The Parquet files of the staging file that is next. A failed attempt may have left some of them on the disk, so
     /// the next attempt uses the same names.
     private final Map<DayPartition, Path> targets = new HashMap<>();
 
-    public LocalConversion(Store store) {
+    public LocalConversion(DiskStore store) {
         this.store = store;
         disk = store.layout.disk();
     }
 
     @Override
-    public Stream<String> works(LandedFile landing) {
-        return LandedBatch.byPartition(landing.batches()).keySet().stream()
-                .map(partition -> RiskyWork.conversion(landing, partition));
+    public Stream<String> works(StagingFileSnapshot staging) {
+        return StagedBatch.byPartition(staging.batches()).keySet().stream()
+                .map(partition -> CrashLoopGuard.conversion(staging, partition));
     }
 
     @Override
-    public List<ParquetFile> write(LandedFile landing, LandedParts parts) throws IOException {
-        Map<DayPartition, List<LandedBatch>> groups = LandedBatch.byPartition(landing.batches());
-        BatchFilter.Additions bits = store.filter.additions();
-        for (Map.Entry<DayPartition, List<LandedBatch>> group : groups.entrySet()) {
+    public List<ParquetFile> write(StagingFileSnapshot staging, StagedPartWriter parts) throws IOException {
+        Map<DayPartition, List<StagedBatch>> groups = StagedBatch.byPartition(staging.batches());
+        ConvertedBatchFilter.Additions bits = store.filter.additions();
+        for (Map.Entry<DayPartition, List<StagedBatch>> group : groups.entrySet()) {
             BatchRanges names = new BatchRanges();
             group.getValue().forEach(batch -> batch.names().forEach(names::add));
             bits.add(names, group.getKey().day());
         }
         bits.save();
         List<ParquetFile> files = new ArrayList<>();
-        try (Drafts drafts = new Drafts(disk, store.layout.temporary(), groups.size())) {
-            for (Map.Entry<DayPartition, List<LandedBatch>> group : groups.entrySet()) {
+        try (DraftFiles drafts = new DraftFiles(disk, store.layout.temporary(), groups.size())) {
+            for (Map.Entry<DayPartition, List<StagedBatch>> group : groups.entrySet()) {
                 DayPartition partition = group.getKey();
                 Path file = targetOf(partition);
                 Optional<Encoded> encoded = parts.write(
-                        RiskyWork.conversion(landing, partition), ParquetSchema.of(partition.signal()),
+                        CrashLoopGuard.conversion(staging, partition), ParquetSchema.of(partition.signal()),
                         group.getValue(), () -> drafts.of(file));
                 if (encoded.isEmpty()) {
                     drafts.remove(file);
@@ -95,9 +96,9 @@ public final class LocalConversion implements Conversion {
         Set<Path> unused = new HashSet<>(targets.values());
         written.forEach(file -> unused.remove(file.path()));
         for (Path file : unused) {
-            if (disk.exists(Layout.directoryOf(file))) {
+            if (disk.exists(StorageLayout.directoryOf(file))) {
                 disk.delete(file);
-                disk.syncDirectory(Layout.directoryOf(file));
+                disk.syncDirectory(StorageLayout.directoryOf(file));
             }
         }
         unused.forEach(store.catalogue::abandon);

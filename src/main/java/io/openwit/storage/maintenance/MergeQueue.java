@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.SequencedSet;
 
 /// The partitions that may have files to merge: after each change, and once more when they have become quiet. Owned by
-/// the [ParquetKeeper].
+/// the [ParquetHousekeeper].
 final class MergeQueue {
     static final long QUIET_NANOS = 900_000_000_000L;
 

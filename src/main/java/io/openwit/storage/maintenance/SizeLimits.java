@@ -4,11 +4,11 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.storage.config.RetentionConfig;
+import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.DropReason;
 import io.openwit.storage.files.DroppedDays;
-import io.openwit.storage.files.SizeCut;
-import io.openwit.storage.files.Store;
-import io.openwit.storage.files.Usage;
+import io.openwit.storage.files.SizeLimitCutoff;
+import io.openwit.storage.files.TenantDiskUsage;
 import java.io.IOException;
 import java.time.LocalDate;
 import java.util.HashMap;
@@ -34,7 +34,7 @@ final class SizeLimits {
     private static final String OF_ALL = "all tenants";
     private static final String OF_TENANTS = "single tenants";
 
-    private final Store store;
+    private final DiskStore store;
     private final RetentionConfig config;
     private final Alarms alarms;
 
@@ -43,7 +43,7 @@ final class SizeLimits {
 
     private boolean isStuck;
 
-    SizeLimits(Store store) {
+    SizeLimits(DiskStore store) {
         this.store = store;
         config = store.config.retention();
         alarms = store.telemetry.alarms();
@@ -56,12 +56,12 @@ final class SizeLimits {
 
     /// @param held current numbers, without the files of dropped days
     /// @throws IOException the files cannot be listed, or the cuts cannot be saved
-    void look(Map<TenantId, Usage.Held> held) throws IOException {
+    void look(Map<TenantId, TenantDiskUsage.Held> held) throws IOException {
         SizePlan plan = new SizePlan(store, held, store.retention.dropped().today());
         Map<TenantId, Long> atStart = bytesAtStart != null ? bytesAtStart : plan.bytesLeft();
         bytesAtStart = atStart;
         long steps = Math.min(store.retention.steadyPeriods(), STEPS);
-        long limit = inForce(config.maxBytes(), Amounts.sum(atStart), steps);
+        long limit = inForce(config.maxBytes(), TenantByteTotals.sum(atStart), steps);
         if (steps > 0) {
             for (Map.Entry<TenantId, Long> own : config.maxBytesOfTenants().entrySet()) {
                 plan.limit(own.getKey(), inForce(own.getValue(), atStart.getOrDefault(own.getKey(), 0L), steps));
@@ -70,7 +70,7 @@ final class SizeLimits {
             store.retention.cut(plan.cuts());
         }
         Map<TenantId, Long> left = plan.bytesLeft();
-        isStuck = steps > 0 && Amounts.sum(left) > limit;
+        isStuck = steps > 0 && TenantByteTotals.sum(left) > limit;
         reportTotal(left);
         reportTenants(left);
         reportEarlyCuts();
@@ -81,13 +81,13 @@ final class SizeLimits {
     }
 
     private void reportTotal(Map<TenantId, Long> bytes) {
-        if (!exceeds(Amounts.sum(bytes), config.maxBytes(), OF_ALL)) {
+        if (!exceeds(TenantByteTotals.sum(bytes), config.maxBytes(), OF_ALL)) {
             alarms.clear(Alarm.STORAGE_OVER_LIMIT, OF_ALL);
             return;
         }
-        alarms.raise(Alarm.STORAGE_OVER_LIMIT, OF_ALL, "storage holds " + Amounts.size(Amounts.sum(bytes)) + " "
-                + Amounts.largest(bytes) + ", but storage_node.retention.max_bytes is "
-                + Amounts.size(config.maxBytes()) + outlook());
+        alarms.raise(Alarm.STORAGE_OVER_LIMIT, OF_ALL, "storage holds " + TenantByteTotals.size(TenantByteTotals.sum(bytes)) + " "
+                + TenantByteTotals.largest(bytes) + ", but storage_node.retention.max_bytes is "
+                + TenantByteTotals.size(config.maxBytes()) + outlook());
     }
 
     private void reportTenants(Map<TenantId, Long> bytes) {
@@ -98,7 +98,7 @@ final class SizeLimits {
             return;
         }
         alarms.raise(Alarm.STORAGE_OVER_LIMIT, OF_TENANTS,
-                "tenants hold more than their max_bytes in storage_node.retention.tenants " + Amounts.largest(over)
+                "tenants hold more than their max_bytes in storage_node.retention.tenants " + TenantByteTotals.largest(over)
                         + outlook());
     }
 
@@ -125,12 +125,12 @@ final class SizeLimits {
             return;
         }
         alarms.raise(Alarm.STORAGE_DROPPED_EARLY, "a size limit has dropped rows before their days were over "
-                + Amounts.tenants(tenants) + "; raise max_bytes or lower days in storage_node.retention");
+                + TenantByteTotals.tenants(tenants) + "; raise max_bytes or lower days in storage_node.retention");
     }
 
     /// For a tenant without days the size limit is the retention, so no cut is early. But the limit for all tenants
     /// overrules the operator if it cuts a tenant that was given unlimited days by name.
-    private boolean isEarly(TenantId tenant, SizeCut cut, LocalDate today) {
+    private boolean isEarly(TenantId tenant, SizeLimitCutoff cut, LocalDate today) {
         int days = config.days().of(tenant);
         boolean breaksDays = days == 0
                 ? cut.reason() == DropReason.SIZE && config.days().ofTenants().containsKey(tenant)

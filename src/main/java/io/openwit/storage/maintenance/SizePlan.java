@@ -2,12 +2,12 @@ package io.openwit.storage.maintenance;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.storage.files.Catalogue;
 import io.openwit.storage.files.DayPartition;
+import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.DropReason;
-import io.openwit.storage.files.SizeCut;
-import io.openwit.storage.files.Store;
-import io.openwit.storage.files.Usage;
+import io.openwit.storage.files.SizeLimitCutoff;
+import io.openwit.storage.files.StorageCatalogue;
+import io.openwit.storage.files.TenantDiskUsage;
 import java.io.IOException;
 import java.time.LocalDate;
 import java.util.BitSet;
@@ -29,10 +29,10 @@ final class SizePlan {
     /// Limits the work of one plan. The next plan continues.
     private static final int MAX_DAYS = 4096;
 
-    private final Store store;
+    private final DiskStore store;
     private final LocalDate today;
     private final Map<TenantId, Account> accounts = new HashMap<>();
-    private final Map<TenantId, SizeCut> cuts = new HashMap<>();
+    private final Map<TenantId, SizeLimitCutoff> cuts = new HashMap<>();
     private int droppedDays;
 
     /// What a tenant holds without the days that this plan drops.
@@ -44,20 +44,20 @@ final class SizePlan {
         /// The days since 1970 that the tenant has stored and may lose; null until they are needed.
         private @Nullable BitSet days;
 
-        Account(TenantId tenant, Usage.Held held) {
+        Account(TenantId tenant, TenantDiskUsage.Held held) {
             this.tenant = tenant;
             bytes = held.bytes();
             oldest = held.oldest();
         }
     }
 
-    SizePlan(Store store, Map<TenantId, Usage.Held> held, LocalDate today) {
+    SizePlan(DiskStore store, Map<TenantId, TenantDiskUsage.Held> held, LocalDate today) {
         this.store = store;
         this.today = today;
         held.forEach((tenant, its) -> accounts.put(tenant, new Account(tenant, its)));
     }
 
-    Map<TenantId, SizeCut> cuts() {
+    Map<TenantId, SizeLimitCutoff> cuts() {
         return cuts;
     }
 
@@ -74,7 +74,7 @@ final class SizePlan {
     }
 
     void limitAll(long maxBytes) throws IOException {
-        long total = Amounts.sum(bytesLeft());
+        long total = TenantByteTotals.sum(bytesLeft());
         if (total <= maxBytes) {
             return;
         }
@@ -109,7 +109,7 @@ final class SizePlan {
 
     private boolean mayLose(Account account, long maxBytes) {
         return account.bytes > maxBytes
-                && account.oldest.isBefore(SizeCut.firstSafeDay(today))
+                && account.oldest.isBefore(SizeLimitCutoff.firstSafeDay(today))
                 && droppedDays < MAX_DAYS;
     }
 
@@ -119,7 +119,7 @@ final class SizePlan {
         long bytes = bytesOf(account.tenant, day);
         // A batch can reach Parquet just after its day was dropped. That day needs no further cut.
         if (!day.isBefore(store.retention.dropped().firstKept(account.tenant))) {
-            cuts.put(account.tenant, new SizeCut(day.plusDays(1), reason, today, configuredBytes));
+            cuts.put(account.tenant, new SizeLimitCutoff(day.plusDays(1), reason, today, configuredBytes));
         }
         BitSet days = account.days != null ? account.days : daysOf(account.tenant);
         int following = days.nextSetBit(Math.toIntExact(day.toEpochDay() + 1));
@@ -141,7 +141,7 @@ final class SizePlan {
 
     private long bytesOf(TenantId tenant, LocalDate day) throws IOException {
         List<DayPartition> ofDay = Stream.of(Signal.values()).map(each -> new DayPartition(tenant, each, day)).toList();
-        try (Catalogue.View view = store.catalogue.view(ofDay::contains)) {
+        try (StorageCatalogue.View view = store.catalogue.view(ofDay::contains)) {
             return store.parquet.measure(ofDay, view).bytes();
         }
     }

@@ -54,7 +54,7 @@ final class ChunkBuilder {
     private static final int MIN_VALUES_JUDGED = 4096;
     private static final int UNUSED = -1;
 
-    private final Leaf leaf;
+    private final LeafColumn leaf;
     private final PageWriter out;
     private final Memory memory;
     private final Dictionary dictionary;
@@ -72,7 +72,7 @@ final class ChunkBuilder {
     private int pageRows;
     private int pageSlots;
     private int pageValues;
-    private Bounds pageBounds;
+    private MinMaxStatistics pageBounds;
     private int pagesBegun = 1;
 
     // The whole column.
@@ -80,7 +80,7 @@ final class ChunkBuilder {
     private final ColumnIndex columnIndex =
             new ColumnIndex(new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), BoundaryOrder.UNORDERED);
     private final OffsetIndex offsetIndex = new OffsetIndex(new ArrayList<>());
-    private final Bounds bounds;
+    private final MinMaxStatistics bounds;
 
     /// Number of data pages.
     private final Map<Encoding, Integer> pages = new EnumMap<>(Encoding.class);
@@ -106,7 +106,7 @@ final class ChunkBuilder {
     }
 
     /// A page whose ids wait for the dictionary.
-    private record Page(int rows, int slots, int values, Bounds bounds) {}
+    private record Page(int rows, int slots, int values, MinMaxStatistics bounds) {}
 
     /// A finished column.
     ///
@@ -114,21 +114,21 @@ final class ChunkBuilder {
     record Chunk(ColumnMetaData metadata, ColumnIndex columnIndex, OffsetIndex offsetIndex) {}
 
     /// @param keepsDictionary whether the dictionary is never left
-    ChunkBuilder(Leaf leaf, boolean keepsDictionary, PageWriter out, Memory memory) {
+    ChunkBuilder(LeafColumn leaf, boolean keepsDictionary, PageWriter out, Memory memory) {
         this.leaf = leaf;
         this.keepsDictionary = keepsDictionary;
         this.out = out;
         this.memory = memory;
-        dictionary = leaf.kind() == Leaf.Kind.FIXED ? memory.binaries : memory.texts;
+        dictionary = leaf.kind() == LeafColumn.Kind.FIXED ? memory.binaries : memory.texts;
         // Only the entries of the last column are set, so that a small file costs little after a large one.
         Arrays.fill(memory.boundedIn, 0, Math.min(dictionary.size(), memory.boundedIn.length), 0);
         dictionary.reset();
         page = memory.page;
         plain = memory.plain;
         plain.truncate(0);
-        usesDictionary = leaf.isText() || leaf.kind() == Leaf.Kind.FIXED;
-        pageBounds = new Bounds(leaf);
-        bounds = new Bounds(leaf);
+        usesDictionary = leaf.isText() || leaf.kind() == LeafColumn.Kind.FIXED;
+        pageBounds = new MinMaxStatistics(leaf);
+        bounds = new MinMaxStatistics(leaf);
         columnIndex.setNull_counts(new ArrayList<>());
         metadata.setType(leaf.type()).setPath_in_schema(leaf.path()).setCodec(CompressionCodec.ZSTD);
     }
@@ -137,7 +137,7 @@ final class ChunkBuilder {
         pageRows = 0;
         pageSlots = 0;
         pageValues = 0;
-        pageBounds = new Bounds(leaf);
+        pageBounds = new MinMaxStatistics(leaf);
         pagesBegun++;
     }
 
@@ -240,7 +240,7 @@ final class ChunkBuilder {
 
     /// The number of a value in the dictionary of this column.
     private int numberOfValue(LeafValues next, int value) {
-        if (leaf.kind() == Leaf.Kind.FIXED) {
+        if (leaf.kind() == LeafColumn.Kind.FIXED) {
             return dictionary.index(next.numbers, value * leaf.width(), leaf.width());
         }
         if (next.eachOnce) {
@@ -416,8 +416,8 @@ final class ChunkBuilder {
         if (hasIds) {
             int width = idWidth(dictionary.size());
             page.put((byte) (width * 8));
-            Hybrid.writeIds(memory.ids, value, value + each.values, width, page);
-        } else if (leaf.kind() == Leaf.Kind.BOOLEAN) {
+            RleBitPackedWriter.writeIds(memory.ids, value, value + each.values, width, page);
+        } else if (leaf.kind() == LeafColumn.Kind.BOOLEAN) {
             writeBits(value, each.values);
         } else {
             page.put(plain.array(), 0, plain.size());
@@ -458,7 +458,7 @@ final class ChunkBuilder {
         }
         int lengthAt = page.size();
         page.putInt(0);
-        Hybrid.writeLevels(levels, from, from + count, Integer.SIZE - Integer.numberOfLeadingZeros(max), page);
+        RleBitPackedWriter.writeLevels(levels, from, from + count, Integer.SIZE - Integer.numberOfLeadingZeros(max), page);
         LittleEndian.putInt(page.array(), lengthAt, page.size() - lengthAt - Integer.BYTES);
     }
 

@@ -101,7 +101,7 @@ final class ChunkPages implements AutoCloseable {
             throw new IOException("a page ends in its levels");
         }
         int width = Integer.SIZE - Integer.numberOfLeadingZeros(max);
-        new HybridReader(page, begin, begin + length, width).readLevels(into, first, count);
+        new RleBitPackedReader(page, begin, begin + length, width).readLevels(into, first, count);
         return begin + length;
     }
 
@@ -116,7 +116,7 @@ final class ChunkPages implements AutoCloseable {
         if (width < 0 || width > Integer.SIZE) {
             throw new IOException("ids cannot have " + width + " bits");
         }
-        new HybridReader(page, at + 1, end, width).readIds(into, first, count, entries);
+        new RleBitPackedReader(page, at + 1, end, width).readIds(into, first, count, entries);
     }
 
     /// Writes the chunk as it is in the file, after a check of each page.
@@ -159,7 +159,7 @@ final class ChunkPages implements AutoCloseable {
 
     private PageHeader header() throws IOException {
         ByteArrayInputStream in = new ByteArrayInputStream(chunk, next, chunkBytes - next);
-        PageHeader header = Structures.read(in, new PageHeader());
+        PageHeader header = ThriftReader.read(in, new PageHeader());
         next = chunkBytes - in.available();
         return header;
     }

@@ -37,7 +37,7 @@ final class ChunkReader {
     ///
     /// @param into is overwritten
     /// @throws IOException the file cannot be read, is damaged, or has an encoding that only other writers use
-    void read(DiskFile in, Path file, RowGroup group, Leaf leaf, LeafValues into) throws IOException {
+    void read(DiskFile in, Path file, RowGroup group, LeafColumn leaf, LeafValues into) throws IOException {
         try {
             read(in, file, column(group, leaf), leaf, into);
             if (into.rows != group.getNum_rows()) {
@@ -48,7 +48,7 @@ final class ChunkReader {
         }
     }
 
-    private static ColumnMetaData column(RowGroup group, Leaf leaf) throws IOException {
+    private static ColumnMetaData column(RowGroup group, LeafColumn leaf) throws IOException {
         if (leaf.number() >= group.getColumnsSize()) {
             throw new IOException("the row group has only " + group.getColumnsSize() + " columns");
         }
@@ -60,7 +60,7 @@ final class ChunkReader {
         return column;
     }
 
-    private void read(DiskFile in, Path file, ColumnMetaData column, Leaf leaf, LeafValues into)
+    private void read(DiskFile in, Path file, ColumnMetaData column, LeafColumn leaf, LeafValues into)
             throws IOException {
         long slots = column.getNum_values();
         if (slots < 0 || slots > MAX_SLOTS) {
@@ -87,7 +87,7 @@ final class ChunkReader {
         }
     }
 
-    private void readDictionary(PageHeader header, Leaf leaf, LeafValues into) throws IOException {
+    private void readDictionary(PageHeader header, LeafColumn leaf, LeafValues into) throws IOException {
         if (!header.isSetDictionary_page_header()
                 || header.getDictionary_page_header().getEncoding() != Encoding.PLAIN
                         && header.getDictionary_page_header().getEncoding() != Encoding.PLAIN_DICTIONARY) {
@@ -113,7 +113,7 @@ final class ChunkReader {
         }
     }
 
-    private void readPage(DataPageHeader header, long slotsLeft, Leaf leaf, LeafValues into) throws IOException {
+    private void readPage(DataPageHeader header, long slotsLeft, LeafColumn leaf, LeafValues into) throws IOException {
         int slots = header.getNum_values();
         if (slots <= 0 || slots > slotsLeft) {
             throw new IOException("a page of " + slots + " values is not possible here");
@@ -166,7 +166,7 @@ final class ChunkReader {
         return count;
     }
 
-    private void readPlain(int at, int count, Leaf leaf, LeafValues into) throws IOException {
+    private void readPlain(int at, int count, LeafColumn leaf, LeafValues into) throws IOException {
         if (leaf.isText()) {
             int first = into.texts;
             readTexts(at, count, into);
@@ -181,7 +181,7 @@ final class ChunkReader {
         if (leaf.hasIdLengths()) {
             removeLengths(at, count, leaf.width());
         }
-        boolean bits = leaf.kind() == Leaf.Kind.BOOLEAN;
+        boolean bits = leaf.kind() == LeafColumn.Kind.BOOLEAN;
         long bytes = bits ? count + 7L >>> 3 : (long) count * leaf.width();
         if (bytes > pages.end - at) {
             throw new IOException("a page ends in its values");
@@ -211,14 +211,14 @@ final class ChunkReader {
         }
     }
 
-    private void readIds(int at, int count, Leaf leaf, LeafValues into) throws IOException {
-        int entries = leaf.kind() == Leaf.Kind.FIXED ? binariesCount : into.texts;
+    private void readIds(int at, int count, LeafColumn leaf, LeafValues into) throws IOException {
+        int entries = leaf.kind() == LeafColumn.Kind.FIXED ? binariesCount : into.texts;
         if (entries == 0 && count > 0 || leaf.isText() && into.eachOnce) {
             throw new IOException("a page refers to a dictionary that is missing");
         }
         ensureIds(into, count);
         pages.readIds(at, into.ids, into.count, count, entries);
-        if (leaf.kind() == Leaf.Kind.FIXED) {
+        if (leaf.kind() == LeafColumn.Kind.FIXED) {
             int length = leaf.width();
             ensureNumbers(into, (into.count + count) * length);
             for (int i = into.count; i < into.count + count; i++) {

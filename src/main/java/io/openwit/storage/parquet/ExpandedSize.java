@@ -61,7 +61,7 @@ public final class ExpandedSize {
                 }
             }
             long inReader = bytes + values * VALUE_BYTES;
-            boolean mayBeWide = inReader > Math.min((long) rows.rows() * WIDE_ROW_BYTES, RowGroups.MAX_WIDE_BYTES);
+            boolean mayBeWide = inReader > Math.min((long) rows.rows() * WIDE_ROW_BYTES, RowGroupPlanner.MAX_WIDE_BYTES);
             long[] rowBytes = new long[mayBeWide ? rows.rows() : 0];
             if (mayBeWide) {
                 schema.leaves().stream()
@@ -110,7 +110,7 @@ public final class ExpandedSize {
             return bytes;
         }
 
-        private void addToRows(SealedColumns rows, Leaf leaf, long[] rowBytes) {
+        private void addToRows(SealedColumns rows, LeafColumn leaf, long[] rowBytes) {
             Field field = leaf.fields().getLast();
             if (rows.values(field) == 0) {
                 return;
@@ -178,8 +178,8 @@ public final class ExpandedSize {
     }
 
     /// What some rows add to a row group.
-    Expansion of(int firstRow, int endRow) {
+    RowGroupExpansion of(int firstRow, int endRow) {
         long wide = rowBytes.length == 0 ? 0 : IntStream.range(firstRow, endRow).mapToLong(this::wideBytes).sum();
-        return new Expansion(Math.ceilDiv(bytes, rows) * (endRow - firstRow), wide, isRepetitive());
+        return new RowGroupExpansion(Math.ceilDiv(bytes, rows) * (endRow - firstRow), wide, isRepetitive());
     }
 }

@@ -18,7 +18,7 @@ import java.util.zip.CRC32C;
 /// front of the metadata, where other readers do not look. Little-endian:
 ///
 /// ```
-/// body       "PAR1", row groups, page index, list of [LargePages]
+/// body       "PAR1", row groups, page index, list of [LargePageChecksums]
 /// marker     8 bytes  "OWCRC32C"; files of earlier releases have neither the marker nor the checksums
 /// body       u32      CRC32C of the body
 /// footer     u32      CRC32C of the 12 bytes before it and of all bytes after it
@@ -113,9 +113,9 @@ public final class FileChecksums {
         compare(file, "body", checksum(in, fileBytes - end.length, buffer), LittleEndian.getInt(end, BODY_AT));
     }
 
-    /// As [#verifyBody], but skips the [LargePages], which a reader verifies when it decompresses them.
+    /// As [#verifyBody], but skips the [LargePageChecksums], which a reader verifies when it decompresses them.
     public void verifyBodyExceptLargePages(DiskFile in, ByteBuffer buffer) throws IOException {
-        if (!areThere() || !LargePages.verifyOtherBytes(in, file, fileBytes - end.length, buffer)) {
+        if (!areThere() || !LargePageChecksums.verifyOtherBytes(in, file, fileBytes - end.length, buffer)) {
             verifyBody(in, buffer);
         }
     }

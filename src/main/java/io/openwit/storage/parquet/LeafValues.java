@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.Arrays;
 
-/// The values of a [Leaf] in some consecutive rows, with their levels.
+/// The values of a [LeafColumn] in some consecutive rows, with their levels.
 ///
 /// A *slot* is an entry of the levels: a value, a null, or an empty or missing list. An instance is filled by a reader
 /// and used again for the next rows, so its arrays may be longer than their content.
@@ -41,7 +41,7 @@ final class LeafValues {
     }
 
     /// The first end of a row after `from` that has at least `values` values before it.
-    Place endOfRow(Leaf leaf, Place from, int values) {
+    Place endOfRow(LeafColumn leaf, Place from, int values) {
         if (values >= count) {
             return new Place(rows, slots, count);
         }

@@ -80,19 +80,19 @@ final class LocalColumns {
         return footer.content().getRow_groups();
     }
 
-    static ColumnMetaData column(RowGroup group, Leaf leaf) {
+    static ColumnMetaData column(RowGroup group, LeafColumn leaf) {
         return group.getColumns().get(leaf.number()).getMeta_data();
     }
 
     /// Reads all values of a column in a row group, with the levels of the local layout.
     ///
     /// @param leaf of the local layout
-    void read(RowGroup group, Leaf leaf, LeafValues into) throws IOException {
+    void read(RowGroup group, LeafColumn leaf, LeafValues into) throws IOException {
         if (isOfOwnWriter) {
             reader.read(in, file, group, leaf, into);
             return;
         }
-        if (column(group, leaf).getType() != (leaf.kind() == Leaf.Kind.FIXED ? Type.BYTE_ARRAY : leaf.type())) {
+        if (column(group, leaf).getType() != (leaf.kind() == LeafColumn.Kind.FIXED ? Type.BYTE_ARRAY : leaf.type())) {
             throw new IOException(file + ": column " + leaf + " has a type that no release has written");
         }
         int[] levels = localLevels(leaf);
@@ -109,7 +109,7 @@ final class LocalColumns {
 
     /// For each definition level of the file, the level that means the same in the local layout. A level below the
     /// highest names the first step of the path that is null or empty.
-    private int[] localLevels(Leaf leaf) {
+    private int[] localLevels(LeafColumn leaf) {
         List<Boolean> inFile = stepsInFile.get(leaf.number());
         List<Boolean> local = steps.get(leaf.number());
         IntStream.Builder levels = IntStream.builder();
@@ -124,13 +124,13 @@ final class LocalColumns {
     }
 
     /// Numbers are read like local ids, which may have a dictionary, and ids like those of the lake.
-    private static Leaf asInFirstRelease(Leaf leaf, int definition) {
-        Leaf.Kind kind = switch (leaf.kind()) {
-            case INT32, INT64, DOUBLE, FIXED -> Leaf.Kind.FIXED;
+    private static LeafColumn asInFirstRelease(LeafColumn leaf, int definition) {
+        LeafColumn.Kind kind = switch (leaf.kind()) {
+            case INT32, INT64, DOUBLE, FIXED -> LeafColumn.Kind.FIXED;
             case BOOLEAN, TEXT -> leaf.kind();
         };
-        return new Leaf(
+        return new LeafColumn(
                 leaf.number(), leaf.path(), leaf.content(), leaf.fields(), kind, leaf.width(), definition,
-                leaf.maxRepetition(), leaf.kind() == Leaf.Kind.FIXED);
+                leaf.maxRepetition(), leaf.kind() == LeafColumn.Kind.FIXED);
     }
 }

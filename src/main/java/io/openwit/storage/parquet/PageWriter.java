@@ -46,7 +46,7 @@ final class PageWriter implements Closeable {
     private static final class Counted extends OutputStream {
         private final DiskFile file;
         private final CRC32C checksum = new CRC32C();
-        private final LargePages largePages = new LargePages();
+        private final LargePageChecksums largePages = new LargePageChecksums();
         private final byte[] buffer;
         private int buffered;
         private long written;
@@ -124,7 +124,7 @@ final class PageWriter implements Closeable {
         return out.written + out.buffered;
     }
 
-    /// Ends the body of the file with the list of its [LargePages].
+    /// Ends the body of the file with the list of its [LargePageChecksums].
     ///
     /// @return the CRC32C of the body
     int finishBody() throws IOException {
@@ -159,7 +159,7 @@ final class PageWriter implements Closeable {
 
     /// Writes what follows the header of a page that zstd has compressed.
     void compressedContent(byte[] bytes, int from, int length) throws IOException {
-        if (LargePages.qualifies(bytes, from, length)) {
+        if (LargePageChecksums.qualifies(bytes, from, length)) {
             out.writeLargePage(bytes, from, length);
         } else {
             out.write(bytes, from, length);

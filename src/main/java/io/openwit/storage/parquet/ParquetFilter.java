@@ -63,7 +63,7 @@ public record ParquetFilter(Disk disk, ParquetSchema schema, BooleanSupplier sto
         final ChunkReader reader;
         final LeafValues values = new LeafValues();
         final LeafValues batches = new LeafValues();
-        final KeptRows kept = new KeptRows();
+        final RowFilteringValues kept = new RowFilteringValues();
 
         Source(DiskFile in, Path file, ChunkPages pages) throws IOException {
             this.in = in;
@@ -79,7 +79,7 @@ public record ParquetFilter(Disk disk, ParquetSchema schema, BooleanSupplier sto
             return footer.content().getRow_groups();
         }
 
-        void read(RowGroup group, Leaf leaf, LeafValues into) throws IOException {
+        void read(RowGroup group, LeafColumn leaf, LeafValues into) throws IOException {
             if (stopping.getAsBoolean()) {
                 throw new IOException("the rewrite was stopped");
             }
@@ -108,7 +108,7 @@ public record ParquetFilter(Disk disk, ParquetSchema schema, BooleanSupplier sto
     /// A row group without some of its rows. It keeps the expansion of all rows, which is an upper limit.
     private static RowSource remainder(Source source, RowGroup group, BitSet removed) {
         int rows = (int) group.getNum_rows() - removed.cardinality();
-        Expansion expansion = Expansion.of(group).orElse(Expansion.NONE);
+        RowGroupExpansion expansion = RowGroupExpansion.of(group).orElse(RowGroupExpansion.NONE);
         return new RowSource(rows, expansion, leaf -> isInDictionary(group, leaf), (leaf, sink) -> {
             source.read(group, leaf, source.values);
             source.kept.pass(leaf, source.values, removed, sink);
@@ -116,7 +116,7 @@ public record ParquetFilter(Disk disk, ParquetSchema schema, BooleanSupplier sto
     }
 
     /// Such a dictionary cannot become larger than it was.
-    private static boolean isInDictionary(RowGroup group, Leaf leaf) {
+    private static boolean isInDictionary(RowGroup group, LeafColumn leaf) {
         List<PageEncodingStats> pages = LocalColumns.column(group, leaf).getEncoding_stats();
         return leaf.isText() && pages != null && pages.stream()
                 .noneMatch(each -> each.getPage_type() == PageType.DATA_PAGE && each.getEncoding() == Encoding.PLAIN);

@@ -32,7 +32,7 @@ public record ParquetFooter(FileMetaData content, long fileBytes, boolean hasChe
         FileChecksums end = FileChecksums.read(in, file);
         FileMetaData content;
         try {
-            content = Structures.read(end.metadata(), new FileMetaData());
+            content = ThriftReader.read(end.metadata(), new FileMetaData());
         } catch (IOException e) {
             throw new DamagedFileException(file + ": " + e.getMessage(), e);
         }

@@ -17,7 +17,7 @@ import org.apache.parquet.format.RowGroup;
 ///
 /// Large row groups are copied byte for byte. Small ones are encoded again, several into one. Memory is needed for one
 /// column of a row group, and for the metadata of all files. Row groups of earlier releases are always copied, because
-/// their [Expansion] is unknown.
+/// their [RowGroupExpansion] is unknown.
 public final class ParquetMerge implements AutoCloseable {
     /// A row group with at least this many rows is copied.
     static final int LARGE_ROWS = 20_000;
@@ -59,10 +59,10 @@ public final class ParquetMerge implements AutoCloseable {
     /// @param bytes before compression
     /// @param columnBytes the same for the largest column of each group
     /// @param values in the column of each group that has most
-    private record Size(long rows, long bytes, long columnBytes, long values, Expansion expansion) {
-        static final Size NONE = new Size(0, 0, 0, 0, Expansion.NONE);
+    private record Size(long rows, long bytes, long columnBytes, long values, RowGroupExpansion expansion) {
+        static final Size NONE = new Size(0, 0, 0, 0, RowGroupExpansion.NONE);
 
-        static Size of(RowGroup group, Expansion expansion) {
+        static Size of(RowGroup group, RowGroupExpansion expansion) {
             return new Size(
                     group.getNum_rows(),
                     group.getTotal_byte_size(),
@@ -96,9 +96,9 @@ public final class ParquetMerge implements AutoCloseable {
             return rows <= ParquetWriter.GROUP_ROWS
                     && bytes <= MAX_BYTES
                     && values <= MAX_VALUES
-                    && expansion.wideBytes() <= RowGroups.MAX_WIDE_BYTES
+                    && expansion.wideBytes() <= RowGroupPlanner.MAX_WIDE_BYTES
                     && (expansion.isRepetitive()
-                            ? columnBytes <= RowGroups.MAX_KEPT_BYTES
+                            ? columnBytes <= RowGroupPlanner.MAX_KEPT_BYTES
                             : expansion.bytes() <= MAX_EXPANDED_BYTES);
         }
     }
@@ -153,7 +153,7 @@ public final class ParquetMerge implements AutoCloseable {
                     + footer.content().getNum_rows());
         }
         for (RowGroup group : groups) {
-            Optional<Size> size = Expansion.of(group).map(its -> Size.of(group, its)).filter(Size::isSmall);
+            Optional<Size> size = RowGroupExpansion.of(group).map(its -> Size.of(group, its)).filter(Size::isSmall);
             if (size.isEmpty()) {
                 writeSmall();
                 copy(new Part(in, source, group));
@@ -171,7 +171,7 @@ public final class ParquetMerge implements AutoCloseable {
         if (small.size() == 1) {
             copy(small.getFirst());
         } else if (!small.isEmpty()) {
-            out.writeGroup(new RowSource((int) smallSize.rows, smallSize.expansion, Leaf::isText, (leaf, sink) -> {
+            out.writeGroup(new RowSource((int) smallSize.rows, smallSize.expansion, LeafColumn::isText, (leaf, sink) -> {
                 checkStopping();
                 for (Part part : small) {
                     reader.read(part.in, part.file, part.group, leaf, values);

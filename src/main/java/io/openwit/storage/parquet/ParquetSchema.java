@@ -3,7 +3,7 @@ package io.openwit.storage.parquet;
 import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.model.Signal;
-import io.openwit.storage.parquet.Leaf.Content;
+import io.openwit.storage.parquet.LeafColumn.Content;
 import io.openwit.wire.columnar.Schemas;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -55,7 +55,7 @@ public final class ParquetSchema {
     private final @Nullable ToIntFunction<String> idsOfTable;
 
     private final List<SchemaElement> elements = new ArrayList<>();
-    private final List<Leaf> leaves = new ArrayList<>();
+    private final List<LeafColumn> leaves = new ArrayList<>();
     private final List<Field> dictionaryFields;
     private int nextId;
 
@@ -99,7 +99,7 @@ public final class ParquetSchema {
             add(fields.get(i), fields.get(i).getName(), Around.NOTHING);
         }
         dictionaryFields = leaves.stream()
-                .filter(Leaf::hasSealedDictionary)
+                .filter(LeafColumn::hasSealedDictionary)
                 .map(leaf -> leaf.fields().getLast())
                 .toList();
     }
@@ -134,12 +134,12 @@ public final class ParquetSchema {
         return elements;
     }
 
-    List<Leaf> leaves() {
+    List<LeafColumn> leaves() {
         return leaves;
     }
 
     /// The leaf of a column without members.
-    Leaf leaf(String column) {
+    LeafColumn leaf(String column) {
         List<String> path = List.of(column);
         return leaves.stream().filter(leaf -> leaf.path().equals(path)).findFirst().orElseThrow();
     }
@@ -179,16 +179,16 @@ public final class ParquetSchema {
         }
     }
 
-    private Leaf leafOf(Field field, Around here) {
+    private LeafColumn leafOf(Field field, Around here) {
         Content content = switch (here.path.getFirst()) {
             case BATCH_ID -> Content.BATCH_ID;
             case TableColumn.EVENT_TIME -> Content.EVENT_TIME;
             case TableColumn.BATCH_DAY -> Content.BATCH_DAY;
             default -> Content.SEALED;
         };
-        Leaf.Kind kind = kindOf(field);
+        LeafColumn.Kind kind = kindOf(field);
         int width = field.getType() instanceof ArrowType.FixedSizeBinary id ? id.getByteWidth() : width(kind);
-        return new Leaf(
+        return new LeafColumn(
                 leaves.size(), here.path, content, content == Content.SEALED ? here.fields : List.of(), kind, width,
                 here.definition, here.repetition, isOfLake());
     }
@@ -199,20 +199,20 @@ public final class ParquetSchema {
                 .setNum_children(children);
     }
 
-    private static Leaf.Kind kindOf(Field field) {
+    private static LeafColumn.Kind kindOf(Field field) {
         return switch (field.getType()) {
-            case ArrowType.Bool _ -> Leaf.Kind.BOOLEAN;
-            case ArrowType.Int number -> number.getBitWidth() == Long.SIZE ? Leaf.Kind.INT64 : Leaf.Kind.INT32;
-            case ArrowType.Date _ -> Leaf.Kind.INT32;
-            case ArrowType.Timestamp _ -> Leaf.Kind.INT64;
-            case ArrowType.FloatingPoint _ -> Leaf.Kind.DOUBLE;
-            case ArrowType.Utf8 _ -> Leaf.Kind.TEXT;
-            case ArrowType.FixedSizeBinary _ -> Leaf.Kind.FIXED;
+            case ArrowType.Bool _ -> LeafColumn.Kind.BOOLEAN;
+            case ArrowType.Int number -> number.getBitWidth() == Long.SIZE ? LeafColumn.Kind.INT64 : LeafColumn.Kind.INT32;
+            case ArrowType.Date _ -> LeafColumn.Kind.INT32;
+            case ArrowType.Timestamp _ -> LeafColumn.Kind.INT64;
+            case ArrowType.FloatingPoint _ -> LeafColumn.Kind.DOUBLE;
+            case ArrowType.Utf8 _ -> LeafColumn.Kind.TEXT;
+            case ArrowType.FixedSizeBinary _ -> LeafColumn.Kind.FIXED;
             default -> throw new IllegalStateException("no schema has a column of this type: " + field);
         };
     }
 
-    private static int width(Leaf.Kind kind) {
+    private static int width(LeafColumn.Kind kind) {
         return switch (kind) {
             case BOOLEAN -> 1;
             case INT32 -> Integer.BYTES;
@@ -222,7 +222,7 @@ public final class ParquetSchema {
     }
 
     /// Sets the type of a leaf's element.
-    private void describe(Field field, Leaf leaf, SchemaElement element) {
+    private void describe(Field field, LeafColumn leaf, SchemaElement element) {
         element.setType(leaf.type());
         if (leaf.isText()) {
             element.setConverted_type(ConvertedType.UTF8).setLogicalType(LogicalType.STRING(new StringType()));

@@ -29,7 +29,7 @@ import org.apache.parquet.format.Util;
 /// row groups     for each column: the dictionary's page, then data pages (version 1, zstd, with checksums)
 /// column indexes with the bounds of each page
 /// offset indexes with the place and the first row of each page
-/// large pages    their places, and a checksum of all other bytes; see [LargePages]
+/// large pages    their places, and a checksum of all other bytes; see [LargePageChecksums]
 /// checksums      of the whole file; see [FileChecksums]
 /// footer         schema, places of everything, bounds of each column, and the caller's metadata
 /// footer length u32 │ "PAR1"
@@ -63,8 +63,8 @@ public final class ParquetWriter implements Closeable {
     public static final class Memory {
         private final ChunkBuilder.Memory columns = new ChunkBuilder.Memory();
         private final PageWriter.Memory pages = new PageWriter.Memory();
-        private final SealedLeaves leaves = new SealedLeaves();
-        private final AddedLeaves added = new AddedLeaves();
+        private final SealedColumnValues leaves = new SealedColumnValues();
+        private final LakeOnlyColumns added = new LakeOnlyColumns();
         private final LeafValues values = new LeafValues();
     }
 
@@ -85,7 +85,7 @@ public final class ParquetWriter implements Closeable {
             return end - first;
         }
 
-        Expansion expansion() {
+        RowGroupExpansion expansion() {
             return batch.size.of(first, end);
         }
     }
@@ -100,13 +100,13 @@ public final class ParquetWriter implements Closeable {
         out.out().write(FileChecksums.MAGIC);
     }
 
-    /// Writes rows as one row group, in their order. [RowGroups] chooses them.
+    /// Writes rows as one row group, in their order. [RowGroupPlanner] chooses them.
     ///
     /// @param slices with at least one row
     void writeGroup(List<Slice> slices) throws IOException {
-        Expansion expansion = slices.stream().map(Slice::expansion).reduce(Expansion.NONE, Expansion::plus);
+        RowGroupExpansion expansion = slices.stream().map(Slice::expansion).reduce(RowGroupExpansion.NONE, RowGroupExpansion::plus);
         int allRows = slices.stream().mapToInt(Slice::rows).sum();
-        writeGroup(new RowSource(allRows, expansion, Leaf::hasSealedDictionary, (leaf, sink) -> {
+        writeGroup(new RowSource(allRows, expansion, LeafColumn::hasSealedDictionary, (leaf, sink) -> {
             LeafValues values = memory.values;
             for (Slice slice : slices) {
                 Batch batch = slice.batch;
@@ -118,7 +118,7 @@ public final class ParquetWriter implements Closeable {
                         case BATCH_ID ->
                             memory.leaves.repeat(batch.id.toString().getBytes(US_ASCII), count, values);
                         case EVENT_TIME -> readEventTimes(batch, first, count);
-                        case BATCH_DAY -> AddedLeaves.repeat(batch.day, count, values);
+                        case BATCH_DAY -> LakeOnlyColumns.repeat(batch.day, count, values);
                     }
                     sink.take(values);
                 }
@@ -136,7 +136,7 @@ public final class ParquetWriter implements Closeable {
         long start = out.position();
         List<ColumnChunk> columns = new ArrayList<>();
         long opened = 0;
-        for (Leaf leaf : schema.leaves()) {
+        for (LeafColumn leaf : schema.leaves()) {
             boolean keepsDictionary = source.expansion().isRepetitive() && source.keepsDictionary().test(leaf);
             ChunkBuilder builder = new ChunkBuilder(leaf, keepsDictionary, out, memory.columns);
             source.columns().read(leaf, builder::append);

@@ -56,7 +56,7 @@ record RowGroupCopy(RowGroup group, List<ChunkBuilder.Chunk> chunks) {
         }
         metadata.unsetBloom_filter_offset();
         metadata.unsetBloom_filter_length();
-        OffsetIndex offsets = Structures.read(
+        OffsetIndex offsets = ThriftReader.read(
                 index(in, file, column.getOffset_index_offset(), column.getOffset_index_length()), new OffsetIndex());
         for (PageLocation page : offsets.getPage_locations()) {
             long at = page.getOffset() - start;
@@ -66,7 +66,7 @@ record RowGroupCopy(RowGroup group, List<ChunkBuilder.Chunk> chunks) {
             page.setOffset(page.getOffset() + moved);
         }
         ColumnIndex bounds = column.isSetColumn_index_offset()
-                ? Structures.read(
+                ? ThriftReader.read(
                         index(in, file, column.getColumn_index_offset(), column.getColumn_index_length()),
                         new ColumnIndex())
                 : new ColumnIndex();

@@ -7,10 +7,10 @@ import java.util.function.Predicate;
 ///
 /// @param keepsDictionary whether a column of repetitive rows must stay in its dictionary, however large that becomes.
 ///     The source then limits its size
-record RowSource(int rows, Expansion expansion, Predicate<Leaf> keepsDictionary, Columns columns) {
+record RowSource(int rows, RowGroupExpansion expansion, Predicate<LeafColumn> keepsDictionary, Columns columns) {
     /// Reads a column of all rows.
     interface Columns {
-        void read(Leaf leaf, Sink sink) throws IOException;
+        void read(LeafColumn leaf, Sink sink) throws IOException;
     }
 
     /// Takes the values of a column, part by part.

@@ -40,7 +40,7 @@ final class ValueCheck {
     private boolean hasMinimum;
     private boolean hasMaximum;
 
-    /// A leaf of the file's schema, with the levels of [Leaf].
+    /// A leaf of the file's schema, with the levels of [LeafColumn].
     record Column(SchemaElement element, int maxDefinition, int maxRepetition) {}
 
     /// Takes values that are not null, except booleans. A repeated value may come only once.

@@ -1,18 +1,18 @@
 /// Writes sealed rows as Parquet files, merges such files, and removes rows from them.
 ///
 /// ```
-///  batches ─► ExpandedSize ─► RowGroups                                     which rows form a row group
+///  batches ─► ExpandedSize ─► RowGroupPlanner                                     which rows form a row group
 ///
-///  sealed rows ─► SealedLeaves ─┐
+///  sealed rows ─► SealedColumnValues ─┐
 ///                               ├─► ChunkBuilder ─► PageWriter ─► file      ParquetWriter
 ///  small row groups             │
 ///     ChunkPages ─► ChunkReader ┘                                           ParquetMerge
 ///  large row groups ─► RowGroupCopy ──────────────────────────► file
 ///
-///  ChunkReader ─► KeptRows ─► ChunkBuilder, without some rows               ParquetFilter
+///  ChunkReader ─► RowFilteringValues ─► ChunkBuilder, without some rows               ParquetFilter
 /// ```
 ///
-/// [FileChecksums] and [LargePages] protect the files. [PageCheck] checks the files of earlier releases.
+/// [FileChecksums] and [LargePageChecksums] protect the files. [PageCheck] checks the files of earlier releases.
 ///
 /// Source: the Apache Parquet format, `parquet.thrift` and `Encodings.md`.
 @NullMarked

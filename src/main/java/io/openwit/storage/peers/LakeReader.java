@@ -3,15 +3,15 @@ package io.openwit.storage.peers;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.config.LakeSettings;
-import io.openwit.storage.files.Store;
+import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.scan.LakeCache;
 import io.openwit.storage.lake.scan.LakeScan;
 import io.openwit.storage.lake.scan.ScanFile;
-import io.openwit.storage.sql.LandedCopies;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryScope;
 import io.openwit.storage.sql.QuerySources;
+import io.openwit.storage.sql.StagedRowCopies;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -28,8 +28,8 @@ public final class LakeReader implements QuerySources.Finder {
     /// A broken file is forgotten when no query has met it for this long, because it may have left its table.
     private static final Duration REMEMBER_BROKEN = Duration.ofHours(24);
 
-    final Store store;
-    final LandedCopies copies;
+    final DiskStore store;
+    final StagedRowCopies copies;
     final LakeScan scan;
     private final LakeCache cache;
     private final RandomGenerator random;
@@ -40,7 +40,7 @@ public final class LakeReader implements QuerySources.Finder {
 
     /// @param random thread-safe
     /// @param threads run the calls to the lake and to the other nodes, one thread for each
-    public LakeReader(Store store, LandedCopies copies, Lake lake, RandomGenerator random, Executor threads)
+    public LakeReader(DiskStore store, StagedRowCopies copies, Lake lake, RandomGenerator random, Executor threads)
             throws IOException {
         this.random = random;
         this.threads = threads;
@@ -66,7 +66,7 @@ public final class LakeReader implements QuerySources.Finder {
         return snapshot;
     }
 
-    /// Begins to ask the other storage nodes for their landed batches.
+    /// Begins to ask the other storage nodes for their staged batches.
     ///
     /// @throws IOException Postgres does not tell the nodes
     PeerAnswers askOthers(QueryScope scope) throws IOException, QueryFailedException {

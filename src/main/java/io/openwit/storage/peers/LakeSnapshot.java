@@ -12,14 +12,14 @@ import io.openwit.storage.lake.scan.BrokenFileException;
 import io.openwit.storage.lake.scan.LakeCache;
 import io.openwit.storage.lake.scan.LakeScan;
 import io.openwit.storage.parquet.FileTimes;
-import io.openwit.storage.sql.LandedPart;
-import io.openwit.storage.sql.NeededTimes;
-import io.openwit.storage.sql.ParquetRows;
+import io.openwit.storage.sql.ParquetViewQueries;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryScope;
+import io.openwit.storage.sql.QuerySnapshot;
 import io.openwit.storage.sql.QuerySources;
-import io.openwit.storage.sql.Snapshot;
-import io.openwit.storage.sql.Visible;
+import io.openwit.storage.sql.QueryTimeRange;
+import io.openwit.storage.sql.StagedPart;
+import io.openwit.storage.sql.VisibleTenants;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -38,9 +38,9 @@ import java.util.stream.Collectors;
 
 /// The files that one query reads on a node with a lake.
 ///
-/// A batch moves from a landing file to the ledger, and from there to the table. The landed batches are collected
-/// first, so a batch that has left its landing file by then is in the plan that follows. A batch that is in both has a
-/// claim in that plan, and its landed copies are left out.
+/// A batch moves from a staging file to the ledger, and from there to the table. The staged batches are collected
+/// first, so a batch that has left its staging file by then is in the plan that follows. A batch that is in both has a
+/// claim in that plan, and its staged copies are left out.
 public final class LakeSnapshot implements QuerySources {
     public static final String SET_BACK = "the answer may lack rows or have some twice, because Postgres is older than"
             + " the lake; alarm " + Alarm.LAKE_SET_BACK + " tells the operator what to do";
@@ -53,7 +53,7 @@ public final class LakeSnapshot implements QuerySources {
     private final LakeReader reader;
     private final QueryScope scope;
     private final Deque<Runnable> releases = new ArrayDeque<>();
-    private final List<LandedPart> landed = new ArrayList<>();
+    private final List<StagedPart> staged = new ArrayList<>();
     private final Set<String> warnings = new LinkedHashSet<>();
     private Map<Path, Set<BatchId>> chosen = Map.of();
     private Optional<LakeCache.Held> published = Optional.empty();
@@ -68,13 +68,13 @@ public final class LakeSnapshot implements QuerySources {
     void fill() throws QueryFailedException {
         boolean isFilled = false;
         try {
-            collectLanded();
+            collectStaged();
             collectPublished();
             isFilled = true;
         } catch (IOException e) {
             LOG.log(Level.WARNING, "a query cannot read the lake: {0}", e.getMessage());
             // The reason can name hosts, and files of other tenants.
-            throw new QueryFailedException(FAILED, "the lake cannot be read: " + (scope.visible() instanceof Visible.All
+            throw new QueryFailedException(FAILED, "the lake cannot be read: " + (scope.visible() instanceof VisibleTenants.All
                     ? OneLine.of(e)
                     : "Postgres, the catalog or the warehouse fails; the log of the node says why"), e);
         } finally {
@@ -84,21 +84,21 @@ public final class LakeSnapshot implements QuerySources {
         }
     }
 
-    private void collectLanded() throws QueryFailedException, IOException {
+    private void collectStaged() throws QueryFailedException, IOException {
         PeerAnswers others = reader.askOthers(scope);
         releases.push(others::close);
-        Snapshot own = Snapshot.takeLanded(reader.store, reader.copies, scope);
+        QuerySnapshot own = QuerySnapshot.takeStaged(reader.store, reader.copies, scope);
         releases.push(own::close);
-        landed.addAll(own.landedParts());
+        staged.addAll(own.stagedParts());
         own.warning().ifPresent(warnings::add);
-        landed.addAll(others.await());
+        staged.addAll(others.await());
         warnings.addAll(others.warnings());
     }
 
     private void collectPublished() throws IOException, QueryFailedException {
-        Set<BatchId> names = landed.stream()
+        Set<BatchId> names = staged.stream()
                 .flatMap(part -> part.batches().stream())
-                .flatMap(LandedPart.Named::rivals)
+                .flatMap(StagedPart.Named::rivals)
                 .collect(Collectors.toSet());
         Set<ObjectUrl> failed = new HashSet<>();
         while (published.isEmpty()) {
@@ -117,7 +117,7 @@ public final class LakeSnapshot implements QuerySources {
                 continue;
             }
             reader.noteIntact(plan.files());
-            chosen = LandedPart.choose(landed, plan.claimed());
+            chosen = StagedPart.choose(staged, plan.claimed());
             if (plan.isSetBack()) {
                 warnings.add(SET_BACK);
             }
@@ -131,20 +131,20 @@ public final class LakeSnapshot implements QuerySources {
     }
 
     @Override
-    public List<String> queries(ParquetRows rows, Signal signal, NeededTimes times) {
+    public List<String> queries(ParquetViewQueries rows, Signal signal, QueryTimeRange times) {
         Map<Path, FileTimes> files = published.map(held -> held.files(signal)).orElse(Map.of());
         List<String> queries = new ArrayList<>();
         // A file of the lake has the rows of several tenants.
-        String ofTenants = ParquetRows.tenantCondition(scope.visible());
+        String ofTenants = ParquetViewQueries.tenantCondition(scope.visible());
         rows.ofLake().queries(files, times).forEach(query -> queries.add(query + ofTenants));
         Map<Path, FileTimes> complete = new LinkedHashMap<>();
-        for (LandedPart part : landed) {
+        for (StagedPart part : staged) {
             Set<BatchId> batches = part.signal() == signal ? chosen.getOrDefault(part.file(), Set.of()) : Set.of();
             if (!batches.isEmpty() && batches.size() == part.batches().size()) {
                 complete.put(part.file(), part.times());
             } else if (!batches.isEmpty()) {
                 rows.queries(Map.of(part.file(), part.times()), times)
-                        .forEach(query -> queries.add(query + ParquetRows.batchCondition(batches)));
+                        .forEach(query -> queries.add(query + ParquetViewQueries.batchCondition(batches)));
             }
         }
         queries.addAll(rows.queries(complete, times));

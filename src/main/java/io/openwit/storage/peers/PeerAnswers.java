@@ -4,19 +4,19 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
+import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.OneLine;
 import io.openwit.storage.files.ParquetFile;
-import io.openwit.storage.files.Store;
 import io.openwit.storage.files.TaskResult;
 import io.openwit.storage.lake.ledger.PeerTable.Peer;
 import io.openwit.storage.parquet.FileTimes;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.peers.PeerCall.SilentException;
-import io.openwit.storage.sql.LandedPart;
-import io.openwit.storage.sql.LandedPart.Named;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryFailedException.Reason;
 import io.openwit.storage.sql.QueryScope;
+import io.openwit.storage.sql.StagedPart;
+import io.openwit.storage.sql.StagedPart.Named;
 import io.openwit.wire.flight.FlightGet.Piece;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -47,7 +47,7 @@ final class PeerAnswers implements AutoCloseable {
 
     private static final Logger LOG = Logger.getLogger(PeerAnswers.class.getName());
 
-    private final Store store;
+    private final DiskStore store;
     private final RandomGenerator random;
     private final QueryScope scope;
     private final List<Reader> readers = new ArrayList<>();
@@ -55,7 +55,7 @@ final class PeerAnswers implements AutoCloseable {
     private final AtomicLong batches = new AtomicLong();
 
     /// @param random thread-safe; for the names of files
-    PeerAnswers(Store store, RandomGenerator random, QueryScope scope) {
+    PeerAnswers(DiskStore store, RandomGenerator random, QueryScope scope) {
         this.store = store;
         this.random = random;
         this.scope = scope;
@@ -70,7 +70,7 @@ final class PeerAnswers implements AutoCloseable {
     /// Waits until each node has answered or is silent.
     ///
     /// @throws QueryFailedException a node has needed rows and cannot read them, or the time is up
-    List<LandedPart> await() throws QueryFailedException, IOException {
+    List<StagedPart> await() throws QueryFailedException, IOException {
         try {
             for (Reader reader : readers) {
                 long left = scope.deadlineNanos() - store.clocks.monotonicNanos();
@@ -123,7 +123,7 @@ final class PeerAnswers implements AutoCloseable {
     /// Reads the answer of one node. Other threads look at the lists only after [#ended].
     private final class Reader {
         final Peer peer;
-        final List<LandedPart> parts = new ArrayList<>();
+        final List<StagedPart> parts = new ArrayList<>();
         final List<String> warnings = new ArrayList<>();
         final List<Path> files = new ArrayList<>();
         /// The batches of the copy that is arriving.
@@ -204,7 +204,7 @@ final class PeerAnswers implements AutoCloseable {
             Path file = files.getLast();
             store.checks.verifyWhole(file, true);
             FileTimes times = FileTimes.of(file, ParquetFooter.read(store.layout.disk(), file));
-            parts.add(new LandedPart(signal, file, times, List.copyOf(named)));
+            parts.add(new StagedPart(signal, file, times, List.copyOf(named)));
             named.clear();
             written = 0;
         }

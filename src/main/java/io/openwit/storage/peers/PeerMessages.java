@@ -3,14 +3,14 @@ package io.openwit.storage.peers;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.Origin;
+import io.openwit.base.model.BatchOrigin;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.storage.sql.LandedPart.Named;
-import io.openwit.storage.sql.NeededTimes;
-import io.openwit.storage.sql.NeededTimes.Period;
 import io.openwit.storage.sql.QueryScope;
-import io.openwit.storage.sql.Visible;
+import io.openwit.storage.sql.QueryTimeRange;
+import io.openwit.storage.sql.QueryTimeRange.Period;
+import io.openwit.storage.sql.StagedPart.Named;
+import io.openwit.storage.sql.VisibleTenants;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -58,7 +58,7 @@ final class PeerMessages {
 
     static String ticket(QueryScope scope) {
         StringBuilder text = new StringBuilder(COPIES);
-        if (scope.visible() instanceof Visible.Only only) {
+        if (scope.visible() instanceof VisibleTenants.Only only) {
             text.append('\n').append(TENANTS);
             only.tenants().forEach(tenant -> text.append(' ').append(tenant));
         }
@@ -76,13 +76,13 @@ final class PeerMessages {
         if (lines.isEmpty() || !lines.getFirst().equals(COPIES)) {
             throw new IllegalArgumentException("the ticket is unknown");
         }
-        Map<Signal, NeededTimes> needed = new EnumMap<>(Signal.class);
-        Visible visible = Visible.ALL;
+        Map<Signal, QueryTimeRange> needed = new EnumMap<>(Signal.class);
+        VisibleTenants visible = VisibleTenants.ALL;
         for (String line : lines.subList(1, lines.size())) {
             List<String> words = List.of(line.split(" ", -1));
             List<String> rest = words.subList(1, words.size());
             if (words.getFirst().equals(TENANTS)) {
-                visible = new Visible.Only(rest.stream().map(TenantId::new).collect(Collectors.toSet()));
+                visible = new VisibleTenants.Only(rest.stream().map(TenantId::new).collect(Collectors.toSet()));
             } else {
                 needed.put(Signal.ofLabel(words.getFirst()), timesOf(rest));
             }
@@ -90,7 +90,7 @@ final class PeerMessages {
         return new QueryScope(needed, visible, deadlineNanos);
     }
 
-    private static NeededTimes timesOf(List<String> words) {
+    private static QueryTimeRange timesOf(List<String> words) {
         if (words.size() % 3 != 0) {
             throw new IllegalArgumentException("a period of the ticket is incomplete");
         }
@@ -99,7 +99,7 @@ final class PeerMessages {
             periods.put(
                     words.get(i), new Period(Long.parseLong(words.get(i + 1)), Long.parseLong(words.get(i + 2))));
         }
-        return new NeededTimes(periods);
+        return new QueryTimeRange(periods);
     }
 
     static String bearer(String secret) {
@@ -121,7 +121,7 @@ final class PeerMessages {
                 .map(line -> line.split(" ", 2))
                 .map(words -> new Named(
                         BatchId.parse(words[0]),
-                        words.length == 1 ? Optional.empty() : Optional.of(Origin.parse(words[1]))))
+                        words.length == 1 ? Optional.empty() : Optional.of(BatchOrigin.parse(words[1]))))
                 .toList();
     }
 }

@@ -1,28 +1,28 @@
 package io.openwit.storage.publish;
 
-import io.openwit.base.model.Backoff;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.Origin;
+import io.openwit.base.model.BatchOrigin;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.stepper.Backoff;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.LakeMetrics;
 import io.openwit.storage.files.BatchEncoder.Encoded;
-import io.openwit.storage.files.LandedBatch;
-import io.openwit.storage.files.LandedFile;
+import io.openwit.storage.files.CrashLoopGuard;
+import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.ParquetFile;
-import io.openwit.storage.files.RiskyWork;
+import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.files.StagingFileSnapshot;
 import io.openwit.storage.files.StateFile;
-import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTable;
-import io.openwit.storage.lake.TableShape;
+import io.openwit.storage.lake.TableSchema;
 import io.openwit.storage.lake.ledger.LakeFile;
+import io.openwit.storage.lake.ledger.LakeLedger.Publication;
 import io.openwit.storage.lake.ledger.LakePartition;
-import io.openwit.storage.lake.ledger.LakeSetBackException;
-import io.openwit.storage.lake.ledger.Ledger.Publication;
-import io.openwit.storage.maintenance.Conversion;
-import io.openwit.storage.maintenance.LandedParts;
+import io.openwit.storage.lake.ledger.OutdatedLedgerException;
+import io.openwit.storage.maintenance.ConversionTarget;
+import io.openwit.storage.maintenance.StagedPartWriter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,14 +43,14 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Publishes the batches of a landing file in the lake.
+/// Publishes the batches of a staging file in the lake.
 ///
 /// 1. It leaves out each batch whose id or origin is claimed, and uploads the rest under new names.
-/// 2. One transaction of the [Ledger] checks the claims again, claims the batches and lists the files.
+/// 2. One transaction of the [LakeLedger] checks the claims again, claims the batches and lists the files.
 ///
 /// After a conflict, a failure or a crash it begins again at 1, and finds claimed what was published. So any storage
 /// node may take any batch. Files that were uploaded and not published are orphans, which the maintenance deletes.
-public final class LakeConversion implements Conversion {
+public final class LakeConversion implements ConversionTarget {
     /// Older uploads are not published, so that they cannot have been deleted as orphans.
     public static final Duration MAX_ATTEMPT = Duration.ofHours(1);
 
@@ -59,7 +59,7 @@ public final class LakeConversion implements Conversion {
     /// Each failed publish leaves its uploads as orphans, so the pause after it doubles.
     private static final Backoff PAUSES = new Backoff(RETRY_AFTER, Duration.ofMinutes(1));
 
-    private final Store store;
+    private final DiskStore store;
     private final Lake lake;
     private final RandomGenerator random;
     private final Executor uploaders;
@@ -72,7 +72,7 @@ public final class LakeConversion implements Conversion {
 
     /// @param random for the names of files; no other process draws the same numbers
     /// @param uploaders runs the uploads
-    public LakeConversion(Store store, Lake lake, RandomGenerator random, Executor uploaders) throws IOException {
+    public LakeConversion(DiskStore store, Lake lake, RandomGenerator random, Executor uploaders) throws IOException {
         this.store = store;
         this.lake = lake;
         this.random = random;
@@ -82,7 +82,7 @@ public final class LakeConversion implements Conversion {
         metrics = store.telemetry.metrics().lake;
     }
 
-    static StateFile fileOfLastPublish(Store store) {
+    static StateFile fileOfLastPublish(DiskStore store) {
         return new StateFile(store, "published", "published");
     }
 
@@ -92,39 +92,39 @@ public final class LakeConversion implements Conversion {
     }
 
     @Override
-    public Stream<String> works(LandedFile landing) {
-        return byPartition(landing.batches()).keySet().stream()
-                .map(partition -> RiskyWork.conversion(landing, partition));
+    public Stream<String> works(StagingFileSnapshot staging) {
+        return byPartition(staging.batches()).keySet().stream()
+                .map(partition -> CrashLoopGuard.conversion(staging, partition));
     }
 
     /// Sorted by tenant, so that a reader of one tenant skips the pages of the others.
-    private static Map<LakePartition, List<LandedBatch>> byPartition(List<LandedBatch> batches) {
-        return batches.stream().sorted(Comparator.comparing(LandedBatch::tenant)).collect(Collectors.groupingBy(
-                batch -> new LakePartition(batch.signal(), dayOf(batch), TableShape.bucketOf(batch.tenant())),
+    private static Map<LakePartition, List<StagedBatch>> byPartition(List<StagedBatch> batches) {
+        return batches.stream().sorted(Comparator.comparing(StagedBatch::tenant)).collect(Collectors.groupingBy(
+                batch -> new LakePartition(batch.signal(), dayOf(batch), TableSchema.bucketOf(batch.tenant())),
                 LinkedHashMap::new,
                 Collectors.toList()));
     }
 
-    private static LocalDate dayOf(LandedBatch batch) {
-        return LandedBatch.dayOf(batch.newestNanos());
+    private static LocalDate dayOf(StagedBatch batch) {
+        return StagedBatch.dayOf(batch.newestNanos());
     }
 
     @Override
-    public List<ParquetFile> write(LandedFile landing, LandedParts parts) throws IOException {
-        while (!landing.batches().isEmpty() && !attempt(landing, parts)) {
+    public List<ParquetFile> write(StagingFileSnapshot staging, StagedPartWriter parts) throws IOException {
+        while (!staging.batches().isEmpty() && !attempt(staging, parts)) {
             metrics.conflicts.inc();
         }
         return List.of();
     }
 
     /// @return false after a conflict. Each conflict leaves fewer batches, so the attempts end
-    private boolean attempt(LandedFile landing, LandedParts parts) throws IOException {
+    private boolean attempt(StagingFileSnapshot staging, StagedPartWriter parts) throws IOException {
         long began = store.clocks.wallNanos();
         Set<BatchId> claimed =
-                lake.ledger().claimed(landing.batches().stream().flatMap(LakeConversion::rivalsOf).toList());
+                lake.ledger().claimed(staging.batches().stream().flatMap(LakeConversion::rivalsOf).toList());
         Map<BatchId, LocalDate> claims = new HashMap<>();
-        List<LandedBatch> fresh = new ArrayList<>();
-        for (LandedBatch batch : landing.batches()) {
+        List<StagedBatch> fresh = new ArrayList<>();
+        for (StagedBatch batch : staging.batches()) {
             if (rivalsOf(batch).noneMatch(claimed::contains)) {
                 fresh.add(batch);
             } else if (!claimed.contains(batch.id())) {
@@ -132,8 +132,8 @@ public final class LakeConversion implements Conversion {
                 claims.put(batch.id(), dayOf(batch));
             }
         }
-        List<LandedBatch> written = new ArrayList<>();
-        List<LakeFile> files = upload(landing, fresh, parts, written);
+        List<StagedBatch> written = new ArrayList<>();
+        List<LakeFile> files = upload(staging, fresh, parts, written);
         written.forEach(batch -> batch.names().forEach(name -> claims.put(name, dayOf(batch))));
         Set<BatchId> unclaimed = written.stream().flatMap(LakeConversion::rivalsOf).collect(Collectors.toSet());
         failedPublishes++;
@@ -144,7 +144,7 @@ public final class LakeConversion implements Conversion {
             return false;
         }
         metrics.batches.labelValues("published").inc(written.size());
-        metrics.batches.labelValues("claimed").inc(landing.batches().size() - fresh.size());
+        metrics.batches.labelValues("claimed").inc(staging.batches().size() - fresh.size());
         return true;
     }
 
@@ -189,23 +189,23 @@ public final class LakeConversion implements Conversion {
     }
 
     /// The names whose claim makes a batch superfluous. Only a whole copy claims its origin.
-    static Stream<BatchId> rivalsOf(LandedBatch batch) {
-        return Stream.concat(Stream.of(batch.id()), batch.origin().map(Origin::name).stream());
+    static Stream<BatchId> rivalsOf(StagedBatch batch) {
+        return Stream.concat(Stream.of(batch.id()), batch.origin().map(BatchOrigin::name).stream());
     }
 
     /// @param written gets the batches that are in the files, and so not set aside
     private List<LakeFile> upload(
-            LandedFile landing, List<LandedBatch> batches, LandedParts parts, List<LandedBatch> written)
+            StagingFileSnapshot staging, List<StagedBatch> batches, StagedPartWriter parts, List<StagedBatch> written)
             throws IOException {
         List<LakeFile> files = new ArrayList<>();
         try (Uploads uploads = uploads()) {
-            for (Map.Entry<LakePartition, List<LandedBatch>> group : byPartition(batches).entrySet()) {
+            for (Map.Entry<LakePartition, List<StagedBatch>> group : byPartition(batches).entrySet()) {
                 LakePartition partition = group.getKey();
                 LakeTable table = lake.tables().recent(partition.signal());
                 ObjectUrl url = table.newFile(partition, random);
                 Path draft = store.layout.temporary().resolve(url.name());
                 Optional<Encoded> encoded = parts.write(
-                        RiskyWork.conversion(landing, partition), table.columns(), group.getValue(), () -> draft);
+                        CrashLoopGuard.conversion(staging, partition), table.columns(), group.getValue(), () -> draft);
                 if (encoded.isPresent()) {
                     uploads.move(draft, url);
                     files.add(LakeFile.of(partition, url, encoded.get().footer()));
@@ -240,6 +240,6 @@ public final class LakeConversion implements Conversion {
 
     @Override
     public Alarm alarmOf(IOException failure) {
-        return failure instanceof LakeSetBackException ? Alarm.LAKE_SET_BACK : Alarm.LAKE_PUBLISH_FAILED;
+        return failure instanceof OutdatedLedgerException ? Alarm.LAKE_SET_BACK : Alarm.LAKE_PUBLISH_FAILED;
     }
 }

@@ -4,12 +4,12 @@ import io.openwit.base.job.Job;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.files.BatchRanges.Run;
+import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.PublishedBatches;
-import io.openwit.storage.files.Store;
 import io.openwit.storage.lake.Lake;
-import io.openwit.storage.lake.SoleWriter;
-import io.openwit.storage.lake.ledger.LakeSetBackException;
+import io.openwit.storage.lake.SoleWriterCheck;
 import io.openwit.storage.lake.ledger.NodeTable;
+import io.openwit.storage.lake.ledger.OutdatedLedgerException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
@@ -25,7 +25,7 @@ import java.util.logging.Logger;
 /// Keeps this node in touch with the ledger, also while it has nothing to publish, and answers by the claims whether a
 /// batch is stored. Its job runs on the thread `lake-watch`; all other methods are thread-safe.
 ///
-/// The name of an endpoint may point to any storage node, so a batch without a claim may have landed on another one.
+/// The name of an endpoint may point to any storage node, so a batch without a claim may have staged on another one.
 /// Each node therefore reports up to which time it has published what it took. A batch is missing only when all running
 /// nodes have passed the time at which this node was first asked for it.
 public final class LakeWatch implements PublishedBatches {
@@ -41,7 +41,7 @@ public final class LakeWatch implements PublishedBatches {
 
     private static final String SUBJECT = "ledger";
 
-    private final Store store;
+    private final DiskStore store;
     private final Lake lake;
     private final NodeTable nodes;
     private final LakeConversion conversion;
@@ -61,7 +61,7 @@ public final class LakeWatch implements PublishedBatches {
     private record Doubt(long sequence, long sinceNanos) {}
 
     /// For a storage without a lake.
-    public static void warnOfFormerLake(Store store) throws IOException {
+    public static void warnOfFormerLake(DiskStore store) throws IOException {
         if (store.layout.disk().exists(LakeConversion.fileOfLastPublish(store).path())) {
             LOG.warning(store.layout.root() + " has stored rows in a lake, but lake.warehouse is not set: queries"
                     + " lack those rows, new rows stay on this disk, and a retry of a batch in the lake is stored"
@@ -70,7 +70,7 @@ public final class LakeWatch implements PublishedBatches {
     }
 
     /// Call this before batches land.
-    public LakeWatch(Store store, Lake lake, LakeConversion conversion) {
+    public LakeWatch(DiskStore store, Lake lake, LakeConversion conversion) {
         this.store = store;
         this.lake = lake;
         nodes = new NodeTable(lake.postgres(), lake.node());
@@ -97,7 +97,7 @@ public final class LakeWatch implements PublishedBatches {
             repair = nodes.report(conversion.lastPublish(), this::unpublished);
             store.telemetry.alarms().clear(Alarm.LAKE_SET_BACK, SUBJECT);
             afterReport.run();
-        } catch (LakeSetBackException e) {
+        } catch (OutdatedLedgerException e) {
             store.telemetry.alarms().raise(Alarm.LAKE_SET_BACK, SUBJECT, adviceFor(e));
         } catch (IOException e) {
             // The committer of each node raises the alarm of this outage.
@@ -105,10 +105,10 @@ public final class LakeWatch implements PublishedBatches {
         }
     }
 
-    private String adviceFor(LakeSetBackException finding) {
+    private String adviceFor(OutdatedLedgerException finding) {
         try {
-            if (SoleWriter.isShared(lake)) {
-                return SoleWriter.finding(lake);
+            if (SoleWriterCheck.isShared(lake)) {
+                return SoleWriterCheck.finding(lake);
             }
         } catch (IOException e) {
             LOG.log(Level.FINE, "this node looks for another installation later: {0}", e.getMessage());

@@ -1,4 +1,4 @@
-/// Where a storage node meets the lake: it publishes its landed batches there.
+/// Where a storage node meets the lake: it publishes its staged batches there.
 @NullMarked
 package io.openwit.storage.publish;
 

@@ -25,7 +25,7 @@ import org.apache.arrow.vector.ipc.ArrowReader;
 /// Decompresses and validates a batch before storage acknowledges it. An acknowledged batch must always be readable
 /// later, so every offset and index is checked here. Thread-safe.
 ///
-/// Batches that the gateway of this process has sealed need no check, see [io.openwit.wire.flight.WholeBatch].
+/// Batches that the gateway of this process has sealed need no check, see [io.openwit.wire.flight.LocalBatchMessage].
 public final class BatchCheck {
     /// Limits how many batches are decompressed at the same time. A large batch is decompressed alone.
     private static final int MAX_OPEN = 4;
@@ -75,7 +75,7 @@ public final class BatchCheck {
         open.acquire(places);
         // The limit allows for Arrow rounding buffers up to powers of two and keeping the compressed buffers in memory.
         long maxMemoryBytes = 4 * (openedBytes + sealed.remaining()) + (1 << 20);
-        try (OpeningMemory memory = new OpeningMemory(allocator.getEmpty(), maxMemoryBytes);
+        try (DecompressionMemory memory = new DecompressionMemory(allocator.getEmpty(), maxMemoryBytes);
                 ArrowReader reader = BatchOpener.open(metadata.signal(), sealed.duplicate(), memory.allocator())) {
             if (!reader.loadNextBatch()) {
                 throw new MalformedBatchException("it has no record batch");
@@ -86,7 +86,7 @@ public final class BatchCheck {
             if (isLarge) {
                 check(new ExpandedSize.Meter().measure(metadata.signal(), columns, openedBytes));
             }
-            return NewestTime.of(metadata, sealed);
+            return NewestRowTime.of(metadata, sealed);
         } catch (IOException | RuntimeException | AssertionError e) {
             // Arrow throws many kinds of exceptions and errors on malformed input. All of them mean that the batch is
             // malformed.

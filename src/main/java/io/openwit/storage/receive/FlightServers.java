@@ -6,11 +6,11 @@ import io.grpc.ServerCallHandler;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.openwit.base.keys.HostPort;
-import io.openwit.base.net.GrpcPort;
+import io.openwit.base.net.GrpcServerLimits;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.config.StorageSettings;
-import io.openwit.storage.files.Store;
+import io.openwit.storage.files.DiskStore;
 import io.openwit.wire.flight.FlightGet;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -45,30 +45,30 @@ public final class FlightServers {
     private final StorageConfig config;
     private final FlightService service;
     private final FlightService serviceInside;
-    private final LookupService lookup;
+    private final BatchLookupService lookup;
     private final String nameInside = InProcessServerBuilder.generateName();
     private @Nullable Server server;
     private @Nullable Server serverInside;
 
     /// @param tokens accepts the valid bearer tokens of other processes; if empty, they need none
     public FlightServers(
-            Store store, Optional<Predicate<String>> tokens, BatchCheck check, Lander lander, SharedSenders shared) {
+            DiskStore store, Optional<Predicate<String>> tokens, BatchCheck check, StagingWriter stagingWriter, SharedSenderEndpoints shared) {
         config = store.config;
         Telemetry telemetry = store.telemetry;
-        lookup = new LookupService(store.known, store.retention);
-        service = new FlightService(config, tokens, AHEAD, check, lander, shared, telemetry);
-        serviceInside = new FlightService(config, Optional.empty(), AHEAD_INSIDE, check, lander, shared, telemetry);
+        lookup = new BatchLookupService(store.known, store.retention);
+        service = new FlightService(config, tokens, AHEAD, check, stagingWriter, shared, telemetry);
+        serviceInside = new FlightService(config, Optional.empty(), AHEAD_INSIDE, check, stagingWriter, shared, telemetry);
     }
 
     /// Starts the server for other processes.
     ///
-    /// @param landed serves `DoGet`, and checks its callers itself
-    public void start(Executor executor, Optional<ServerCallHandler<byte[], FlightGet.Piece>> landed)
+    /// @param staged serves `DoGet`, and checks its callers itself
+    public void start(Executor executor, Optional<ServerCallHandler<byte[], FlightGet.Piece>> staged)
             throws IOException {
         HostPort bind = config.get(StorageSettings.STORAGE_BIND);
-        server = GrpcPort.builder(new InetSocketAddress(bind.host(), bind.port()), service.credentials())
+        server = GrpcServerLimits.builder(new InetSocketAddress(bind.host(), bind.port()), service.credentials())
                 .executor(executor)
-                .addService(service.definition(landed))
+                .addService(service.definition(staged))
                 .addService(service.definition(lookup))
                 .maxInboundMessageSize(config.limits().batchBytes() + MESSAGE_SLACK_BYTES)
                 .maxConcurrentCallsPerConnection(config.limits().streams())

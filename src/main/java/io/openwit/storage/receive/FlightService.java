@@ -15,7 +15,7 @@ import io.openwit.storage.config.StorageConfig;
 import io.openwit.wire.flight.BatchLookup;
 import io.openwit.wire.flight.FlightGet;
 import io.openwit.wire.flight.FlightPut;
-import io.openwit.wire.flight.OtherEndpoints;
+import io.openwit.wire.flight.OtherEndpointsHeader;
 import io.openwit.wire.flight.PutMessage;
 import io.openwit.wire.flight.SenderEpoch;
 import java.io.IOException;
@@ -37,8 +37,8 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
     private static final String BEARER = "Bearer ";
 
-    /// The name of this door in the audit file.
-    private static final String DOOR = "flight";
+    /// The name of this port in the audit file.
+    private static final String PORT_NAME = "flight";
 
     private static final String NO_TOKEN = "the token is missing or unknown";
     private static final Status REVOKED =
@@ -48,8 +48,8 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
     private final Optional<Predicate<String>> tokens;
     private final int ahead;
     private final BatchCheck check;
-    private final Lander lander;
-    private final SharedSenders shared;
+    private final StagingWriter stagingWriter;
+    private final SharedSenderEndpoints shared;
     private final Telemetry telemetry;
 
     /// The open streams, each with its sender.
@@ -64,30 +64,30 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
             Optional<Predicate<String>> tokens,
             int ahead,
             BatchCheck check,
-            Lander lander,
-            SharedSenders shared,
+            StagingWriter stagingWriter,
+            SharedSenderEndpoints shared,
             Telemetry telemetry) {
         this.config = config;
         this.tokens = tokens;
         this.ahead = ahead;
         this.check = check;
-        this.lander = lander;
+        this.stagingWriter = stagingWriter;
         this.shared = shared;
         this.telemetry = telemetry;
     }
 
-    ServerServiceDefinition definition(Optional<ServerCallHandler<byte[], FlightGet.Piece>> landed) {
+    ServerServiceDefinition definition(Optional<ServerCallHandler<byte[], FlightGet.Piece>> staged) {
         ServerServiceDefinition.Builder methods = ServerServiceDefinition.builder(FlightPut.SERVICE);
-        landed.ifPresent(handler -> methods.addMethod(FlightGet.METHOD, handler));
+        staged.ifPresent(handler -> methods.addMethod(FlightGet.METHOD, handler));
         return methods
                 .addMethod(FlightPut.METHOD, this)
                 .addMethod(SenderEpoch.METHOD, (call, headers) -> withOneMessage(
-                        call, headers, told -> learn(call, told, OtherEndpoints.of(headers))))
+                        call, headers, told -> learn(call, told, OtherEndpointsHeader.of(headers))))
                 .build();
     }
 
     /// The service that tells senders which batches storage lacks. It has the same callers.
-    ServerServiceDefinition definition(LookupService lookup) {
+    ServerServiceDefinition definition(BatchLookupService lookup) {
         return ServerServiceDefinition.builder(GrpcMethod.FIND_MISSING.service())
                 .addMethod(BatchLookup.METHOD,
                         (call, headers) -> withOneMessage(
@@ -111,21 +111,21 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
 
     /// A node that has started tells its epoch, and its earlier starts are refused from then on.
     private void learn(ServerCall<?, byte[]> call, SenderEpoch told, List<String> otherEndpoints) {
-        lander.learn(told, answer -> {
+        stagingWriter.learn(told, answer -> {
             switch (answer) {
-                case Lander.Highest(long epoch) -> {
+                case StagingWriter.Highest(long epoch) -> {
                     // A node that only asks, or that has been replaced, does not speak for the present endpoints.
                     if (told.epoch() > 0 && told.epoch() == epoch) {
                         shared.hear(told.sender(), otherEndpoints);
                     }
                     reply(call, Long.toString(epoch).getBytes(StandardCharsets.US_ASCII));
                 }
-                case Lander.NotNow(String why) -> call.close(Status.UNAVAILABLE.withDescription(why), new Metadata());
+                case StagingWriter.NotNow(String why) -> call.close(Status.UNAVAILABLE.withDescription(why), new Metadata());
             }
         });
     }
 
-    private static void lookUp(ServerCall<?, byte[]> call, LookupService lookup, byte[] question) {
+    private static void lookUp(ServerCall<?, byte[]> call, BatchLookupService lookup, byte[] question) {
         try {
             reply(call, lookup.answer(question));
         } catch (IllegalArgumentException e) {
@@ -141,10 +141,10 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
         call.close(Status.OK, new Metadata());
     }
 
-    /// The TLS of this door, if it uses any.
+    /// The TLS of this port, if it uses any.
     ServerCredentials credentials() {
         return config.tls()
-                .map(tls -> tls.forGrpc(DOOR, telemetry.audit()))
+                .map(tls -> tls.forGrpc(PORT_NAME, telemetry.audit()))
                 .orElseGet(InsecureServerCredentials::create);
     }
 
@@ -155,7 +155,7 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
         if (sender.isEmpty()) {
             return new ServerCall.Listener<>() {};
         }
-        IncomingStream stream = new IncomingStream(config, call, check, lander, telemetry, streams::remove);
+        IncomingStream stream = new IncomingStream(config, call, check, stagingWriter, telemetry, streams::remove);
         streams.put(stream, sender.get());
         if (streams.size() > config.limits().streams()) {
             streams.remove(stream);
@@ -177,7 +177,7 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
         if (isKnown(sender)) {
             return Optional.of(sender);
         }
-        telemetry.audit().accessRefused(DOOR, sender.address, NO_TOKEN);
+        telemetry.audit().accessRefused(PORT_NAME, sender.address, NO_TOKEN);
         call.close(Status.UNAUTHENTICATED.withDescription(NO_TOKEN), new Metadata());
         return Optional.empty();
     }
@@ -190,7 +190,7 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
     void checkAccess() {
         streams.forEach((stream, sender) -> {
             if (!isKnown(sender) && stream.finish(REVOKED)) {
-                telemetry.audit().accessRefused(DOOR, sender.address, String.valueOf(REVOKED.getDescription()));
+                telemetry.audit().accessRefused(PORT_NAME, sender.address, String.valueOf(REVOKED.getDescription()));
             }
         });
     }

@@ -6,21 +6,21 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.openwit.base.disk.IoWork;
+import io.openwit.base.model.BatchOrigin;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.MalformedBatchException;
-import io.openwit.base.model.Origin;
 import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.SpanAttribute;
 import io.openwit.base.telemetry.Stage;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.config.StorageConfig;
-import io.openwit.storage.files.LandingFile.Arrival;
+import io.openwit.storage.files.StagingFile.Arrival;
 import io.openwit.wire.columnar.Schemas;
 import io.openwit.wire.columnar.read.IpcCheck;
 import io.openwit.wire.flight.BatchMetadata;
 import io.openwit.wire.flight.FlightMessage;
+import io.openwit.wire.flight.LocalBatchMessage;
 import io.openwit.wire.flight.PutMessage;
-import io.openwit.wire.flight.WholeBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -35,19 +35,19 @@ import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.arrow.vector.types.pojo.Schema;
 import org.jspecify.annotations.Nullable;
 
-/// One DoPut stream: a schema, then batches. The dictionaries sent so far apply to each batch, but a [WholeBatch] has
-/// its own.
+/// One DoPut stream: a schema, then batches. The dictionaries sent so far apply to each batch, but a
+/// [LocalBatchMessage] has its own.
 ///
 /// gRPC calls the listener's methods one at a time. Their thread blocks while there is no room, so no further messages
-/// are read from the stream. The lander's thread sends the answers. State that both threads use is guarded by this
-/// object's lock.
+/// are read from the stream. The staging writer's thread sends the answers. State that both threads use is guarded by
+/// this object's lock.
 final class IncomingStream extends ServerCall.Listener<PutMessage> {
     private static final int PREFIX_BYTES = 8;
 
     private final StorageConfig config;
     private final ServerCall<PutMessage, byte[]> call;
     private final BatchCheck check;
-    private final Lander lander;
+    private final StagingWriter stagingWriter;
     private final Telemetry telemetry;
     private final Consumer<IncomingStream> onEnd;
 
@@ -76,13 +76,13 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
             StorageConfig config,
             ServerCall<PutMessage, byte[]> call,
             BatchCheck check,
-            Lander lander,
+            StagingWriter stagingWriter,
             Telemetry telemetry,
             Consumer<IncomingStream> onEnd) {
         this.config = config;
         this.call = call;
         this.check = check;
-        this.lander = lander;
+        this.stagingWriter = stagingWriter;
         this.telemetry = telemetry;
         this.onEnd = onEnd;
     }
@@ -137,7 +137,7 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
             if (isTaken) {
                 switch (message) {
                     case FlightMessage flight -> take(flight);
-                    case WholeBatch batch ->
+                    case LocalBatchMessage batch ->
                         takeBatch(batch.metadata(), batch.metadata().json(), batch.bytes(), () -> batch);
                 }
             }
@@ -219,7 +219,7 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
             ByteBuffer sealed = ByteBuffer.allocateDirect(sealedBytes).order(ByteOrder.LITTLE_ENDIAN);
             dictionaries.values().forEach(dictionary -> sealed.put(dictionary.duplicate()));
             encapsulate(message, sealed);
-            return new WholeBatch(metadata, sealed.flip(), false);
+            return new LocalBatchMessage(metadata, sealed.flip(), false);
         });
     }
 
@@ -227,15 +227,15 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
     ///
     /// @param json the metadata, as they were sent
     /// @param reading called when the memory for the batch is reserved
-    private void takeBatch(BatchMetadata metadata, byte[] json, int sealedBytes, IoWork<WholeBatch> reading)
+    private void takeBatch(BatchMetadata metadata, byte[] json, int sealedBytes, IoWork<LocalBatchMessage> reading)
             throws MalformedBatchException, IOException, InterruptedException {
         Signal ofStream = ofStream();
-        if (!lander.awaitRoom(metadata.tenant(), sealedBytes, () -> call.isCancelled() || isEnding())) {
+        if (!stagingWriter.awaitRoom(metadata.tenant(), sealedBytes, () -> call.isCancelled() || isEnding())) {
             return;
         }
         Telemetry.Timing timing = telemetry
                 .begin(Stage.STORE)
-                .in(telemetry.spans().batch(metadata.origin().map(Origin::name), metadata.id(), ofStream))
+                .in(telemetry.spans().batch(metadata.origin().map(BatchOrigin::name), metadata.id(), ofStream))
                 .with(SpanAttribute.BATCH, metadata.id());
         Arrival arrival;
         try {
@@ -243,29 +243,29 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
                 throw new MalformedBatchException("it contains " + metadata.signal().label() + " in a stream of "
                         + ofStream.label());
             }
-            WholeBatch batch = reading.run();
+            LocalBatchMessage batch = reading.run();
             long newestNanos = batch.isSealedHere()
-                    ? NewestTime.of(metadata, batch.sealed())
+                    ? NewestRowTime.of(metadata, batch.sealed())
                     : check.newestNanos(metadata, batch.sealed());
             arrival = new Arrival(metadata, json, batch.sealed(), newestNanos);
         } catch (MalformedBatchException e) {
-            lander.giveBack(sealedBytes);
+            stagingWriter.giveBack(sealedBytes);
             timing.failed(String.valueOf(e.getMessage())).close();
             telemetry.metrics().storageBatches.labelValues(ofStream.label(), "refused").inc();
             throw new MalformedBatchException("batch " + metadata.id() + ": " + e.getMessage(), e);
         } catch (IOException | InterruptedException | RuntimeException e) {
-            lander.giveBack(sealedBytes);
+            stagingWriter.giveBack(sealedBytes);
             timing.failed(FailureText.of(e)).close();
             throw e;
         }
         synchronized (this) {
             unanswered++;
         }
-        lander.offer(arrival, verdict -> {
-            lander.giveBack(sealedBytes);
-            if (!(verdict instanceof Lander.Stored)) {
-                timing.failed(verdict instanceof Lander.NotNow ? "unavailable"
-                        : verdict instanceof Lander.Dropped ? "past the retention" : "the sender was replaced");
+        stagingWriter.offer(arrival, verdict -> {
+            stagingWriter.giveBack(sealedBytes);
+            if (!(verdict instanceof StagingWriter.Stored)) {
+                timing.failed(verdict instanceof StagingWriter.NotNow ? "unavailable"
+                        : verdict instanceof StagingWriter.Dropped ? "past the retention" : "the sender was replaced");
             }
             timing.close();
             answer(metadata, verdict);
@@ -297,17 +297,17 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
         return (bytes + 7) & -8;
     }
 
-    private void answer(BatchMetadata metadata, Lander.Verdict verdict) {
+    private void answer(BatchMetadata metadata, StagingWriter.Verdict verdict) {
         switch (verdict) {
-            case Lander.Stored stored -> answerStored(metadata);
-            case Lander.StaleSender stale ->
+            case StagingWriter.Stored stored -> answerStored(metadata);
+            case StagingWriter.StaleSender stale ->
                 close(Status.ABORTED.withDescription("batch " + metadata.id() + ": sender " + stale.sender()
                         + " has epoch " + stale.epoch() + " and was replaced by epoch " + stale.highest()));
-            case Lander.Dropped dropped ->
+            case StagingWriter.Dropped dropped ->
                 close(Status.FAILED_PRECONDITION.withDescription("batch " + metadata.id() + " has no rows after "
                         + dropped.day() + ", and this storage has dropped the tenant's days before "
                         + dropped.firstKept() + " (" + dropped.key() + ")"));
-            case Lander.NotNow notNow ->
+            case StagingWriter.NotNow notNow ->
                 close(Status.UNAVAILABLE.withDescription("batch " + metadata.id() + ": " + notNow.detail()));
         }
     }

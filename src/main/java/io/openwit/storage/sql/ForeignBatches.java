@@ -40,9 +40,9 @@ public final class ForeignBatches {
     /// @param content the whole file; the caller closes it
     public void read(InputStream content, Receiver receiver) throws IOException {
         Path file = Files.createTempFile(temporary, "repair-", ParquetFile.SUFFIX);
-        String name = Engine.text(file.toString());
+        String name = DuckDbEngine.text(file.toString());
         try (Closeable _ = () -> Files.deleteIfExists(file);
-                Connection engine = Engine.apart(MEMORY_BYTES, "allowed_paths", file.toString());
+                Connection engine = DuckDbEngine.apart(MEMORY_BYTES, "allowed_paths", file.toString());
                 Statement statement = engine.createStatement()) {
             Files.copy(content, file, StandardCopyOption.REPLACE_EXISTING);
             try (ResultSet row = statement.executeQuery("select distinct batch_id, batch_day from read_parquet(" + name

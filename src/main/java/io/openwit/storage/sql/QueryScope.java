@@ -8,10 +8,10 @@ import java.util.Map;
 ///
 /// @param needed the times of each signal that the query reads
 /// @param deadlineNanos monotonic time at which the query has taken too long
-public record QueryScope(Map<Signal, NeededTimes> needed, Visible visible, long deadlineNanos) {
+public record QueryScope(Map<Signal, QueryTimeRange> needed, VisibleTenants visible, long deadlineNanos) {
     /// Whether the partition may have rows that the query needs.
     boolean needs(DayPartition partition) {
-        NeededTimes times = needed.get(partition.signal());
+        QueryTimeRange times = needed.get(partition.signal());
         return times != null && visible.sees(partition.tenant()) && times.mayBeIn(partition);
     }
 }

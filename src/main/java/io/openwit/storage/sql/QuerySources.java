@@ -13,7 +13,7 @@ public interface QuerySources extends AutoCloseable {
     }
 
     /// The queries whose rows together make the view of a signal.
-    List<String> queries(ParquetRows rows, Signal signal, NeededTimes times);
+    List<String> queries(ParquetViewQueries rows, Signal signal, QueryTimeRange times);
 
     /// Why the answer may lack rows.
     Optional<String> warning();

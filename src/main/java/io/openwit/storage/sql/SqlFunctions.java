@@ -1,6 +1,6 @@
 package io.openwit.storage.sql;
 
-import io.openwit.base.model.ResourceText;
+import io.openwit.base.model.ClasspathText;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 /// Functions that a later version of the engine adds are refused until they are added to the list.
 final class SqlFunctions {
     /// The statements that add OpenWit's own functions to an engine.
-    static final String MACROS = ResourceText.read("/sql/macros.sql");
+    static final String MACROS = ClasspathText.read("/sql/macros.sql");
 
     private static final Set<String> OWN = Pattern.compile("create macro (\\w+)")
             .matcher(MACROS)
@@ -32,7 +32,7 @@ final class SqlFunctions {
     private SqlFunctions() {}
 
     private static Set<String> names(String file) {
-        return Set.of(ResourceText.read("/sql/" + file).strip().split("\\s+"));
+        return Set.of(ClasspathText.read("/sql/" + file).strip().split("\\s+"));
     }
 
     static boolean allows(String name) {

@@ -197,7 +197,7 @@ final class SqlGuard {
             if (!argument.text("class").equals("CONSTANT") || text.length() > MAX_PARSED_CHARS) {
                 throw forbidden("json_serialize_sql takes only literals of up to " + MAX_PARSED_CHARS + " characters");
             }
-            SqlText.checkCopies(text);
+            SqlTextLimit.checkCopies(text);
         }
     }
 

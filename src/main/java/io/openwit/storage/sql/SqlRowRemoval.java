@@ -1,6 +1,6 @@
 package io.openwit.storage.sql;
 
-import static io.openwit.storage.sql.Engine.text;
+import static io.openwit.storage.sql.DuckDbEngine.text;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.storage.files.OneLine;
@@ -66,7 +66,7 @@ public record SqlRowRemoval(Disk disk, Path directory) implements RowRemoval {
     }
 
     private Connection open() throws SQLException {
-        return Engine.apart(MEMORY_BYTES, "allowed_directories", directory + "/");
+        return DuckDbEngine.apart(MEMORY_BYTES, "allowed_directories", directory + "/");
     }
 
     /// Fills the table `gone` with the batches that go.

@@ -41,10 +41,10 @@ record SqlStatement(
     static SqlStatement read(DuckDBConnection connection, String sql) throws SQLException, QueryFailedException {
         Matcher explain = EXPLAIN.matcher(sql);
         String prefix = explain.find() ? explain.group() : "";
-        SqlText.checkCopies(sql);
+        SqlTextLimit.checkCopies(sql);
         Node tree = parse(connection, sql.substring(prefix.length()));
         Set<Signal> views = SqlGuard.viewsOf(tree);
-        SqlCopies.check(tree);
+        SqlExpansionLimit.check(tree);
         SqlRewriter rewriter = new SqlRewriter(expression -> nameOf(connection, expression));
         Set<String> localTimes =
                 rewriter.rewrite(tree.nodes("statements").getFirst().node("node"));
@@ -52,7 +52,7 @@ record SqlStatement(
         if (!rewriter.hasChanged()) {
             return new SqlStatement(views, sql, localTimes, times, rewriter.warning());
         }
-        SqlCopies.check(tree);
+        SqlExpansionLimit.check(tree);
         String text = write(connection, tree);
         // The guard also checks the new text, so that an error in the engine's translation cannot open a way around it.
         Set<Signal> viewsOfText = SqlGuard.viewsOf(parse(connection, text));
@@ -72,7 +72,7 @@ record SqlStatement(
     /// Which times the statement needs of each view.
     ///
     /// @param connection in the transaction in which the statement will run, so that both have the same current time
-    Map<Signal, NeededTimes> needed(DuckDBConnection connection) throws SQLException {
+    Map<Signal, QueryTimeRange> needed(DuckDBConnection connection) throws SQLException {
         List<@Nullable Long> values = new ArrayList<>();
         if (times.constants().isEmpty()) {
             return times.needed(values);
@@ -85,7 +85,7 @@ record SqlStatement(
                 values.add(result.wasNull() ? null : value);
             }
         } catch (SQLException e) {
-            if (Engine.isFatal(e)) {
+            if (DuckDbEngine.isFatal(e)) {
                 throw e;
             }
             // If the constant is a mistake, the statement itself fails too, with a message that fits it.

@@ -10,14 +10,14 @@ import static java.util.Objects.requireNonNull;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
-import io.openwit.base.natives.LoadFailure;
+import io.openwit.base.natives.NativeLoadFailure;
 import io.openwit.base.postgres.Sql;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.config.StorageSettings;
+import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.OneLine;
-import io.openwit.storage.files.Store;
 import io.openwit.storage.sql.QueryFailedException.Reason;
 import java.io.IOException;
 import java.sql.ResultSet;
@@ -39,7 +39,7 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.duckdb.DuckDBConnection;
 import org.jspecify.annotations.Nullable;
 
-/// Runs SQL over the Parquet files and the landing files. Thread-safe.
+/// Runs SQL over the Parquet files and the staging files. Thread-safe.
 ///
 /// Each query reads one set of [QuerySources], and so sees each row once.
 public final class SqlStore implements SqlQuery, AutoCloseable {
@@ -62,9 +62,9 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     private static final String OK = "ok";
     private static final String ABORTED = "aborted";
 
-    private final Store store;
+    private final DiskStore store;
     private final Metrics metrics;
-    private final LandedCopies copies;
+    private final StagedRowCopies copies;
     private final Optional<QuerySources.Finder> lake;
     private final StorageConfig config;
     private final Clocks clocks;
@@ -73,14 +73,14 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     private final QueryThreads threads;
 
     /// Null until its first use, because it takes a second to load, and much memory. Guarded by this object.
-    private @Nullable Engine engine;
+    private @Nullable DuckDbEngine engine;
 
     private boolean closed;
     private Optional<String> loadFailure = Optional.empty();
 
     /// @param lake has the rows in place of the Parquet files of the store
     public SqlStore(
-            Store store, LandedCopies copies, Optional<QuerySources.Finder> lake, BufferAllocator allocator,
+            DiskStore store, StagedRowCopies copies, Optional<QuerySources.Finder> lake, BufferAllocator allocator,
             Thread.Builder.OfPlatform threads) {
         this.lake = lake;
         this.store = store;
@@ -95,22 +95,22 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
                 .forEach(metrics.queries::initLabelValues);
     }
 
-    /// Copies the landed rows for the query of another storage node. The caller closes the result.
-    public Snapshot takeLanded(QueryScope scope) throws QueryFailedException, IOException {
+    /// Copies the staged rows for the query of another storage node. The caller closes the result.
+    public QuerySnapshot takeStaged(QueryScope scope) throws QueryFailedException, IOException {
         // On a virtual thread, the encoding would keep the node's other calls from their carrier.
-        return threads.run(() -> Snapshot.takeLanded(store, copies, scope));
+        return threads.run(() -> QuerySnapshot.takeStaged(store, copies, scope));
     }
 
     /// Opens the engine, unless it is open or this store is closed. Queries wait meanwhile.
     public synchronized void openEngine() throws IOException {
         try {
             if (engine == null && !closed) {
-                engine = Engine.open(config, store.layout.parquet(), store.layout.temporary());
+                engine = DuckDbEngine.open(config, store.layout.parquet(), store.layout.temporary());
                 store.telemetry.alarms().clear(Alarm.STORAGE_SQL_FAILED);
             }
         } catch (SQLException | IOException | LinkageError e) {
             // After the first failure of a library, the JVM only says that its class could not be initialised.
-            loadFailure = loadFailure.or(() -> LoadFailure.explain(e));
+            loadFailure = loadFailure.or(() -> NativeLoadFailure.explain(e));
             store.telemetry.alarms().raise(Alarm.STORAGE_SQL_FAILED, loadFailure.orElse(FailureText.of(e)));
             throw new IOException("the SQL engine of storage failed: " + loadFailure.orElse(FailureText.of(e)), e);
         }
@@ -118,14 +118,14 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
 
     /// Opens the engine while there is still room for its files, because queries must work on a full disk.
     public void openEngineIfDiskFills() throws IOException {
-        if (Stream.of(Engine.libraryDirectory(), store.layout.temporary())
+        if (Stream.of(DuckDbEngine.libraryDirectory(), store.layout.temporary())
                 .anyMatch(directory -> store.layout.disk().usableBytes(directory) < SCARCE_BYTES)) {
             openEngine();
         }
     }
 
     @Override
-    public void query(String sql, Visible visible, RowSink sink) throws QueryFailedException, IOException {
+    public void query(String sql, VisibleTenants visible, RowSink sink) throws QueryFailedException, IOException {
         long began = clocks.monotonicNanos();
         String result = label(FAILED);
         try {
@@ -147,7 +147,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         return reason.name().toLowerCase(Locale.ROOT);
     }
 
-    private void runInTurn(String sql, Visible visible, RowSink sink) throws QueryFailedException, IOException {
+    private void runInTurn(String sql, VisibleTenants visible, RowSink sink) throws QueryFailedException, IOException {
         if (sql.length() > MAX_SQL_CHARS) {
             throw new QueryFailedException(INVALID, "the statement has more than " + MAX_SQL_CHARS + " characters");
         }
@@ -161,7 +161,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
             threads.run(() -> {
                 // The time in which the engine loads does not count.
                 long nanosLeft = deadline - clocks.monotonicNanos();
-                Engine current = current();
+                DuckDbEngine current = current();
                 run(current, sql, visible, clocks.monotonicNanos() + nanosLeft, sink, false);
                 return true;
             });
@@ -172,19 +172,19 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     }
 
     /// @param hasFailed whether the statement runs again, only to find out why it has failed
-    private void run(Engine current, String sql, Visible visible, long deadline, RowSink sink, boolean hasFailed)
+    private void run(DuckDbEngine current, String sql, VisibleTenants visible, long deadline, RowSink sink, boolean hasFailed)
             throws QueryFailedException, IOException {
         try {
             SqlStatement statement = read(current, sql);
             try (DuckDBConnection connection = current.connect()) {
                 // One transaction, in which `now()` is always the same.
                 connection.setAutoCommit(false);
-                Map<Signal, NeededTimes> needed = new EnumMap<>(Signal.class);
-                Map<Signal, NeededTimes> limited = statement.needed(connection);
-                statement.views().forEach(signal -> needed.put(signal, limited.getOrDefault(signal, NeededTimes.ALL)));
+                Map<Signal, QueryTimeRange> needed = new EnumMap<>(Signal.class);
+                Map<Signal, QueryTimeRange> limited = statement.needed(connection);
+                statement.views().forEach(signal -> needed.put(signal, limited.getOrDefault(signal, QueryTimeRange.ALL)));
                 try (QuerySources snapshot = sourcesOf(statement, new QueryScope(needed, visible, deadline))) {
                     try {
-                        for (Map.Entry<Signal, NeededTimes> view : needed.entrySet()) {
+                        for (Map.Entry<Signal, QueryTimeRange> view : needed.entrySet()) {
                             Signal signal = view.getKey();
                             List<String> queries = snapshot.queries(current.rows(signal), signal, view.getValue());
                             Sql.execute(connection, current.viewStatement(signal, queries));
@@ -212,10 +212,10 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
 
     private QuerySources sourcesOf(SqlStatement statement, QueryScope scope) throws QueryFailedException {
         if (lake.isEmpty()) {
-            return Snapshot.take(store, copies, scope);
+            return QuerySnapshot.take(store, copies, scope);
         }
         // A plan shows how many rows the files have, and a file of the lake has rows of other tenants too.
-        boolean hidesFiles = statement.isExplain() && scope.visible() instanceof Visible.Only;
+        boolean hidesFiles = statement.isExplain() && scope.visible() instanceof VisibleTenants.Only;
         QueryScope nothing = new QueryScope(Map.of(), scope.visible(), scope.deadlineNanos());
         return lake.get().take(hidesFiles || statement.isDescribe() ? nothing : scope);
     }
@@ -239,7 +239,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
                 BUSY, config.limits().queries() + " queries are already running; try again later");
     }
 
-    private synchronized Engine current() throws QueryFailedException {
+    private synchronized DuckDbEngine current() throws QueryFailedException {
         try {
             if (closed) {
                 throw new QueryFailedException(FAILED, "storage is stopping");
@@ -252,7 +252,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         }
     }
 
-    private static SqlStatement read(Engine engine, String sql) throws SQLException, QueryFailedException {
+    private static SqlStatement read(DuckDbEngine engine, String sql) throws SQLException, QueryFailedException {
         try (DuckDBConnection connection = engine.connect()) {
             return SqlStatement.read(connection, sql);
         }
@@ -297,7 +297,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         if (message.startsWith("Permission Error")) {
             return new QueryFailedException(FORBIDDEN, message, e);
         }
-        if (Engine.isFatal(e) || message.startsWith("IO Error")) {
+        if (DuckDbEngine.isFatal(e) || message.startsWith("IO Error")) {
             LOG.log(Level.WARNING, "query failed: {0}", message);
             return new QueryFailedException(FAILED, "storage failed: " + message, e);
         }
@@ -307,13 +307,13 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     }
 
     /// Queries that run in the old engine may still finish, and its memory is freed with the last of them.
-    private synchronized void replaceIfLost(Engine lost, SQLException cause) {
-        if (!Engine.isFatal(cause) || engine != lost || closed) {
+    private synchronized void replaceIfLost(DuckDbEngine lost, SQLException cause) {
+        if (!DuckDbEngine.isFatal(cause) || engine != lost || closed) {
             return;
         }
         LOG.log(Level.WARNING, "SQL engine replaced: cause={0}", OneLine.of(cause));
         try {
-            engine = Engine.open(config, store.layout.parquet(), store.layout.temporary());
+            engine = DuckDbEngine.open(config, store.layout.parquet(), store.layout.temporary());
             lost.close();
         } catch (SQLException | IOException e) {
             LOG.log(Level.SEVERE, "SQL engine cannot be opened: {0}", FailureText.of(e));

@@ -101,7 +101,7 @@ sealed interface SqlType {
         List<Member> columns = new ArrayList<>(row(Schemas.of(signal).getFields()).members());
         columns.add(new Member("batch_id", Plain.TEXT));
         if (signal == Signal.LOGS) {
-            columns.add(new Member(ParquetRows.EVENT_TIME, Plain.UTC));
+            columns.add(new Member(ParquetViewQueries.EVENT_TIME, Plain.UTC));
         }
         return new Row(columns, true);
     }

@@ -3,7 +3,7 @@ package io.openwit.storage.sql;
 import static io.openwit.storage.sql.SqlTree.folded;
 
 import io.openwit.base.model.Signal;
-import io.openwit.storage.sql.NeededTimes.Period;
+import io.openwit.storage.sql.QueryTimeRange.Period;
 import io.openwit.storage.sql.SqlTree.Node;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Finds the conditions of a statement that tell which times it needs of the views.
 ///
-/// The engine evaluates all conditions itself. This class only tells [ParquetRows] which files and row groups it can
-/// skip, because the engine cannot skip them by a time that the view converts. A condition counts if a row that fails
-/// it can have no effect on the answer:
+/// The engine evaluates all conditions itself. This class only tells [ParquetViewQueries] which files and row groups it
+/// can skip, because the engine cannot skip them by a time that the view converts. A condition counts if a row that
+/// fails it can have no effect on the answer:
 ///
 /// - It is among those that `where` joins by `and`, and compares a time column with a constant.
 /// - The `select` reads the view directly, and not on the side of a join where a missing row would change others.
@@ -86,8 +86,8 @@ final class TimeFilters {
     }
 
     /// @param values of the constants; null if one is no finite time
-    Map<Signal, NeededTimes> needed(List<@Nullable Long> values) {
-        Map<Signal, NeededTimes> needed = new EnumMap<>(Signal.class);
+    Map<Signal, QueryTimeRange> needed(List<@Nullable Long> values) {
+        Map<Signal, QueryTimeRange> needed = new EnumMap<>(Signal.class);
         for (Place place : places) {
             Map<String, Period> periods = new HashMap<>();
             for (Limit limit : place.limits()) {
@@ -97,7 +97,7 @@ final class TimeFilters {
                     periods.put(limit.column(), limit.earliest() ? period.from(value) : period.to(value));
                 }
             }
-            needed.merge(place.signal(), new NeededTimes(periods), NeededTimes::or);
+            needed.merge(place.signal(), new QueryTimeRange(periods), QueryTimeRange::or);
         }
         return needed;
     }

@@ -1,13 +1,13 @@
 /// Answers read-only SQL over the stored rows, with an embedded DuckDB.
 ///
-/// 1. [SqlQuery] is the interface. [SqlStore] implements it, and runs each query in the [Engine], on one of
+/// 1. [SqlQuery] is the interface. [SqlStore] implements it, and runs each query in the [DuckDbEngine], on one of
 ///    the [QueryThreads].
-/// 2. [SqlStatement] prepares a statement. [SqlText], [SqlGuard] and [SqlCopies] refuse it if it is forbidden or too
-///    large. [SqlTree] and [SqlEdits] read and change its syntax tree.
+/// 2. [SqlStatement] prepares a statement. [SqlTextLimit], [SqlGuard] and [SqlExpansionLimit] refuse it if it is
+///    forbidden or too large. [SqlTree] and [SqlEdits] read and change its syntax tree.
 /// 3. [SqlRewriter] converts texts where they meet numbers, times or ids, with [SqlExpressions], [SqlCalls] and
 ///    [SqlComparisons].
-/// 4. [TimeFilters] finds the [NeededTimes]. [Snapshot] holds the files for those times, among them the [LandedCopies]
-///    of rows that are not yet converted. [ParquetRows] writes the views over these files.
+/// 4. [TimeFilters] finds the [QueryTimeRange]. [QuerySnapshot] holds the files for those times, among them the
+///    [StagedRowCopies] of rows that are not yet converted. [ParquetViewQueries] writes the views over these files.
 /// 5. [ResultRows] passes the result to a [RowSink]: [QueryTable], [QueryVertical], [QueryJson] or [QueryCsv].
 @NullMarked
 package io.openwit.storage.sql;

@@ -1,12 +1,12 @@
 package io.openwit.wal.backlog;
 
-import io.openwit.base.model.Chore;
 import io.openwit.base.model.FailureText;
+import io.openwit.base.stepper.IdleStepper;
 import io.openwit.base.telemetry.Metrics;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Wal;
-import io.openwit.wal.WalPast;
 import io.openwit.wal.WalPosition;
+import io.openwit.wal.WalStartupReplay;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -20,7 +20,7 @@ import java.util.logging.Logger;
 /// The figures follow from the positions of the followers alone, so they are right for a follower that hangs or skips.
 /// The writer reports each new batch. The steps count the batches that earlier starts have left, a segment at a time
 /// and the oldest first: the age is right after the first step, and the rows after the last.
-public final class FollowerBacklogs implements Chore {
+public final class FollowerBacklogs implements IdleStepper {
     private static final Logger LOG = Logger.getLogger(FollowerBacklogs.class.getName());
 
     private final Wal wal;
@@ -28,9 +28,9 @@ public final class FollowerBacklogs implements Chore {
     private final List<Watched> watched = new ArrayList<>();
 
     /// The batches of earlier starts, and those of this one. Both change only under the monitor of this object.
-    private final RowRuns earlier = new RowRuns(this::positions);
+    private final BacklogRowCounter earlier = new BacklogRowCounter(this::positions);
 
-    private final RowRuns present = new RowRuns(this::positions);
+    private final BacklogRowCounter present = new BacklogRowCounter(this::positions);
 
     /// The batches of earlier starts are counted up to here. Owned by the thread that steps this object.
     private WalPosition countedTo;
@@ -39,7 +39,7 @@ public final class FollowerBacklogs implements Chore {
 
     /// A follower. The monitor of the outer object guards the counts.
     private static final class Watched {
-        final Follower follower;
+        final FollowerCursor follower;
         final long startPosition;
 
         /// All rows behind [#startPosition].
@@ -48,7 +48,7 @@ public final class FollowerBacklogs implements Chore {
         /// The value of `openwit_follower_rows_total`.
         long finishedRows;
 
-        Watched(Follower follower) {
+        Watched(FollowerCursor follower) {
             this.follower = follower;
             startPosition = follower.doneBytes();
         }
@@ -77,7 +77,7 @@ public final class FollowerBacklogs implements Chore {
         if (hasCountedAll) {
             return false;
         }
-        WalPast past = new WalPast(wal);
+        WalStartupReplay past = new WalStartupReplay(wal);
         WalPosition from = countedTo;
         countedTo = past.segmentEndAfter(from);
         hasCountedAll = countedTo.equals(from);
@@ -96,7 +96,7 @@ public final class FollowerBacklogs implements Chore {
         return new Rest(Long.MAX_VALUE);
     }
 
-    private synchronized void add(RowRuns runs, long first, long end, int rows, long arrivalNanos) {
+    private synchronized void add(BacklogRowCounter runs, long first, long end, int rows, long arrivalNanos) {
         if (rows == 0) {
             return;
         }
@@ -117,7 +117,7 @@ public final class FollowerBacklogs implements Chore {
     }
 
     private synchronized void sample(Watched each) {
-        Follower follower = each.follower;
+        FollowerCursor follower = each.follower;
         long position = follower.doneBytes();
         long rows = earlier.rowsFrom(position) + present.rowsFrom(position);
         OptionalLong ofEarlier = earlier.firstArrivalFrom(position);

@@ -4,7 +4,7 @@ import static java.lang.foreign.ValueLayout.JAVA_INT_UNALIGNED;
 import static java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT_UNALIGNED;
 
-import io.openwit.base.disk.LargeMemory;
+import io.openwit.base.disk.OffHeapMemory;
 import io.openwit.base.model.Invariant;
 import java.lang.foreign.MemorySegment;
 
@@ -73,7 +73,7 @@ public final class DedupWindow implements AutoCloseable {
     private final long[] expected = new long[MAX_EXPECTED];
     private int expectedCount;
 
-    private LargeMemory memory;
+    private OffHeapMemory memory;
     private int capacity;
     private int bucketShift;
     private int bucketMask;
@@ -119,7 +119,7 @@ public final class DedupWindow implements AutoCloseable {
         bucketMask = buckets - 1;
         long tableBytes = (long) buckets * BUCKET_BYTES;
         long fingerprintBytes = (long) newCapacity * FINGERPRINT_BYTES;
-        memory = new LargeMemory(tableBytes + fingerprintBytes + (long) newCapacity * Integer.BYTES);
+        memory = new OffHeapMemory(tableBytes + fingerprintBytes + (long) newCapacity * Integer.BYTES);
         table = memory.address();
         fingerprints = table + tableBytes;
         ages = fingerprints + fingerprintBytes;
@@ -369,7 +369,7 @@ public final class DedupWindow implements AutoCloseable {
     }
 
     private void resize(int newCapacity) {
-        LargeMemory old = memory;
+        OffHeapMemory old = memory;
         long oldFingerprints = fingerprints;
         long oldAges = ages;
         int oldMask = capacity - 1;

@@ -1,19 +1,19 @@
 package io.openwit.wal.ingest;
 
 import io.openwit.base.disk.Disk;
+import io.openwit.base.model.AsyncBatchConsumer;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
-import io.openwit.base.model.Chore;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Refusal;
-import io.openwit.base.model.QueuedConsumer;
-import io.openwit.base.model.Recogniser;
 import io.openwit.base.model.RowMask;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.IdleStepper;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.SpanAttribute;
 import io.openwit.base.telemetry.Stage;
 import io.openwit.base.telemetry.Telemetry;
@@ -36,13 +36,13 @@ import org.jspecify.annotations.Nullable;
 /// [#keeper] and [#queueWatch] do the work, each on a thread of its own. After a failure of the WAL no batch is
 /// acknowledged, and `onPoison` is called once: the process has to end, because only a restart can find out what is
 /// durable.
-public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseable {
+public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, AutoCloseable {
     private static final Logger LOG = Logger.getLogger(IngestNode.class.getName());
     private static final Duration RETRY_AFTER_LATE_COPY = Duration.ofSeconds(1);
 
     private final IngestConfig config;
     private final Wal wal;
-    private final Judge judge;
+    private final Deduplicator judge;
     private final WriteQueue queue;
     private final TenantBacklog backlog;
     private final ThrottleWatch throttles;
@@ -51,7 +51,7 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
     private final Telemetry telemetry;
     private final LongAdder unanswered = new LongAdder();
     private final Fencing fencing;
-    private final CopyWait copy;
+    private final WalCopyBarrier copy;
     private volatile boolean isCopied;
     private volatile boolean closing;
     private volatile boolean draining;
@@ -99,7 +99,7 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
             Telemetry telemetry,
             Runnable onPoison)
             throws IOException {
-        Judge judge = new Judge(config, telemetry);
+        Deduplicator judge = new Deduplicator(config, telemetry);
         try {
             FingerprintKey key = FingerprintKeyFile.load(disk, config.walDirectory(), random, telemetry.alarms());
             judge.learn(wal);
@@ -114,7 +114,7 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
     private IngestNode(
             IngestConfig config,
             Wal wal,
-            Judge judge,
+            Deduplicator judge,
             FingerprintKey fingerprintKey,
             Clocks clocks,
             Telemetry telemetry,
@@ -125,7 +125,7 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
         this.fingerprintKey = fingerprintKey;
         this.telemetry = telemetry;
         fencing = new Fencing(clocks);
-        copy = new CopyWait(fencing, clocks, telemetry.metrics());
+        copy = new WalCopyBarrier(fencing, clocks, telemetry.metrics());
         queue = new WriteQueue(clocks, telemetry);
         backlog = new TenantBacklog(wal, clocks);
         throttles = new ThrottleWatch(wal, backlog, clocks, telemetry.alarms());
@@ -147,7 +147,7 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
     /// Makes every answer wait until a copy of the WAL has its batch. Call this before the writer's first step.
     ///
     /// @return must be told how far the copy has come
-    public CopyWait awaitCopy() {
+    public WalCopyBarrier awaitCopy() {
         writeLoop.await(copy);
         isCopied = true;
         return copy;
@@ -351,7 +351,7 @@ public final class IngestNode implements QueuedConsumer, Recogniser, AutoCloseab
     /// For the loop `wal-watch`. It opens no file, so that it can throttle waiting batches while a disk blocks the
     /// writer.
     public Stepper queueWatch() {
-        return new Chore() {
+        return new IdleStepper() {
             @Override
             public boolean step() {
                 if (queue.expire()) {

@@ -7,8 +7,8 @@ import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Invariant;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.RowMask;
-import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
+import io.openwit.base.stepper.Stepper;
+import io.openwit.base.stepper.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.BatchTrace;
 import io.openwit.base.telemetry.LoopTimes.State;
@@ -39,7 +39,7 @@ final class WriteLoop implements Stepper {
     private static final long IDLE_NANOS = 1_000_000_000L;
 
     private final Wal wal;
-    private final Judge judge;
+    private final Deduplicator judge;
     private final WriteQueue queue;
     private final TenantBacklog backlog;
     private final ThrottleWatch throttles;
@@ -48,12 +48,12 @@ final class WriteLoop implements Stepper {
     private final Telemetry telemetry;
     private final Runnable onPoison;
     private final Wakeup wakeup = new Wakeup();
-    private final Questions questions = new Questions();
-    private final Group group;
+    private final PendingDuplicateLookups questions = new PendingDuplicateLookups();
+    private final CommitGroup group;
     private long lastWriteNanos;
 
     /// Null unless answers wait for a copy of the WAL.
-    private @Nullable CopyWait copy;
+    private @Nullable WalCopyBarrier copy;
 
     /// The position behind the last batch.
     private long writtenEnd;
@@ -64,7 +64,7 @@ final class WriteLoop implements Stepper {
 
     WriteLoop(
             Wal wal,
-            Judge judge,
+            Deduplicator judge,
             WriteQueue queue,
             TenantBacklog backlog,
             ThrottleWatch throttles,
@@ -81,13 +81,13 @@ final class WriteLoop implements Stepper {
         this.clocks = clocks;
         this.telemetry = telemetry;
         this.onPoison = onPoison;
-        group = new Group(wal);
+        group = new CommitGroup(wal);
         writtenEnd = wal.durable().bytes();
         lastWriteNanos = clocks.monotonicNanos();
     }
 
     /// Makes all answers wait for the copy. Call this before the first step.
-    void await(CopyWait newCopy) {
+    void await(WalCopyBarrier newCopy) {
         copy = newCopy;
     }
 
@@ -193,7 +193,7 @@ final class WriteLoop implements Stepper {
             group.batches().forEach(pending -> wal.clock().witness(pending.batch().header().maxTime()));
         }
         WalClock.Stamp stamp = wal.stamp();
-        Judge.Mark before = judge.mark();
+        Deduplicator.Mark before = judge.mark();
         group.judge(judge, stamp);
         judge.report();
         try {
@@ -255,7 +255,7 @@ final class WriteLoop implements Stepper {
         for (PendingBatch pending : group.batches()) {
             telemetry.metrics().walWriteMillis.observe((now - pending.offeredNanos()) / 1e6);
         }
-        Acceptance acceptance = new Acceptance(group);
+        GroupAcknowledgements acceptance = new GroupAcknowledgements(group);
         if (copy == null) {
             acceptance.give(telemetry, now);
         } else {

@@ -3,7 +3,7 @@ package io.openwit.wal.ingest;
 import io.openwit.base.fairness.FairQueue;
 import io.openwit.base.fairness.FairShares;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Erased;
+import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
@@ -38,7 +38,7 @@ final class WriteQueue {
     /// Bytes of all batches without an answer: those that wait and those that the writer has taken.
     private final AtomicLong bytes = new AtomicLong();
 
-    private final DrainRate rate = new DrainRate();
+    private final WalWriteRate rate = new WalWriteRate();
 
     WriteQueue(Clocks clocks, Telemetry telemetry) {
         this.clocks = clocks;
@@ -83,7 +83,7 @@ final class WriteQueue {
     /// [#answered] when it has answered them.
     ///
     /// @param erased batches of a tenant that is paused are throttled instead
-    synchronized void take(Group group, Erased erased) {
+    synchronized void take(CommitGroup group, ErasedTenants erased) {
         sortArrived();
         for (PendingBatch batch = waiting.peek();
                 batch != null && group.hasRoomFor(batch);

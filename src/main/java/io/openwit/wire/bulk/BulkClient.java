@@ -10,6 +10,7 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
@@ -17,11 +18,10 @@ import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
-import io.openwit.base.model.Recogniser;
 import io.openwit.base.model.RowMask;
-import io.openwit.base.model.Stepper;
-import io.openwit.base.model.Wakeup;
 import io.openwit.base.net.GrpcChannels;
+import io.openwit.base.stepper.Stepper;
+import io.openwit.base.stepper.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.wire.bulk.AppendResponse.Hello;
@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// [#consume] and [#recognise] are thread-safe. [#step] and [#awaitWork] belong to one thread, which keeps the node
 /// connected while no batch is sent.
-public final class BulkClient implements BatchConsumer, Recogniser, Stepper, AutoCloseable {
+public final class BulkClient implements BatchConsumer, DuplicateLookup, Stepper, AutoCloseable {
     /// After this much silence a ping probes the connection.
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
 
@@ -73,8 +73,8 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
     private final RandomGenerator random;
     private final ManagedChannel channel;
     private final NodeHealth health;
-    private final HangWatch batchWatch;
-    private final HangWatch questionWatch;
+    private final HungNodeDetector batchWatch;
+    private final HungNodeDetector questionWatch;
     private final Wakeup wakeup = new Wakeup();
     private final ReentrantLock connecting = new ReentrantLock();
     private volatile @Nullable ClientStream stream;
@@ -96,7 +96,7 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
     private long firstFailureNanos;
 
     /// Null until the first question after a connect. Guarded by `this`.
-    private @Nullable QuestionStream questions;
+    private @Nullable DuplicateLookupStream questions;
 
     /// The metadata, with the token, with which the node has accepted the stream of batches. Guarded by `this`.
     private Metadata acceptedHeaders = new Metadata();
@@ -113,8 +113,8 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
         this.telemetry = telemetry;
         this.random = random;
         health = new NodeHealth(clocks);
-        batchWatch = new HangWatch(clocks);
-        questionWatch = new HangWatch(clocks);
+        batchWatch = new HungNodeDetector(clocks);
+        questionWatch = new HungNodeDetector(clocks);
         retryNanos = clocks.monotonicNanos();
         ChannelCredentials credentials = config.tls()
                 .map(tls -> NettySslContextChannelCredentials.create(tls.forGrpc()))
@@ -135,9 +135,9 @@ public final class BulkClient implements BatchConsumer, Recogniser, Stepper, Aut
         return connected() ? questions().recognise(header) : NO_ANSWER;
     }
 
-    private synchronized QuestionStream questions() {
+    private synchronized DuplicateLookupStream questions() {
         if (questions == null || questions.needsSuccessor()) {
-            questions = QuestionStream.start(channel, acceptedHeaders, config.address());
+            questions = DuplicateLookupStream.start(channel, acceptedHeaders, config.address());
         }
         return questions;
     }

@@ -1,7 +1,7 @@
 package io.openwit.wire.bulk;
 
-import io.openwit.base.model.Backoff;
 import io.openwit.base.model.NodeId;
+import io.openwit.base.stepper.Backoff;
 import io.openwit.base.tls.ClientTls;
 import java.time.Duration;
 import java.util.Optional;
@@ -48,7 +48,7 @@ public record BulkClientConfig(
                 DEFAULT_MAX_BYTES_IN_FLIGHT,
                 DEFAULT_ANSWER_TIMEOUT,
                 DEFAULT_CONNECT_TIMEOUT,
-                HangWatch.HELLO_TIMEOUT,
+                HungNodeDetector.HELLO_TIMEOUT,
                 new Backoff(DEFAULT_MIN_BACKOFF, DEFAULT_MAX_BACKOFF),
                 tls,
                 node);

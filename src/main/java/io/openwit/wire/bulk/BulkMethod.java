@@ -10,7 +10,7 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.GrpcMethod;
 import io.openwit.base.model.MalformedBatchException;
-import io.openwit.base.net.Marshalling;
+import io.openwit.base.net.GrpcMarshalling;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -24,18 +24,18 @@ final class BulkMethod {
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
     static final String BEARER = "Bearer ";
 
-    private static final Marshaller<AppendResponse> RESPONSES = new Marshalling<>(
+    private static final Marshaller<AppendResponse> RESPONSES = new GrpcMarshalling<>(
             response -> new ByteArrayInputStream(AppendResponse.encode(response)), BulkMethod::readResponse);
 
     /// An ingest node takes a message's bytes as they are. Another thread decodes them.
-    private static final Marshaller<byte[]> BYTES = new Marshalling<>(ByteArrayInputStream::new, BulkMethod::readAll);
+    private static final Marshaller<byte[]> BYTES = new GrpcMarshalling<>(ByteArrayInputStream::new, BulkMethod::readAll);
 
     static final MethodDescriptor<Batch, AppendResponse> CLIENT =
-            method(GrpcMethod.APPEND_BATCHES, Marshalling.sending(AppendRequest::encode));
+            method(GrpcMethod.APPEND_BATCHES, GrpcMarshalling.sending(AppendRequest::encode));
     static final MethodDescriptor<byte[], AppendResponse> SERVER = method(GrpcMethod.APPEND_BATCHES, BYTES);
 
     static final MethodDescriptor<BatchHeader, AppendResponse> QUESTIONS_CLIENT =
-            method(GrpcMethod.RECOGNISE_ROWS, Marshalling.sending(AppendRequest::encodeQuestion));
+            method(GrpcMethod.RECOGNISE_ROWS, GrpcMarshalling.sending(AppendRequest::encodeQuestion));
     static final MethodDescriptor<byte[], AppendResponse> QUESTIONS_SERVER = method(GrpcMethod.RECOGNISE_ROWS, BYTES);
 
     private BulkMethod() {}

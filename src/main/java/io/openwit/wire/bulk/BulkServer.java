@@ -10,16 +10,16 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.BatchConsumer;
+import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Unavailable;
-import io.openwit.base.model.Recogniser;
 import io.openwit.base.model.RowMask;
 import io.openwit.base.model.UnknownVersionException;
-import io.openwit.base.net.GrpcPort;
+import io.openwit.base.net.GrpcServerLimits;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.ServerTls;
@@ -44,7 +44,7 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /// Takes sealed batches from gateways over gRPC, and passes them to a [BatchConsumer]. Their questions go to a
-/// [Recogniser]. Thread-safe.
+/// [DuplicateLookup]. Thread-safe.
 ///
 /// Only nodes may send sealed batches, so the certificate of the connection, or the token in the metadata, is checked
 /// before any message is read.
@@ -53,8 +53,8 @@ public final class BulkServer implements AutoCloseable {
 
     private static final Logger LOG = Logger.getLogger(BulkServer.class.getName());
 
-    /// The name of this door in the audit file.
-    private static final String DOOR = "bulk";
+    /// The name of this port in the audit file.
+    private static final String PORT_NAME = "bulk";
 
     private static final String NO_TOKEN = "a node's token or certificate is needed here";
     private static final Status STOPPING = Status.UNAVAILABLE.withDescription("the ingest node is stopping");
@@ -89,7 +89,7 @@ public final class BulkServer implements AutoCloseable {
             NodeId node,
             FingerprintKey key,
             BatchConsumer consumer,
-            Recogniser recogniser,
+            DuplicateLookup duplicateLookup,
             Predicate<String> nodeToken,
             Telemetry telemetry,
             Executor virtualThreads) {
@@ -101,9 +101,9 @@ public final class BulkServer implements AutoCloseable {
                 message -> new Answer(consumer.consume(AppendRequest.decode(message))), maxQueuedBytes);
         // Questions have room of their own, because resources move away from a node when its queue is full.
         ServerCallHandler<byte[], AppendResponse> questions = serving(
-                message -> await(recogniser.recognise(AppendRequest.decodeQuestion(message))), MAX_QUESTION_BYTES);
-        ServerCredentials credentials = ServerTls.forGrpc(tls, DOOR, telemetry.audit());
-        server = GrpcPort.builder(new InetSocketAddress(address.host(), address.port()), credentials)
+                message -> await(duplicateLookup.recognise(AppendRequest.decodeQuestion(message))), MAX_QUESTION_BYTES);
+        ServerCredentials credentials = ServerTls.forGrpc(tls, PORT_NAME, telemetry.audit());
+        server = GrpcServerLimits.builder(new InetSocketAddress(address.host(), address.port()), credentials)
                 .addService(ServerServiceDefinition.builder(BulkMethod.SERVICE)
                         .addMethod(BulkMethod.SERVER, batches)
                         .addMethod(BulkMethod.QUESTIONS_SERVER, questions)
@@ -112,7 +112,7 @@ public final class BulkServer implements AutoCloseable {
                 .flowControlWindow(BulkMethod.WINDOW_BYTES)
                 .maxInboundMessageSize(AppendRequest.MAX_BYTES)
                 .maxConcurrentCallsPerConnection(MAX_STREAMS_PER_CONNECTION)
-                .maxRstFramesPerWindow(GrpcPort.MAX_RESETS, GrpcPort.RESETS_WINDOW_SECONDS)
+                .maxRstFramesPerWindow(GrpcServerLimits.MAX_RESETS, GrpcServerLimits.RESETS_WINDOW_SECONDS)
                 .handshakeTimeout(HANDSHAKE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
                 .permitKeepAliveTime(MIN_KEEP_ALIVE.toNanos(), TimeUnit.NANOSECONDS)
                 .permitKeepAliveWithoutCalls(true)
@@ -174,7 +174,7 @@ public final class BulkServer implements AutoCloseable {
 
     private ServerCall.Listener<byte[]> open(ServerCall<byte[], AppendResponse> call, ServerStream stream) {
         if (!stream.hasAccess()) {
-            telemetry.audit().accessRefused(DOOR, stream.client, NO_TOKEN);
+            telemetry.audit().accessRefused(PORT_NAME, stream.client, NO_TOKEN);
             call.close(Status.UNAUTHENTICATED.withDescription(NO_TOKEN), new Metadata());
             return new ServerCall.Listener<>() {};
         }
@@ -191,7 +191,7 @@ public final class BulkServer implements AutoCloseable {
     public void checkAccess() {
         for (ServerStream stream : streams) {
             if (!stream.hasAccess() && stream.finish(REVOKED)) {
-                telemetry.audit().accessRefused(DOOR, stream.client, String.valueOf(REVOKED.getDescription()));
+                telemetry.audit().accessRefused(PORT_NAME, stream.client, String.valueOf(REVOKED.getDescription()));
             }
         }
     }

@@ -3,7 +3,7 @@ package io.openwit.wire.bulk;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.openwit.base.fairness.FairLine;
+import io.openwit.base.fairness.FairThreadQueue;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Outcome;
@@ -40,7 +40,7 @@ final class ClientStream extends ClientCall.Listener<AppendResponse> {
     private final Metrics metrics;
     private final String node;
     private final ReentrantLock lock = new ReentrantLock();
-    private final FairLine line = new FairLine(lock);
+    private final FairThreadQueue line = new FairThreadQueue(lock);
     private final CompletableFuture<Hello> hello = new CompletableFuture<>();
     /// Batches without an answer, in the order of sending. The next answer is for the first one.
     private final ArrayDeque<Sent> sent = new ArrayDeque<>();
@@ -96,7 +96,7 @@ final class ClientStream extends ClientCall.Listener<AppendResponse> {
         long bytes = AppendRequest.bytesOf(batch);
         CompletableFuture<Outcome> answer = new CompletableFuture<>();
         lock.lock();
-        try (FairLine.Place place = line.enter(batch.header().tenant(), bytes)) {
+        try (FairThreadQueue.Place place = line.enter(batch.header().tenant(), bytes)) {
             long nanos = timeout.toNanos();
             while (end == null && !(place.isFirst() && hasRoom(bytes))) {
                 if (nanos <= 0) {

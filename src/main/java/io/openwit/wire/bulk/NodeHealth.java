@@ -1,7 +1,7 @@
 package io.openwit.wire.bulk;
 
-import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.stepper.Backoff;
 import java.time.Duration;
 
 /// Judges by the answers to a gateway whether an ingest node is failing, although it may be alive for gossip.

@@ -58,7 +58,7 @@ public final class BoolColumn extends Column {
     }
 
     @Override
-    void layOut(Sealer out) {
+    void layOut(BatchSealer out) {
         validity.layOut(count, out);
         out.buffer(bits.array, 0, bits.size);
     }

@@ -25,11 +25,11 @@ public abstract sealed class Column
     /// Overhead of a column in a message: a node, up to three buffers, their lengths and their padding.
     static final int OVERHEAD_BYTES = 128;
 
-    final Validity validity = new Validity();
+    final ValidityBitmap validity = new ValidityBitmap();
     int count;
 
     /// Has runs only in the columns of [Columns#repeated].
-    Repeats repeats = new Repeats();
+    RepeatedValues repeats = new RepeatedValues();
 
     /// Number of values, including nulls, but without the copies of repeated values.
     public final int count() {
@@ -84,7 +84,7 @@ public abstract sealed class Column
     void dictionaries(List<Dictionary> all) {}
 
     /// Writes the nodes and buffers of this column and its children, in Arrow's order.
-    abstract void layOut(Sealer out);
+    abstract void layOut(BatchSealer out);
 
     /// The column's field in the schema.
     ///

@@ -37,7 +37,7 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
     public static final int ENTRY_BYTES = 8;
 
     private final Signal signal;
-    private final MendedTexts mended = new MendedTexts();
+    private final CorrectedTextCounter corrected = new CorrectedTextCounter();
     private final StructColumn all = new StructColumn();
     final List<StructColumn.Named> columns = all.members;
 
@@ -53,7 +53,7 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
     private final Fingerprint partFingerprint = new Fingerprint(new FingerprintKey(0x6f70656e776974L, 0x70617274L));
 
     private final DictColumn tenants;
-    private final List<Repeats> repeated = new ArrayList<>();
+    private final List<RepeatedValues> repeated = new ArrayList<>();
 
     private TenantId tenant = TenantId.DEFAULT;
     private byte[] tenantBytes = {};
@@ -117,8 +117,8 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
     }
 
     /// Groups columns whose values often repeat from row to row. They must be dictionaries, maps or 32-bit integers.
-    final Repeats repeated(Column... columns) {
-        Repeats together = new Repeats();
+    final RepeatedValues repeated(Column... columns) {
+        RepeatedValues together = new RepeatedValues();
         for (Column column : columns) {
             column.repeats = together;
         }
@@ -127,15 +127,15 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
     }
 
     final DictColumn dict() {
-        return new DictColumn(mended);
+        return new DictColumn(corrected);
     }
 
     final Utf8Column utf8() {
-        return new Utf8Column(mended);
+        return new Utf8Column(corrected);
     }
 
     final MapColumn map() {
-        return new MapColumn(mended);
+        return new MapColumn(corrected);
     }
 
     /// The columns for the resource and the scope of each row.
@@ -154,7 +154,7 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
         dictionaries.forEach(Dictionary::reset);
         repeated.forEach(repeats -> repeats.truncate(0));
         fingerprints.truncate(0);
-        mended.reset();
+        corrected.reset();
         sourceBytes = 0;
         minTime = Long.MAX_VALUE;
         maxTime = Long.MIN_VALUE;
@@ -182,7 +182,7 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
         for (Dictionary dictionary : dictionaries) {
             bytes += dictionary.heldBytes();
         }
-        for (Repeats repeats : repeated) {
+        for (RepeatedValues repeats : repeated) {
             bytes += repeats.heldBytes();
         }
         return bytes;
@@ -223,9 +223,9 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
         return partWeight - weightBeforeSection;
     }
 
-    /// Number of strings mended after the last [#reset], including those of removed parts.
-    public final long mendedTexts() {
-        return mended.count();
+    /// Number of strings corrected after the last [#reset], including those of removed parts.
+    public final long correctedTexts() {
+        return corrected.count();
     }
 
     /// The weight that a row adds to [#partBytes]. The parameters are those of [RowBlock#add].
@@ -381,14 +381,14 @@ public abstract sealed class Columns permits LogColumns, PointColumns, SpanColum
     }
 
     /// Seals the rows. Call [#reset] before using the columns again.
-    public final Batch seal(Sealer sealer) {
+    public final Batch seal(BatchSealer sealer) {
         return seal(sealer, List.of());
     }
 
     /// Seals rows that came from Kafka records.
     ///
     /// @throws IllegalStateException a part is open, or there are no rows
-    public final Batch seal(Sealer sealer, List<SourceRange> sources) {
+    public final Batch seal(BatchSealer sealer, List<SourceRange> sources) {
         checkState(!partOpen, "a part is open");
         int rows = rows();
         checkState(rows > 0, "there are no rows to seal");

@@ -19,11 +19,11 @@ public final class DictColumn extends Column {
     /// Indices of the block that is being appended.
     private final int[] numbers = new int[BLOCK];
 
-    DictColumn(MendedTexts mended) {
-        dictionary = new Dictionary(mended);
+    DictColumn(CorrectedTextCounter corrected) {
+        dictionary = new Dictionary(corrected);
     }
 
-    /// Appends a string. Invalid UTF-8 is mended.
+    /// Appends a string. Invalid UTF-8 is corrected.
     ///
     /// @param bytes readable up to 7 bytes after the string
     /// @return its index, for [#appendIndex]
@@ -84,7 +84,7 @@ public final class DictColumn extends Column {
     ///
     /// @param slices the strings in `bytes`
     /// @param keys dictionary keys of the strings that are not empty
-    public void append(byte[] bytes, long[] slices, int times, TextKeys keys) {
+    public void append(byte[] bytes, long[] slices, int times, DictionaryKeys keys) {
         int at = indices.room(times);
         long present = 0;
         for (int i = 0; i < times; i++) {
@@ -159,7 +159,7 @@ public final class DictColumn extends Column {
     }
 
     @Override
-    void layOut(Sealer out) {
+    void layOut(BatchSealer out) {
         out.expander.layOut(indices, validity, repeats, null);
     }
 

@@ -37,7 +37,7 @@ public final class Dictionary {
 
     private static final AtomicLong VERSIONS = new AtomicLong();
 
-    private final MendedTexts mended;
+    private final CorrectedTextCounter corrected;
     private final boolean isBinary;
     private final Bytes texts = new Bytes(1024);
 
@@ -49,7 +49,7 @@ public final class Dictionary {
 
     private int taken;
 
-    /// For each entry with a slot: its first and last eight bytes, as in [TextKeys].
+    /// For each entry with a slot: its first and last eight bytes, as in [DictionaryKeys].
     private final Longs words = new Longs(512);
 
     /// For each entry: its hash, or [#NO_SLOT].
@@ -61,12 +61,12 @@ public final class Dictionary {
     /// Takes what [#prefetch] reads, so that the compiler keeps the reads.
     private long prefetched;
 
-    Dictionary(MendedTexts mended) {
-        this(mended, false);
+    Dictionary(CorrectedTextCounter corrected) {
+        this(corrected, false);
     }
 
-    private Dictionary(MendedTexts mended, boolean isBinary) {
-        this.mended = mended;
+    private Dictionary(CorrectedTextCounter corrected, boolean isBinary) {
+        this.corrected = corrected;
         this.isBinary = isBinary;
         Arrays.fill(slots, FREE);
         offsets.put(0);
@@ -74,12 +74,12 @@ public final class Dictionary {
 
     /// A dictionary of texts that are valid UTF-8.
     public static Dictionary ofTexts() {
-        return new Dictionary(new MendedTexts());
+        return new Dictionary(new CorrectedTextCounter());
     }
 
     /// A dictionary of byte sequences that need not be UTF-8, such as trace ids. Use only [#index] on it.
     public static Dictionary ofBytes() {
-        return new Dictionary(new MendedTexts(), true);
+        return new Dictionary(new CorrectedTextCounter(), true);
     }
 
     /// Allocated memory.
@@ -118,7 +118,7 @@ public final class Dictionary {
         return offsets.array[index];
     }
 
-    /// Returns the number of a string, and enters it if it is new. Invalid UTF-8 is mended first.
+    /// Returns the number of a string, and enters it if it is new. Invalid UTF-8 is corrected first.
     ///
     /// @param bytes readable up to 7 bytes after the string
     public int index(byte[] bytes, int from, int length) {
@@ -159,7 +159,7 @@ public final class Dictionary {
     /// Finds or enters the strings of a block from `first` to `end`, as [#index] does.
     ///
     /// @param slices the strings in `bytes`; the `i`th one is at `from + i`
-    public void index(byte[] bytes, long[] slices, int from, int first, int end, TextKeys keys, int[] numbers) {
+    public void index(byte[] bytes, long[] slices, int from, int first, int end, DictionaryKeys keys, int[] numbers) {
         for (int i = first; i < end; i++) {
             i = indexKnown(bytes, slices, from, i, end, keys, numbers);
             if (i < end) {
@@ -175,7 +175,7 @@ public final class Dictionary {
     /// the stack.
     ///
     /// @return index of the first string that was not found, or `end`
-    private int indexKnown(byte[] bytes, long[] slices, int from, int first, int end, TextKeys keys, int[] numbers) {
+    private int indexKnown(byte[] bytes, long[] slices, int from, int first, int end, DictionaryKeys keys, int[] numbers) {
         int[] hashesOf = keys.hashes;
         long[] wordsOf = keys.words;
         long[] table = slots;
@@ -244,8 +244,8 @@ public final class Dictionary {
             texts.put(bytes, from, length);
         } else if (!texts.putText(bytes, from, length) && !Utf8.isValid(bytes, from, length)) {
             texts.truncate(end);
-            mended.add();
-            byte[] text = Utf8.mended(bytes, from, length);
+            corrected.add();
+            byte[] text = Utf8.corrected(bytes, from, length);
             return index(Arrays.copyOf(text, text.length + Bytes.SLACK), 0, text.length);
         }
         int index = hashes.size;
@@ -352,7 +352,7 @@ public final class Dictionary {
         words.truncate(0);
     }
 
-    public void layOut(Sealer out) {
+    public void layOut(BatchSealer out) {
         out.node(hashes.size, 0);
         out.noBuffer();
         out.buffer(offsets);

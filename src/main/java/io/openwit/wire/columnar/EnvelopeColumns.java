@@ -18,8 +18,8 @@ public final class EnvelopeColumns {
     /// It is not next to the other columns of the resource in the schema, but among the first columns.
     public final DictColumn serviceName;
 
-    private final Repeats ofResource;
-    private final Repeats ofScope;
+    private final RepeatedValues ofResource;
+    private final RepeatedValues ofScope;
 
     EnvelopeColumns(Columns columns, DictColumn serviceName) {
         this.serviceName = serviceName;

@@ -234,7 +234,7 @@ public final class Fingerprint {
             int end,
             long[] high,
             long[] low,
-            TextKeys keys) {
+            DictionaryKeys keys) {
         int[] hashes = keys.hashes;
         long[] words = keys.words;
         long key = k1;

@@ -84,7 +84,7 @@ public final class FixedColumn extends Column {
     }
 
     @Override
-    void layOut(Sealer out) {
+    void layOut(BatchSealer out) {
         validity.layOut(count, out);
         out.buffer(values);
     }

@@ -53,7 +53,7 @@ public final class IntColumn extends Column {
     }
 
     @Override
-    void layOut(Sealer out) {
+    void layOut(BatchSealer out) {
         out.expander.layOut(values, validity, repeats, null);
     }
 

@@ -62,7 +62,7 @@ public final class ListColumn<C extends Column> extends Column {
     }
 
     @Override
-    void layOut(Sealer out) {
+    void layOut(BatchSealer out) {
         validity.layOut(count, out);
         out.buffer(offsets);
         elements.layOut(out);

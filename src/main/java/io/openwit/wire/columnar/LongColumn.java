@@ -82,7 +82,7 @@ public final class LongColumn extends Column {
     }
 
     @Override
-    void layOut(Sealer out) {
+    void layOut(BatchSealer out) {
         validity.layOut(count, out);
         out.buffer(values);
     }

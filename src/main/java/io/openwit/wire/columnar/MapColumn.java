@@ -24,9 +24,9 @@ public final class MapColumn extends Column {
     private int summedRuns;
     private long summedEntries;
 
-    MapColumn(MendedTexts mended) {
-        keys = new DictColumn(mended);
-        values = new DictColumn(mended);
+    MapColumn(CorrectedTextCounter corrected) {
+        keys = new DictColumn(corrected);
+        values = new DictColumn(corrected);
         offsets.put(0);
     }
 
@@ -193,7 +193,7 @@ public final class MapColumn extends Column {
     }
 
     @Override
-    void layOut(Sealer out) {
+    void layOut(BatchSealer out) {
         int entries = out.expander.layOutMaps(offsets, validity, repeats);
         // The struct of an entry is never null.
         out.node(entries, 0);

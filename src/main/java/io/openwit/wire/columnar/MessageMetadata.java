@@ -1,7 +1,7 @@
 package io.openwit.wire.columnar;
 
 import com.google.flatbuffers.FlatBufferBuilder;
-import io.openwit.wire.columnar.Sealer.Codec;
+import io.openwit.wire.columnar.BatchSealer.Codec;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Longs;

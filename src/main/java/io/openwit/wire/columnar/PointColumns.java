@@ -98,7 +98,7 @@ public final class PointColumns extends Columns {
             "The type letter of each entry of `attributes`, in the order of its entries.");
     private final EnvelopeColumns envelope = new EnvelopeColumns(this, serviceName);
 
-    private final Repeats ofMetadata = repeated(metadata, metadataTypes, metadataDropped);
+    private final RepeatedValues ofMetadata = repeated(metadata, metadataTypes, metadataDropped);
 
     PointColumns() {
         super(Signal.METRICS);

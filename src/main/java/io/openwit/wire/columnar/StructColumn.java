@@ -64,7 +64,7 @@ public final class StructColumn extends Column {
     }
 
     @Override
-    void layOut(Sealer out) {
+    void layOut(BatchSealer out) {
         validity.layOut(count, out);
         for (Named member : members) {
             member.column.layOut(out);

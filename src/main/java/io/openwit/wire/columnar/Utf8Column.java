@@ -9,16 +9,16 @@ import org.apache.arrow.vector.types.pojo.Field;
 
 /// A column of strings that seldom repeat.
 public final class Utf8Column extends Column {
-    private final MendedTexts mended;
+    private final CorrectedTextCounter corrected;
     private final Bytes texts = new Bytes(4096);
     private final Ints offsets = new Ints(256);
 
-    Utf8Column(MendedTexts mended) {
-        this.mended = mended;
+    Utf8Column(CorrectedTextCounter corrected) {
+        this.corrected = corrected;
         offsets.put(0);
     }
 
-    /// Appends a string. Invalid UTF-8 is mended.
+    /// Appends a string. Invalid UTF-8 is corrected.
     ///
     /// @param bytes readable up to 7 bytes after the string
     public void append(byte[] bytes, int from, int length) {
@@ -31,13 +31,13 @@ public final class Utf8Column extends Column {
         int end = texts.size;
         if (!texts.putText(bytes, from, length) && !Utf8.isValid(bytes, from, length)) {
             texts.truncate(end);
-            mended.add();
-            byte[] text = Utf8.mended(bytes, from, length);
+            corrected.add();
+            byte[] text = Utf8.corrected(bytes, from, length);
             texts.put(text, 0, text.length);
         }
     }
 
-    /// Appends a block of strings. Invalid UTF-8 is mended.
+    /// Appends a block of strings. Invalid UTF-8 is corrected.
     ///
     /// @param slices the strings in `bytes`; null values must be empty slices
     /// @param present the strings that are not null, one bit for each
@@ -81,7 +81,7 @@ public final class Utf8Column extends Column {
     }
 
     @Override
-    void layOut(Sealer out) {
+    void layOut(BatchSealer out) {
         validity.layOut(count, out);
         out.buffer(offsets);
         out.buffer(texts.array, 0, texts.size);

@@ -4,7 +4,7 @@
 ///    [Schemas] gives their Arrow schemas.
 /// 2. [Column] is the base of the builders, such as [LongColumn], [MapColumn], and [DictColumn] with its [Dictionary].
 /// 3. [Fingerprint] hashes rows, so that duplicates are recognised. [RowFingerprints] holds the results of a batch.
-/// 4. [Sealer] writes the columns as Arrow IPC messages.
+/// 4. [BatchSealer] writes the columns as Arrow IPC messages.
 @NullMarked
 package io.openwit.wire.columnar;
 

@@ -9,9 +9,9 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.BatchOrigin;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.Origin;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import java.io.IOException;
@@ -36,7 +36,7 @@ public record BatchMetadata(
         Optional<NodeId> sender,
         long senderEpoch,
         Optional<BatchId> settled,
-        Optional<Origin> origin,
+        Optional<BatchOrigin> origin,
         Optional<BatchId> settledOrigin) {
     /// The epoch of a batch that any sender may send. It is left out of the JSON.
     public static final long REPLAY = 0;
@@ -156,8 +156,8 @@ public record BatchMetadata(
         }
     }
 
-    private static Optional<Origin> origin(@Nullable String name, int duplicates) {
-        return batchId(name).map(id -> new Origin(id, duplicates));
+    private static Optional<BatchOrigin> origin(@Nullable String name, int duplicates) {
+        return batchId(name).map(id -> new BatchOrigin(id, duplicates));
     }
 
     private static @Nullable String textOrNull(JsonParser in) throws IOException {

@@ -9,7 +9,7 @@ import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.openwit.base.model.GrpcMethod;
-import io.openwit.base.net.LentBytes;
+import io.openwit.base.net.BorrowedMessage;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -31,7 +31,7 @@ public final class FlightPut {
 
     /// For a sender. Over the network, its messages are the pieces of [JoinedMessages].
     public static final MethodDescriptor<InputStream, byte[]> JOINED =
-            METHOD.toBuilder(LentBytes.MARSHALLER, new PutResult()).build();
+            METHOD.toBuilder(BorrowedMessage.MARSHALLER, new PutResult()).build();
 
     private FlightPut() {}
 
@@ -48,7 +48,7 @@ public final class FlightPut {
         public int available() {
             return switch (message) {
                 case FlightMessage flight -> flight.header().length + flight.bodyBytes();
-                case WholeBatch batch -> batch.bytes();
+                case LocalBatchMessage batch -> batch.bytes();
             };
         }
 

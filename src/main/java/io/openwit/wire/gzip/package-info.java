@@ -1,4 +1,4 @@
-/// The native library for gzip, which the doors and the outputs share.
+/// The native library for gzip, which the ports and the outputs share.
 @NullMarked
 package io.openwit.wire.gzip;
 

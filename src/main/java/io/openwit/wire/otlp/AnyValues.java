@@ -7,20 +7,20 @@ import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.columnar.bytes.Utf8;
-import io.openwit.wire.otlp.answer.MendReason;
-import io.openwit.wire.otlp.find.KeyHint;
-import io.openwit.wire.otlp.rules.Secrets;
-import io.openwit.wire.otlp.rules.Secrets.Verdict;
-import io.openwit.wire.otlp.rules.TextHashes;
-import io.openwit.wire.otlp.wire.Decimals;
-import io.openwit.wire.otlp.wire.LargeRequestException;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.OtlpMessages;
-import io.openwit.wire.otlp.wire.Tags.ArrayTag;
-import io.openwit.wire.otlp.wire.Tags.KeyValueTag;
-import io.openwit.wire.otlp.wire.Tags.KvlistTag;
-import io.openwit.wire.otlp.wire.Tags.ValueTag;
-import io.openwit.wire.otlp.wire.Wire;
+import io.openwit.wire.encoding.DecimalWriter;
+import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpMessages;
+import io.openwit.wire.encoding.OtlpTags.ArrayTag;
+import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
+import io.openwit.wire.encoding.OtlpTags.KvlistTag;
+import io.openwit.wire.encoding.OtlpTags.ValueTag;
+import io.openwit.wire.encoding.ProtobufReader;
+import io.openwit.wire.otlp.answer.CorrectionReason;
+import io.openwit.wire.redact.KeyHint;
+import io.openwit.wire.rules.SecretKeyRules;
+import io.openwit.wire.rules.SecretKeyRules.Verdict;
+import io.openwit.wire.rules.TextHashes;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -63,9 +63,9 @@ public final class AnyValues {
     private static final int HASH_BYTES = 16;
 
     private final RowState row;
-    private final Wire wire;
+    private final ProtobufReader wire;
     private final Fingerprint fingerprint;
-    private final Decimals decimals = new Decimals();
+    private final DecimalWriter decimals = new DecimalWriter();
 
     /// Result of [#open]: the type letter, and the content. The content is a [Slice] (s, x, a, k) or the number (i, b,
     /// and d as raw bits).
@@ -115,8 +115,8 @@ public final class AnyValues {
         long foundContent = 0;
         while (p < end) {
             long head = wire.head(p, end);
-            p = Wire.behind(head);
-            int tag = Wire.tag(head);
+            p = ProtobufReader.behind(head);
+            int tag = ProtobufReader.tag(head);
             switch (tag) {
                 case ValueTag.STRING_VALUE, ValueTag.ARRAY_VALUE, ValueTag.KVLIST_VALUE, ValueTag.BYTES_VALUE -> {
                     byte member = (byte) (tag == ValueTag.STRING_VALUE ? 's'
@@ -183,8 +183,8 @@ public final class AnyValues {
         int p = Slice.at(entry);
         while (p < end) {
             long head = wire.head(p, end);
-            p = Wire.behind(head);
-            switch (Wire.tag(head)) {
+            p = ProtobufReader.behind(head);
+            switch (ProtobufReader.tag(head)) {
                 case KeyValueTag.KEY -> {
                     foundKey = wire.slice(p, end);
                     p = Slice.end(foundKey);
@@ -375,7 +375,7 @@ public final class AnyValues {
                 text.put((byte) '[');
             }
             row.add(KEY_TAG, entries[2 * i]);
-            string(entries[2 * i], redactsKeys ? Secrets.KEPT : null, text);
+            string(entries[2 * i], redactsKeys ? SecretKeyRules.KEPT : null, text);
             text.put((byte) (asPairs ? ',' : ':'));
             if (verdict != null && verdict.isHashed()) {
                 renderHash(entries[2 * i + 1], depth + 1, text);
@@ -394,7 +394,7 @@ public final class AnyValues {
 
     /// The verdict on an entry of a kvlist.
     ///
-    /// @param ofNames as for [NamedValues#ofEntry]
+    /// @param ofNames as for [SecretValueMasker#ofEntry]
     Verdict ofMember(Verdict owner, long member, KeyHint ofNames) {
         Verdict verdict = row.rules.secrets().ofMember(owner, KeyNames.text(wire.bytes(), member));
         return row.namedValues.ofEntry(verdict, member, ofNames);
@@ -430,7 +430,7 @@ public final class AnyValues {
     /// Sorts the entries from `first` on by key. Entries with equal keys keep their order.
     ///
     /// @return whether the kvlist cannot be a JSON object: a key repeats, is not UTF-8 (and may repeat when it is
-    ///     mended), or begins with `$`
+    ///     corrected), or begins with `$`
     private boolean sortEntries(int first) {
         int count = entryCount - first;
         order.clear();
@@ -455,7 +455,7 @@ public final class AnyValues {
         return repeats || dollar || invalid;
     }
 
-    /// Writes a string of the request as a JSON string. Invalid UTF-8 is mended.
+    /// Writes a string of the request as a JSON string. Invalid UTF-8 is corrected.
     ///
     /// A string longer than the limit is cut one byte beyond it, which is enough to show that the text is too long.
     ///
@@ -469,9 +469,9 @@ public final class AnyValues {
         int from = Slice.at(written);
         int bytes = Slice.length(written);
         if (written == value && !Utf8.isValid(source, from, bytes)) {
-            row.mend(MendReason.UTF8);
-            byte[] mended = Utf8.mended(source, from, bytes);
-            escaped(mended, 0, mended.length, text);
+            row.correct(CorrectionReason.UTF8);
+            byte[] corrected = Utf8.corrected(source, from, bytes);
+            escaped(corrected, 0, corrected.length, text);
         } else {
             escaped(source, from, bytes, text);
         }

@@ -1,6 +1,6 @@
 package io.openwit.wire.otlp;
 
-import io.openwit.wire.otlp.wire.LargeRequestException;
+import io.openwit.wire.encoding.LargeRequestException;
 
 /// Limits the arrays in which a reader holds a block of rows, and notes whether they have become too large to keep.
 ///

@@ -5,18 +5,19 @@ import io.openwit.wire.columnar.Fingerprint;
 import io.openwit.wire.columnar.MapColumn;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.otlp.rules.KeyRule;
-import io.openwit.wire.otlp.rules.Secrets.Verdict;
-import io.openwit.wire.otlp.rules.TextHashes;
-import io.openwit.wire.otlp.wire.LargeRequestException;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.rules.KeyRule;
+import io.openwit.wire.rules.SecretKeyRules.Verdict;
+import io.openwit.wire.rules.TextHashes;
 
 /// Collects attribute lists of the wire for a map column: the lists are added one by one, then read, fingerprinted and
-/// stored together. Lists with the same keys form a group ([AlikeLists]), which is processed position by position.
+/// stored together. Lists with the same keys form a group ([SameKeyAttributeLists]), which is processed position by
+/// position.
 ///
 /// ```
 /// addRun …, end  once for each list
-/// read           reads keys and values of all lists; finds what was mended or exceeds a limit
+/// read           reads keys and values of all lists; finds what was corrected or exceeds a limit
 /// store          once or more
 /// ```
 ///
@@ -27,10 +28,10 @@ final class AttributeLists {
     static final int FIRST_CAPACITY = 64;
 
     private final RowState row;
-    private final KnownKeys known;
-    final ListEntries entries;
-    private final ListValues table;
-    private final ListReader reader;
+    private final KeyListCache known;
+    final AttributeEntries entries;
+    private final AttributeValues table;
+    private final AttributeListReader reader;
     private final AttributeStore store;
 
     private int lists;
@@ -50,10 +51,10 @@ final class AttributeLists {
     /// @param areOfRows whether these are the attributes of rows; then the number of a list is that of its row
     AttributeLists(RowState row, int maxEntries, boolean areOfRows) {
         this.row = row;
-        known = new KnownKeys(row.keysFingerprint);
-        entries = new ListEntries(row);
-        table = new ListValues(known.none());
-        reader = new ListReader(row, entries, table, known, maxEntries, areOfRows);
+        known = new KeyListCache(row.keysFingerprint);
+        entries = new AttributeEntries(row);
+        table = new AttributeValues(known.none());
+        reader = new AttributeListReader(row, entries, table, known, maxEntries, areOfRows);
         store = new AttributeStore(row, table);
     }
 
@@ -129,9 +130,9 @@ final class AttributeLists {
         reader.read(from, lists);
     }
 
-    /// What was mended in a list: one bit for each [io.openwit.wire.otlp.answer.MendReason].
-    int mends(int list) {
-        return table.mends[list];
+    /// What was corrected in a list: one bit for each [io.openwit.wire.otlp.answer.CorrectionReason].
+    int corrections(int list) {
+        return table.corrections[list];
     }
 
     /// Number of attributes of a list that are left out because of a limit.
@@ -147,7 +148,7 @@ final class AttributeLists {
     /// The string value of a key in the first list; 0 if there is none. If the key repeats, the first one in canonical
     /// order counts.
     long findText(byte[] key) {
-        KeyList keyList = table.keysOf[0];
+        AttributeKeyList keyList = table.keysOf[0];
         for (int place = 0; place < keyList.count(); place++) {
             int i = keyList.at(place);
             int at = table.at(0, i);
@@ -189,7 +190,7 @@ final class AttributeLists {
 
     /// Adds a list as received, in canonical order, to the open fingerprint.
     void addTo(int list, Fingerprint to) {
-        KeyList keyList = table.keysOf[list];
+        AttributeKeyList keyList = table.keysOf[list];
         to.add(keyList.high(), keyList.low());
         for (int place = 0; place < keyList.count(); place++) {
             int at = table.at(list, keyList.at(place));
@@ -198,14 +199,14 @@ final class AttributeLists {
     }
 
     /// Whether a string value of this list is not valid UTF-8. Call it after the lists have been stored.
-    boolean isMended(int list) {
-        KeyList keyList = table.keysOf[list];
+    boolean isCorrected(int list) {
+        AttributeKeyList keyList = table.keysOf[list];
         for (int place = 0; place < keyList.count(); place++) {
             int at = table.at(list, keyList.at(place));
             if (table.letters[at] == 's'
-                    && keyList.names().entry(place) != KeyList.LEFT_OUT
+                    && keyList.names().entry(place) != AttributeKeyList.LEFT_OUT
                     && !KeyRule.isHashed(keyList.names().target(place))
-                    && row.isMendedValue(table.contents[at])) {
+                    && row.isCorrectedValue(table.contents[at])) {
                 return true;
             }
         }

@@ -2,19 +2,19 @@ package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.DictColumn;
 import io.openwit.wire.columnar.Dictionary;
+import io.openwit.wire.columnar.DictionaryKeys;
 import io.openwit.wire.columnar.Fingerprint;
 import io.openwit.wire.columnar.MapColumn;
-import io.openwit.wire.columnar.TextKeys;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.otlp.find.KeyHint;
-import io.openwit.wire.otlp.rules.Conversions;
-import io.openwit.wire.otlp.rules.KeyRule;
-import io.openwit.wire.otlp.rules.Secrets;
-import io.openwit.wire.otlp.rules.Secrets.Verdict;
-import io.openwit.wire.otlp.rules.TextHashes;
-import io.openwit.wire.otlp.wire.Wire;
+import io.openwit.wire.encoding.ProtobufReader;
+import io.openwit.wire.redact.KeyHint;
+import io.openwit.wire.rules.KeyRule;
+import io.openwit.wire.rules.SecretKeyRules;
+import io.openwit.wire.rules.SecretKeyRules.Verdict;
+import io.openwit.wire.rules.TextHashes;
+import io.openwit.wire.rules.TypeConversions;
 import java.util.Arrays;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
@@ -24,16 +24,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// ```
 /// open        makes room for all lists
-/// add …       once for each of the AlikeLists
+/// add …       once for each of the SameKeyAttributeLists
 /// close       ends the maps
 /// ```
 final class AttributeStore {
     private final RowState row;
-    private final ListValues table;
-    private final Wire wire;
+    private final AttributeValues table;
+    private final ProtobufReader wire;
     private final AnyValues values;
     private final Fingerprint fingerprint;
-    private final ScalarTexts scalars;
+    private final NumberTextCache scalars;
 
     /// JSON of nested values, and scratch space for other texts.
     private final Bytes texts;
@@ -50,7 +50,7 @@ final class AttributeStore {
     private long[] lows = new long[64];
 
     /// For each value at one position: its dictionary key, and its number in the map's dictionary.
-    private TextKeys textKeys = new TextKeys(64);
+    private DictionaryKeys textKeys = new DictionaryKeys(64);
 
     private int[] numbers = new int[64];
 
@@ -60,14 +60,14 @@ final class AttributeStore {
     /// The indexes into the table of the group's values that `redact` has made strings.
     private final BitSet masked = new BitSet();
 
-    AttributeStore(RowState row, ListValues table) {
+    AttributeStore(RowState row, AttributeValues table) {
         this.row = row;
         this.table = table;
         texts = table.texts;
         wire = row.wire;
         values = row.values;
         fingerprint = row.fingerprint;
-        scalars = new ScalarTexts(row.values);
+        scalars = new NumberTextCache(row.values);
     }
 
     /// Makes room for more lists.
@@ -77,12 +77,12 @@ final class AttributeStore {
         mapsFrom = new int[lists];
         highs = new long[lists];
         lows = new long[lists];
-        textKeys = new TextKeys(lists);
+        textKeys = new DictionaryKeys(lists);
         numbers = new int[lists];
         ofNames = new KeyHint[lists];
     }
 
-    void open(KeyList[] keysOf, int lists, MapColumn map) {
+    void open(AttributeKeyList[] keysOf, int lists, MapColumn map) {
         int size = 0;
         for (int list = 0; list < lists; list++) {
             maps[list] = size;
@@ -97,10 +97,10 @@ final class AttributeStore {
     /// Stores the lists of a group.
     ///
     /// @param high with `low`: for each list, the fingerprint state of its owner; updated
-    void add(AlikeLists group, MapColumn map, DictColumn types, long[] high, long[] low) {
+    void add(SameKeyAttributeLists group, MapColumn map, DictColumn types, long[] high, long[] low) {
         int[] members = table.members;
         byte[] letters = table.letters;
-        KeyList keyList = group.keys;
+        AttributeKeyList keyList = group.keys;
         int first = group.membersAt;
         int count = group.size;
         keyList.enter(map);
@@ -141,7 +141,7 @@ final class AttributeStore {
         }
     }
 
-    private void readNames(AlikeLists group) {
+    private void readNames(SameKeyAttributeLists group) {
         Arrays.fill(ofNames, 0, group.size, KeyHint.NONE);
         for (int name : group.keys.namesOfPair()) {
             int at = group.valuesAt(name);
@@ -157,15 +157,15 @@ final class AttributeStore {
     }
 
     /// Stores the values of all lists at one position of the canonical order, and adds them to the fingerprints.
-    private void storePlace(AlikeLists group, int place, byte[] letters, long[] contents, MapColumn map) {
-        KeyList keyList = group.keys;
+    private void storePlace(SameKeyAttributeLists group, int place, byte[] letters, long[] contents, MapColumn map) {
+        AttributeKeyList keyList = group.keys;
         int count = group.size;
         int at = group.valuesAt(keyList.at(place));
         int entry = keyList.names().entry(place);
         byte letter = letters[at];
         byte target = keyList.names().target(place);
         boolean isUsual = letter == 's' || letter == 'i' || letter == 'd';
-        Secrets secrets = row.rules.secrets();
+        SecretKeyRules secrets = row.rules.secrets();
         Verdict ofKey = secrets.reachesIntoValues() ? secrets.inside(keyList.texts()[keyList.at(place)]) : null;
         boolean isOfPair = row.redactor.isOn() && keyList.isValueOfPair(keyList.at(place));
         Verdict owner = ofKey != null && mayHaveSecrets(ofKey, isOfPair, target, at, count) ? ofKey : null;
@@ -177,7 +177,7 @@ final class AttributeStore {
             storeMixed(at, entry, target, owner, isOfPair, count, map);
             return;
         }
-        if (entry == KeyList.LEFT_OUT) {
+        if (entry == AttributeKeyList.LEFT_OUT) {
             addOnly(letter, contents, at, count);
             return;
         }
@@ -213,7 +213,7 @@ final class AttributeStore {
             KeyHint hint = isOfPair ? owner.hint().or(ofNames[i]) : owner.hint();
             boolean mayHaveSecret = isStoredAsString(letter, target)
                     ? row.mayHaveKeys(text) || row.redactor.finds(wire.bytes(), text, hint)
-                    : NamedValues.mayBeSecret(letter, hint);
+                    : SecretValueMasker.mayBeSecret(letter, hint);
             if (mayHaveSecret) {
                 return true;
             }
@@ -228,7 +228,7 @@ final class AttributeStore {
 
     /// Whether values of a type are stored with another text than they were received.
     private static boolean changesText(byte letter, byte target) {
-        return target != 0 && (KeyRule.isHashed(target) || Conversions.changeText(letter, target));
+        return target != 0 && (KeyRule.isHashed(target) || TypeConversions.changeText(letter, target));
     }
 
     /// Adds values that are not stored to the fingerprints.
@@ -306,7 +306,7 @@ final class AttributeStore {
     /// Stores values one by one: values of different types, of a rare type, longer than the limit, or with another text
     /// than received.
     ///
-    /// @param owner as from [Secrets#inside]
+    /// @param owner as from [SecretKeyRules#inside]
     /// @param isOfPair whether [#ofNames] apply to the values
     private void storeMixed(
             int at, int entry, byte target, @Nullable Verdict owner, boolean isOfPair, int count, MapColumn map) {
@@ -316,7 +316,7 @@ final class AttributeStore {
             fingerprint.resume(highs[i], lows[i]);
             values.add(letter, content, texts);
             fingerprint.save(highs, lows, i);
-            if (entry == KeyList.LEFT_OUT) {
+            if (entry == AttributeKeyList.LEFT_OUT) {
                 continue;
             }
             Verdict verdict = owner != null && isOfPair ? owner.or(ofNames[i]) : owner;
@@ -328,8 +328,8 @@ final class AttributeStore {
                 continue;
             }
             byte type = KeyRule.type(target);
-            if (Conversions.changeText(letter, type) && !row.hashedValues.isKept(letter, content)) {
-                content = Conversions.converted(letter, content, type, wire.bytes());
+            if (TypeConversions.changeText(letter, type) && !row.hashedValues.isKept(letter, content)) {
+                content = TypeConversions.converted(letter, content, type, wire.bytes());
                 letter = type;
             }
             if (KeyRule.isHashed(target) && letter != 'n') {

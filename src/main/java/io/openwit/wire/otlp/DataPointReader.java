@@ -1,18 +1,18 @@
 package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.otlp.answer.MendReason;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.MetricKind;
+import io.openwit.wire.encoding.OtlpMessages;
+import io.openwit.wire.encoding.OtlpTags.BucketsTag;
+import io.openwit.wire.encoding.OtlpTags.ExponentialTag;
+import io.openwit.wire.encoding.OtlpTags.HistogramTag;
+import io.openwit.wire.encoding.OtlpTags.NumberTag;
+import io.openwit.wire.encoding.OtlpTags.QuantileTag;
+import io.openwit.wire.encoding.OtlpTags.SummaryTag;
+import io.openwit.wire.encoding.ProtobufReader;
+import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.MetricKind;
-import io.openwit.wire.otlp.wire.OtlpMessages;
-import io.openwit.wire.otlp.wire.Tags.BucketsTag;
-import io.openwit.wire.otlp.wire.Tags.ExponentialTag;
-import io.openwit.wire.otlp.wire.Tags.HistogramTag;
-import io.openwit.wire.otlp.wire.Tags.NumberTag;
-import io.openwit.wire.otlp.wire.Tags.QuantileTag;
-import io.openwit.wire.otlp.wire.Tags.SummaryTag;
-import io.openwit.wire.otlp.wire.Wire;
 
 /// Reads the fields of data points. Each kind of metric has its own message type. Not thread-safe.
 ///
@@ -32,7 +32,7 @@ final class DataPointReader {
     private static final int MAX_EXPONENT = 1024;
 
     private final RowState row;
-    private final Wire wire;
+    private final ProtobufReader wire;
     private final PointFields points;
     private final AttributeLists attributes;
     private final Exemplars exemplars;
@@ -66,8 +66,8 @@ final class DataPointReader {
         int at = from;
         while (at < end) {
             long head = wire.head(at, end);
-            at = Wire.behind(head);
-            switch (Wire.tag(head)) {
+            at = ProtobufReader.behind(head);
+            switch (ProtobufReader.tag(head)) {
                 case NumberTag.START_TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.start, i);
                 case NumberTag.TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.time, i);
                 case NumberTag.AS_DOUBLE -> {
@@ -96,8 +96,8 @@ final class DataPointReader {
         int at = from;
         while (at < end) {
             long head = wire.head(at, end);
-            at = Wire.behind(head);
-            switch (Wire.tag(head)) {
+            at = ProtobufReader.behind(head);
+            switch (ProtobufReader.tag(head)) {
                 case HistogramTag.START_TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.start, i);
                 case HistogramTag.TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.time, i);
                 case HistogramTag.COUNT -> at = wire.fixed64(at, end, points.count, i);
@@ -124,7 +124,7 @@ final class DataPointReader {
         boolean fit = counts == 0 ? points.bounds.count() == 0 : counts == points.bounds.count() + 1;
         boolean addUp = counts == 0 || points.bucketCounts.sum() == points.count[i];
         if (!fit || !points.bounds.rise() || !(addUp && sumFits(i) || hasNoRecordedValue(i))) {
-            row.mend(MendReason.BUCKETS_INVALID);
+            row.correct(CorrectionReason.BUCKETS_INVALID);
         }
     }
 
@@ -137,15 +137,15 @@ final class DataPointReader {
         int at = from;
         while (at < end) {
             long head = wire.head(at, end);
-            at = Wire.behind(head);
-            switch (Wire.tag(head)) {
+            at = ProtobufReader.behind(head);
+            switch (ProtobufReader.tag(head)) {
                 case ExponentialTag.ATTRIBUTES -> at = attributes.addRun(ExponentialTag.ATTRIBUTES, at, end);
                 case ExponentialTag.START_TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.start, i);
                 case ExponentialTag.TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.time, i);
                 case ExponentialTag.COUNT -> at = wire.fixed64(at, end, points.count, i);
                 case ExponentialTag.SUM -> at = optional(at, end, points.sum, i, PointFields.SUM);
                 case ExponentialTag.SCALE -> {
-                    points.scale[i] = Wire.zigZag(wire.varint(at, end));
+                    points.scale[i] = ProtobufReader.zigZag(wire.varint(at, end));
                     at = wire.next;
                 }
                 case ExponentialTag.ZERO_COUNT -> at = wire.fixed64(at, end, points.zeroCount, i);
@@ -177,16 +177,16 @@ final class DataPointReader {
     /// Reads a Buckets message.
     ///
     /// @return the offset of the first bucket
-    private int readBuckets(long buckets, Numbers counts) throws MalformedRequestException {
+    private int readBuckets(long buckets, RepeatedNumbers counts) throws MalformedRequestException {
         int offset = 0;
         int end = Slice.end(buckets);
         int at = Slice.at(buckets);
         while (at < end) {
             long head = wire.head(at, end);
-            at = Wire.behind(head);
-            switch (Wire.tag(head)) {
+            at = ProtobufReader.behind(head);
+            switch (ProtobufReader.tag(head)) {
                 case BucketsTag.OFFSET -> {
-                    offset = Wire.zigZag(wire.varint(at, end));
+                    offset = ProtobufReader.zigZag(wire.varint(at, end));
                     at = wire.next;
                 }
                 case BucketsTag.BUCKET_COUNTS -> {
@@ -212,7 +212,7 @@ final class DataPointReader {
         boolean addUp = !hasBuckets
                 || points.positive.sum() + points.negative.sum() + points.zeroCount[i] == points.count[i];
         if (!(addUp && sumFits(i) || hasNoRecordedValue(i))) {
-            row.mend(MendReason.BUCKETS_INVALID);
+            row.correct(CorrectionReason.BUCKETS_INVALID);
         }
     }
 
@@ -237,8 +237,8 @@ final class DataPointReader {
         int at = from;
         while (at < end) {
             long head = wire.head(at, end);
-            at = Wire.behind(head);
-            switch (Wire.tag(head)) {
+            at = ProtobufReader.behind(head);
+            switch (ProtobufReader.tag(head)) {
                 case SummaryTag.START_TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.start, i);
                 case SummaryTag.TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.time, i);
                 case SummaryTag.COUNT -> at = wire.fixed64(at, end, points.count, i);
@@ -263,8 +263,8 @@ final class DataPointReader {
         int at = from;
         while (at < end) {
             long head = wire.head(at, end);
-            at = Wire.behind(head);
-            switch (Wire.tag(head)) {
+            at = ProtobufReader.behind(head);
+            switch (ProtobufReader.tag(head)) {
                 case QuantileTag.QUANTILE -> {
                     quantile = wire.fixed64(at, end);
                     at += 8;

@@ -3,15 +3,15 @@ package io.openwit.wire.otlp;
 import io.openwit.wire.columnar.Column;
 import io.openwit.wire.columnar.PointColumns;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.Tags.ExemplarTag;
-import io.openwit.wire.otlp.wire.Wire;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpTags.ExemplarTag;
+import io.openwit.wire.encoding.ProtobufReader;
 import java.util.Arrays;
 
 /// The exemplars of a block of metric points. Not thread-safe.
 ///
 /// Source: opentelemetry-proto 1.11, `Exemplar`.
-final class Exemplars extends InnerRows {
+final class Exemplars extends NestedRows {
     private static final int TRACE_TAG = 7;
     private static final int SPAN_TAG = 8;
 
@@ -43,8 +43,8 @@ final class Exemplars extends InnerRows {
         int end = Slice.end(exemplar);
         while (at < end) {
             long head = wire.head(at, end);
-            at = Wire.behind(head);
-            switch (Wire.tag(head)) {
+            at = ProtobufReader.behind(head);
+            switch (ProtobufReader.tag(head)) {
                 case ExemplarTag.TIME_UNIX_NANO -> at = wire.fixed64(at, end, time, i);
                 case ExemplarTag.AS_DOUBLE -> {
                     value.set(i, PointValues.DOUBLE, wire.fixed64(at, end));
@@ -63,7 +63,7 @@ final class Exemplars extends InnerRows {
         }
         attributes.end();
         row.checkInnerTime(time[i]);
-        row.mendIds(trace[i], span[i]);
+        row.correctIds(trace[i], span[i]);
         return end;
     }
 

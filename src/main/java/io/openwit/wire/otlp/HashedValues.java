@@ -2,7 +2,7 @@ package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.otlp.rules.TextHashes;
+import io.openwit.wire.rules.TextHashes;
 import java.util.Arrays;
 
 /// Replaces the values of a request by the hashes of their texts. Not thread-safe.
@@ -22,7 +22,7 @@ final class HashedValues {
 
     /// Returns the hash of a value's text, as it would be stored without the rule.
     ///
-    /// @param letter with `content`: the value, as in [ListValues]; it is not unset
+    /// @param letter with `content`: the value, as in [AttributeValues]; it is not unset
     /// @param texts holds the JSON of nested values; also used as scratch space
     /// @return [TextHashes#LENGTH] digits, followed by [Bytes#SLACK] bytes; must not be changed
     byte[] of(byte letter, long content, Bytes texts) {

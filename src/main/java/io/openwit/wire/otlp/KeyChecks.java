@@ -4,14 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.otlp.rules.KeyRule;
-import io.openwit.wire.otlp.rules.KeyRules;
-import io.openwit.wire.otlp.rules.RowSchema;
-import io.openwit.wire.otlp.rules.RowSchema.Declared;
-import io.openwit.wire.otlp.rules.RowSchema.Type;
-import io.openwit.wire.otlp.rules.RowSchema.Unknown;
-import io.openwit.wire.otlp.rules.SeenKeys;
-import io.openwit.wire.otlp.rules.TypeNames;
+import io.openwit.wire.rules.KeyRule;
+import io.openwit.wire.rules.KeyRules;
+import io.openwit.wire.rules.RowSchema;
+import io.openwit.wire.rules.RowSchema.Declared;
+import io.openwit.wire.rules.RowSchema.Type;
+import io.openwit.wire.rules.RowSchema.Unknown;
+import io.openwit.wire.rules.SeenKeys;
+import io.openwit.wire.rules.TypeNames;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +27,7 @@ final class KeyChecks {
 
     private final KeyRules rules;
     private final SeenKeys seen;
-    private final KeyTally tally;
+    private final AttributeKeyCounter tally;
     private final String[] keys;
 
     /// Null for a key that is not declared.
@@ -48,7 +48,7 @@ final class KeyChecks {
     /// Whether all rows with the types in [#tally] fit.
     private boolean allFit;
 
-    KeyChecks(KeyList list, KeyRules rules, SeenKeys seen) {
+    KeyChecks(AttributeKeyList list, KeyRules rules, SeenKeys seen) {
         this.rules = rules;
         this.seen = seen;
         int count = list.count();
@@ -63,7 +63,7 @@ final class KeyChecks {
             expected[i] = declaration == null ? 0 : KeyRule.letter(declaration);
             allowed[i] = declaration == null ? new byte[0][] : texts(declaration);
         }
-        tally = new KeyTally(keys, seen);
+        tally = new AttributeKeyCounter(keys, seen);
         String missing = schema == null ? "" : missing(schema);
         String unknown = schema == null ? "" : unknown(schema);
         fault = !missing.isEmpty()
@@ -125,7 +125,7 @@ final class KeyChecks {
         return keys.length;
     }
 
-    KeyTally tally() {
+    AttributeKeyCounter tally() {
         return tally;
     }
 

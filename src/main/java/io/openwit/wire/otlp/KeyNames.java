@@ -6,10 +6,10 @@ import io.openwit.wire.columnar.MapColumn;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.columnar.bytes.Utf8;
-import io.openwit.wire.otlp.answer.MendReason;
-import io.openwit.wire.otlp.rules.KeyRule;
-import io.openwit.wire.otlp.rules.KeyRules;
-import io.openwit.wire.otlp.rules.Secrets.Verdict;
+import io.openwit.wire.otlp.answer.CorrectionReason;
+import io.openwit.wire.rules.KeyRule;
+import io.openwit.wire.rules.KeyRules;
+import io.openwit.wire.rules.SecretKeyRules.Verdict;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 /// The names under which the keys of an attribute list are stored, in canonical order.
 ///
 /// Usually the names are the keys themselves. Entries with an empty key, and entries beyond the limit, are not stored.
-/// Invalid UTF-8 is mended. A stored map cannot contain a key twice, because Parquet does not allow it. So a repeated
-/// key becomes `key#2`, `key#3` and so on: the first of these names that is not itself a key of the list.
+/// Invalid UTF-8 is corrected. A stored map cannot contain a key twice, because Parquet does not allow it. So a
+/// repeated key becomes `key#2`, `key#3` and so on: the first of these names that is not itself a key of the list.
 ///
 /// Two keys that get the same name by renaming are twins. If their values are equal, only the first one is stored.
 final class KeyNames {
@@ -34,7 +34,7 @@ final class KeyNames {
 
     private static final String SERVICE = "service.name";
 
-    /// For each position in the canonical order: the entry of the stored map, or [KeyList#LEFT_OUT].
+    /// For each position in the canonical order: the entry of the stored map, or [AttributeKeyList#LEFT_OUT].
     private final int[] entries;
 
     /// For each position: how its values are stored, as in [KeyRule#target].
@@ -50,7 +50,7 @@ final class KeyNames {
     private byte[] bytes = {};
     private final long[] names;
     private int count;
-    private int mends;
+    private int corrections;
     private int beyondLimit;
 
     /// Compares two values of a list, by their positions in the order received.
@@ -99,18 +99,18 @@ final class KeyNames {
         for (int place = 0; place < keys.count(); place++) {
             int i = keys.at(place);
             long key = keys.key(i);
-            names.entries[place] = KeyList.LEFT_OUT;
+            names.entries[place] = AttributeKeyList.LEFT_OUT;
             if (Slice.length(key) == 0) {
-                names.mends |= MendReason.EMPTY_KEY.bit();
+                names.corrections |= CorrectionReason.EMPTY_KEY.bit();
             } else if (names.count == maxEntries || tooLong.get(i)) {
                 names.beyondLimit++;
-                names.mends |= MendReason.TRUNCATED.bit();
+                names.corrections |= CorrectionReason.TRUNCATED.bit();
             } else {
                 int from = out.size();
                 if (plain) {
                     out.put(wire, Slice.at(key), Slice.length(key));
                 } else {
-                    names.mend(place, wire, key, texts, out);
+                    names.correct(place, wire, key, texts, out);
                 }
                 names.names[names.count] = Slice.of(from, out.size() - from);
                 names.entries[place] = names.count++;
@@ -138,9 +138,9 @@ final class KeyNames {
         for (int place = 0; place < keys.count(); place++) {
             int i = keys.at(place);
             long key = keys.key(i);
-            names.entries[place] = KeyList.LEFT_OUT;
+            names.entries[place] = AttributeKeyList.LEFT_OUT;
             if (Slice.length(key) == 0) {
-                names.mends |= MendReason.EMPTY_KEY.bit();
+                names.corrections |= CorrectionReason.EMPTY_KEY.bit();
                 continue;
             }
             String text = text(wire, key);
@@ -150,11 +150,11 @@ final class KeyNames {
             }
             if (stored.size() == maxEntries || tooLong.get(i)) {
                 names.beyondLimit++;
-                names.mends |= MendReason.TRUNCATED.bit();
+                names.corrections |= CorrectionReason.TRUNCATED.bit();
                 continue;
             }
             if (!Utf8.isValid(wire, Slice.at(key), Slice.length(key))) {
-                names.mends |= MendReason.UTF8.bit();
+                names.corrections |= CorrectionReason.UTF8.bit();
             }
             names.targets[place] = rule.target();
             stored.add(new Named(place, text, rule.name(), rule.name().getBytes(UTF_8)));
@@ -209,7 +209,7 @@ final class KeyNames {
                 if (numbered.isHashed()) {
                     targets[each.place()] = KeyRule.hashed(KeyRule.type(targets[each.place()]));
                 }
-                mends |= MendReason.DUPLICATE_KEY.bit();
+                corrections |= CorrectionReason.DUPLICATE_KEY.bit();
                 repeated.set(each.place());
             }
             byte[] utf8 = name.getBytes(UTF_8);
@@ -225,26 +225,26 @@ final class KeyNames {
                 .toArray();
     }
 
-    private void mend(int place, byte[] wire, long key, Texts texts, Bytes out) {
+    private void correct(int place, byte[] wire, long key, Texts texts, Bytes out) {
         String text = text(wire, key);
         String name = texts.name(text);
         if (!Utf8.isValid(wire, Slice.at(key), Slice.length(key))) {
-            mends |= MendReason.UTF8.bit();
+            corrections |= CorrectionReason.UTF8.bit();
         }
         if (!name.equals(text)) {
-            mends |= MendReason.DUPLICATE_KEY.bit();
+            corrections |= CorrectionReason.DUPLICATE_KEY.bit();
             repeated.set(place);
         }
         byte[] utf8 = name.getBytes(UTF_8);
         out.put(utf8, 0, utf8.length);
     }
 
-    /// A key as text. Invalid UTF-8 is mended.
+    /// A key as text. Invalid UTF-8 is corrected.
     static String text(byte[] wire, long key) {
         return new String(wire, Slice.at(key), Slice.length(key), UTF_8);
     }
 
-    /// The entry of the stored map for the key at `place` in the canonical order, or [KeyList#LEFT_OUT].
+    /// The entry of the stored map for the key at `place` in the canonical order, or [AttributeKeyList#LEFT_OUT].
     int entry(int place) {
         return entries[place];
     }
@@ -287,9 +287,9 @@ final class KeyNames {
         return count;
     }
 
-    /// What was mended, one bit for each [MendReason].
-    int mends() {
-        return mends;
+    /// What was corrected, one bit for each [CorrectionReason].
+    int corrections() {
+        return corrections;
     }
 
     /// Number of entries that are left out because of a limit.

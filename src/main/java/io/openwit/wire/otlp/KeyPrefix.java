@@ -3,7 +3,7 @@ package io.openwit.wire.otlp;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.otlp.wire.Tags.KeyValueTag;
+import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
 
 /// The first bytes of a KeyValue with a certain key, up to the length of its value. It assumes the usual encoding, with
 /// lengths of one byte. Many KeyValues are compared with it at once, word by word.

@@ -2,18 +2,18 @@ package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.Column;
 import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.columnar.DictionaryKeys;
 import io.openwit.wire.columnar.LogColumns;
-import io.openwit.wire.columnar.TextKeys;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.otlp.answer.MendReason;
-import io.openwit.wire.otlp.rules.Secrets;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.OtlpMessages;
-import io.openwit.wire.otlp.wire.Tags.LogTag;
-import io.openwit.wire.otlp.wire.Tags.ValueTag;
-import io.openwit.wire.otlp.wire.Wire;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpMessages;
+import io.openwit.wire.encoding.OtlpTags.LogTag;
+import io.openwit.wire.encoding.OtlpTags.ValueTag;
+import io.openwit.wire.encoding.ProtobufReader;
+import io.openwit.wire.otlp.answer.CorrectionReason;
+import io.openwit.wire.rules.SecretKeyRules;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.function.IntPredicate;
@@ -34,9 +34,9 @@ final class LogReader extends RowReader {
     private static final byte[] LETTERS = "abcdefghijklmnopqrstuvwxyz________".getBytes(StandardCharsets.US_ASCII);
 
     /// The fields of the block's rows.
-    private final long[] time = new long[OpenRows.ROWS];
+    private final long[] time = new long[RowCollector.ROWS];
 
-    private final long[] observed = new long[OpenRows.ROWS];
+    private final long[] observed = new long[RowCollector.ROWS];
 
     /// The time for records without one; 0 if there is none.
     long recordNanos;
@@ -45,18 +45,18 @@ final class LogReader extends RowReader {
     @Nullable
     IntPredicate hasId;
 
-    private final int[] severity = new int[OpenRows.ROWS];
-    private final long[] severityText = new long[OpenRows.ROWS];
-    private final int[] dropped = new int[OpenRows.ROWS];
-    private final int[] flags = new int[OpenRows.ROWS];
-    private final long[] trace = new long[OpenRows.ROWS];
-    private final long[] span = new long[OpenRows.ROWS];
-    private final long[] event = new long[OpenRows.ROWS];
+    private final int[] severity = new int[RowCollector.ROWS];
+    private final long[] severityText = new long[RowCollector.ROWS];
+    private final int[] dropped = new int[RowCollector.ROWS];
+    private final int[] flags = new int[RowCollector.ROWS];
+    private final long[] trace = new long[RowCollector.ROWS];
+    private final long[] span = new long[RowCollector.ROWS];
+    private final long[] event = new long[RowCollector.ROWS];
 
     /// Type letter of the body, and its content as in [AnyValues].
-    private final byte[] letter = new byte[OpenRows.ROWS];
+    private final byte[] letter = new byte[RowCollector.ROWS];
 
-    private final long[] body = new long[OpenRows.ROWS];
+    private final long[] body = new long[RowCollector.ROWS];
 
     /// Whether all bodies are strings within the limit.
     private boolean allPlain = true;
@@ -67,16 +67,16 @@ final class LogReader extends RowReader {
     /// Where the texts of the last row begin in [#texts].
     private int textsFrom;
 
-    private final TextKeys severities = new TextKeys(OpenRows.ROWS);
-    private final TextKeys events = new TextKeys(OpenRows.ROWS);
-    private final TextKeys bodies = new TextKeys(OpenRows.ROWS);
+    private final DictionaryKeys severities = new DictionaryKeys(RowCollector.ROWS);
+    private final DictionaryKeys events = new DictionaryKeys(RowCollector.ROWS);
+    private final DictionaryKeys bodies = new DictionaryKeys(RowCollector.ROWS);
 
     /// Pairs of fields that are added to the fingerprint as one word.
-    private final long[] one = new long[OpenRows.ROWS];
+    private final long[] one = new long[RowCollector.ROWS];
 
-    private final long[] two = new long[OpenRows.ROWS];
+    private final long[] two = new long[RowCollector.ROWS];
 
-    LogReader(RowState row, OpenRows rows) {
+    LogReader(RowState row, RowCollector rows) {
         super(row, rows, row.limits.rowAttributes());
     }
 
@@ -109,9 +109,9 @@ final class LogReader extends RowReader {
             row.judgeOutOfRange(sent, (itsTime | itsObserved) != 0 || isWithoutTimes(i));
         }
         if (itsObserved == 0) {
-            row.mend(MendReason.OBSERVED_TIME);
+            row.correct(CorrectionReason.OBSERVED_TIME);
         }
-        row.mendIds(trace[i], span[i]);
+        row.correctIds(trace[i], span[i]);
         long judged = itsTime != 0 ? itsTime : itsObserved != 0 ? itsObserved : row.arrivalNanos;
         // Equal log records may be different events, unless their client has given them an id.
         rows.end(hasId != null && hasId.test(end), judged, from, end);
@@ -139,8 +139,8 @@ final class LogReader extends RowReader {
         int at = walkUsual(i, from, end);
         while (at < end) {
             long head = wire.head(at, end);
-            at = Wire.behind(head);
-            switch (Wire.tag(head)) {
+            at = ProtobufReader.behind(head);
+            switch (ProtobufReader.tag(head)) {
                 case LogTag.TIME_UNIX_NANO -> at = wire.fixed64(at, end, time, i);
                 case LogTag.SEVERITY_NUMBER -> at = wire.varint(at, end, severity, i);
                 case LogTag.SEVERITY_TEXT -> at = wire.slice(at, end, severityText, i);
@@ -176,7 +176,7 @@ final class LogReader extends RowReader {
             at += 2;
         }
         if (end - at >= 2 && bytes[at] == LogTag.SEVERITY_TEXT) {
-            long text = Wire.shortSlice(bytes, at + 1, end);
+            long text = ProtobufReader.shortSlice(bytes, at + 1, end);
             if (text < 0) {
                 return at;
             }
@@ -184,7 +184,7 @@ final class LogReader extends RowReader {
             at = Slice.end(text);
         }
         if (end - at >= 2 && bytes[at] == LogTag.BODY) {
-            long value = Wire.shortSlice(bytes, at + 1, end);
+            long value = ProtobufReader.shortSlice(bytes, at + 1, end);
             if (value < 0) {
                 return at;
             }
@@ -220,7 +220,7 @@ final class LogReader extends RowReader {
     void truncate(int count) {
         super.truncate(count);
         texts.truncate(textsFrom);
-        clear(count, OpenRows.ROWS);
+        clear(count, RowCollector.ROWS);
     }
 
     /// Sets the fields of the given rows to 0, the value of absent fields.
@@ -253,7 +253,7 @@ final class LogReader extends RowReader {
         int end = Slice.end(value);
         // Fast path for the most common body, a string and nothing else.
         if (bytes[Slice.at(value)] == ValueTag.STRING_VALUE) {
-            long text = Wire.shortSlice(bytes, Slice.at(value) + 1, end);
+            long text = ProtobufReader.shortSlice(bytes, Slice.at(value) + 1, end);
             if (Slice.end(text) == end && Slice.length(text) <= row.maxValueBytes()) {
                 letter[i] = 's';
                 body[i] = text;
@@ -269,7 +269,7 @@ final class LogReader extends RowReader {
             content = values.rendered(kind, content, texts, row.rules.secrets().insideBody());
         }
         if (AnyValues.isSized(kind) && Slice.length(content) > row.maxValueBytes()) {
-            row.mend(MendReason.TRUNCATED);
+            row.correct(CorrectionReason.TRUNCATED);
         }
         letter[i] = kind;
         body[i] = content;
@@ -279,7 +279,7 @@ final class LogReader extends RowReader {
     void store(Columns to, int count) {
         LogColumns out = (LogColumns) to;
         byte[] bytes = wire.bytes();
-        long mendedBefore = out.mendedTexts();
+        long correctedBefore = out.correctedTexts();
         addFields(count);
         if (allPlain && !mayHaveSecrets(count)) {
             fingerprint.add(AnyValues.TEXT_TAG, bytes, body, 0, 0, count, rows.high, rows.low, bodies);
@@ -310,8 +310,8 @@ final class LogReader extends RowReader {
         out.flags.append(flags, 0, all, count);
         row.names.append(out.eventName, event, count, events);
         out.droppedAttributes.append(dropped, 0, all, count);
-        if (out.mendedTexts() != mendedBefore) {
-            noteMended(count);
+        if (out.correctedTexts() != correctedBefore) {
+            noteCorrected(count);
         }
     }
 
@@ -341,7 +341,7 @@ final class LogReader extends RowReader {
 
     /// Adds the bodies as received to the fingerprints, and stores them.
     private void storeBodies(LogColumns out, int count) {
-        Secrets.Verdict owner = row.rules.secrets().insideBody();
+        SecretKeyRules.Verdict owner = row.rules.secrets().insideBody();
         for (int i = 0; i < count; i++) {
             byte kind = letter[i];
             long content = body[i];
@@ -369,7 +369,7 @@ final class LogReader extends RowReader {
         }
     }
 
-    private void storeText(LogColumns out, int i, Secrets.@Nullable Verdict owner) {
+    private void storeText(LogColumns out, int i, SecretKeyRules.@Nullable Verdict owner) {
         Bytes redacted = row.redacted(body[i], owner, row.maxValueBytes());
         if (redacted == null) {
             out.body.append(wire.bytes(), Slice.at(body[i]), row.kept((byte) 's', body[i]));
@@ -377,7 +377,7 @@ final class LogReader extends RowReader {
         }
         out.body.append(redacted.array(), 0, row.kept(redacted));
         if (redacted.size() > row.maxValueBytes()) {
-            rows.mend(i, MendReason.TRUNCATED.bit());
+            rows.correct(i, CorrectionReason.TRUNCATED.bit());
         }
     }
 
@@ -391,13 +391,13 @@ final class LogReader extends RowReader {
         }
     }
 
-    private void noteMended(int count) {
+    private void noteCorrected(int count) {
         for (int i = 0; i < count; i++) {
-            if (row.isMended(severityText[i])
-                    || row.isMended(event[i])
-                    || letter[i] == 's' && row.isMendedValue(body[i])
-                    || attributes.isMended(i)) {
-                rows.mend(i, MendReason.UTF8.bit());
+            if (row.isCorrected(severityText[i])
+                    || row.isCorrected(event[i])
+                    || letter[i] == 's' && row.isCorrectedValue(body[i])
+                    || attributes.isCorrected(i)) {
+                rows.correct(i, CorrectionReason.UTF8.bit());
             }
         }
     }

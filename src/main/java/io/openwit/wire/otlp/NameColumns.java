@@ -1,10 +1,10 @@
 package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.DictColumn;
-import io.openwit.wire.columnar.TextKeys;
+import io.openwit.wire.columnar.DictionaryKeys;
 import io.openwit.wire.columnar.Utf8Column;
 import io.openwit.wire.columnar.bytes.Bytes;
-import io.openwit.wire.otlp.find.KeyHint;
+import io.openwit.wire.redact.KeyHint;
 import org.jspecify.annotations.Nullable;
 
 /// Stores the texts of rows that are not values, such as names, with the replacements of the redactor. Each is a
@@ -19,7 +19,7 @@ record NameColumns(RowState row) {
         }
     }
 
-    void append(DictColumn column, long[] texts, int count, TextKeys keys) {
+    void append(DictColumn column, long[] texts, int count, DictionaryKeys keys) {
         if (areClean(texts, 0, count)) {
             column.append(row.wire.bytes(), texts, count, keys);
         } else {

@@ -5,18 +5,18 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpMessages;
+import io.openwit.wire.encoding.OtlpMessages.MessageType;
+import io.openwit.wire.encoding.OtlpTags.EntryTag;
+import io.openwit.wire.encoding.OtlpTags.RequestTag;
+import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.otlp.answer.ReadResult;
 import io.openwit.wire.otlp.answer.RequestTimes;
-import io.openwit.wire.otlp.rules.ReaderLimits;
-import io.openwit.wire.otlp.rules.RowRules;
-import io.openwit.wire.otlp.rules.SeenKeys;
-import io.openwit.wire.otlp.wire.LargeRequestException;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.OtlpMessages;
-import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
-import io.openwit.wire.otlp.wire.Tags.EntryTag;
-import io.openwit.wire.otlp.wire.Tags.RequestTag;
-import io.openwit.wire.otlp.wire.Wire;
+import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowRules;
+import io.openwit.wire.rules.SeenKeys;
 import java.util.function.IntPredicate;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 /// Reads OTLP export requests from protobuf bytes directly into columns, without an object for each message or row.
 ///
 /// A request is refused as a whole only if its bytes are not valid OTLP. Otherwise each row is judged separately
-/// (docs/reference/bad-input.md): it is stored as received, mended and counted, or rejected with a reason. The same pass computes
-/// the fingerprint of each row over its tenant, signal, resource, scope and content as received.
+/// (docs/reference/bad-input.md): it is stored as received, corrected and counted, or rejected with a reason. The same
+/// pass computes the fingerprint of each row over its tenant, signal, resource, scope and content as received.
 /// Reused; not thread-safe.
 ///
 /// The requests of the three signals have the same structure with different names:
@@ -37,13 +37,13 @@ import org.jspecify.annotations.Nullable;
 /// ```
 ///
 /// The fields of a message may have any order. In a long scope the first pass looks for the Scope and its URL only
-/// before and after the rows, where encoders write them ([LastRows]). If that pass fails, a second one looks at every
-/// field, and its result counts.
+/// before and after the rows, where encoders write them ([ScopeTailFinder]). If that pass fails, a second one looks at
+/// every field, and its result counts.
 ///
 /// Source: opentelemetry-proto 1.11; OTLP specification 1.8.
 public final class OtlpReader {
     /// Tag of the scope entries in a resource entry, and of the rows in a scope entry.
-    private static final byte ROW = LastRows.TAG;
+    private static final byte ROW = ScopeTailFinder.TAG;
 
     /// Tags of the Resource or Scope, and of the schema URL.
     private static final byte ENVELOPE = EntryTag.ENVELOPE;
@@ -51,8 +51,8 @@ public final class OtlpReader {
     private static final byte URL = EntryTag.SCHEMA_URL;
 
     private final RowState row;
-    private final Wire wire;
-    private final OpenRows rows;
+    private final ProtobufReader wire;
+    private final RowCollector rows;
     private final LogReader logs;
     private final SpanReader spans;
     private final PointReader points;
@@ -77,7 +77,7 @@ public final class OtlpReader {
     public OtlpReader(ReaderLimits limits, FingerprintKey key) {
         row = new RowState(limits, key);
         wire = row.wire;
-        rows = new OpenRows(row);
+        rows = new RowCollector(row);
         logs = new LogReader(row, rows);
         spans = new SpanReader(row, rows);
         points = new PointReader(row, rows);
@@ -241,14 +241,14 @@ public final class OtlpReader {
         while (at < end) {
             int field = at;
             long head = wire.head(at, end);
-            at = Wire.behind(head);
-            if (Wire.tag(head) == ROW) {
+            at = ProtobufReader.behind(head);
+            if (ProtobufReader.tag(head) == ROW) {
                 wire.prefetch(at);
                 at = wire.pass(at, end);
                 reader.read(Slice.at(wire.content(at)), at);
                 continue;
             }
-            if (Wire.tag(head) == ENVELOPE || Wire.tag(head) == URL) {
+            if (ProtobufReader.tag(head) == ENVELOPE || ProtobufReader.tag(head) == URL) {
                 unseenFields -= field;
             }
             at = wire.skip(head, end);
@@ -266,8 +266,8 @@ public final class OtlpReader {
     /// write the URL after the rows, and may write the fields in any order. Parts of a split Resource or Scope are
     /// merged.
     ///
-    /// In a long scope the first pass jumps to [LastRows]. The caller compares [#laterFields] with the fields that it
-    /// sees when it reads the rows.
+    /// In a long scope the first pass jumps to [ScopeTailFinder]. The caller compares [#laterFields] with the fields
+    /// that it sees when it reads the rows.
     private void findEnvelope(MessageType type, int from, int end) throws MalformedRequestException {
         envelope = 0;
         url = 0;
@@ -277,8 +277,8 @@ public final class OtlpReader {
         while (at < end) {
             int field = at;
             long head = wire.head(at, end);
-            at = Wire.behind(head);
-            switch (Wire.tag(head)) {
+            at = ProtobufReader.behind(head);
+            switch (ProtobufReader.tag(head)) {
                 case ENVELOPE -> {
                     laterFields += firstRow == end ? 0 : field;
                     long part = wire.slice(at, end);
@@ -290,7 +290,7 @@ public final class OtlpReader {
                     if (firstRow == end) {
                         firstRow = field;
                         boolean jumps = mayJump && type == OtlpMessages.SCOPE;
-                        int next = jumps ? LastRows.find(wire.bytes(), at, at - field, end) : at;
+                        int next = jumps ? ScopeTailFinder.find(wire.bytes(), at, at - field, end) : at;
                         hasJumped |= next != at;
                         at = next;
                     }

@@ -6,7 +6,7 @@ import io.openwit.wire.columnar.Column;
 import io.openwit.wire.columnar.Fingerprint;
 import io.openwit.wire.columnar.PointColumns;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.otlp.wire.MetricKind;
+import io.openwit.wire.encoding.MetricKind;
 import java.util.Arrays;
 
 /// The fields of a block's metric points. [PointReader] fills them, and they are stored together. Not thread-safe.
@@ -19,7 +19,7 @@ final class PointFields {
     static final int POSITIVE = 8;
     static final int NEGATIVE = 16;
 
-    private static final int ROWS = OpenRows.ROWS;
+    private static final int ROWS = RowCollector.ROWS;
 
     /// Names of the metric kinds, followed by bytes that may be read over the end.
     private static final byte[] NAMES = "gauge sum histogram exponential_histogram summary        ".getBytes(US_ASCII);
@@ -49,27 +49,27 @@ final class PointFields {
     final long[] sum = new long[ROWS];
     final long[] min = new long[ROWS];
     final long[] max = new long[ROWS];
-    final Numbers bucketCounts;
-    final Numbers bounds;
+    final RepeatedNumbers bucketCounts;
+    final RepeatedNumbers bounds;
     final int[] scale = new int[ROWS];
     final long[] zeroCount = new long[ROWS];
     final long[] zeroThreshold = new long[ROWS];
     final int[] positiveOffset = new int[ROWS];
     final int[] negativeOffset = new int[ROWS];
-    final Numbers positive;
-    final Numbers negative;
-    final Numbers quantiles;
-    final Numbers quantileValues;
+    final RepeatedNumbers positive;
+    final RepeatedNumbers negative;
+    final RepeatedNumbers quantiles;
+    final RepeatedNumbers quantileValues;
 
     private final long[] typeNames = new long[ROWS];
 
     PointFields(ArrayLimits arrayLimits) {
-        bucketCounts = new Numbers(arrayLimits);
-        bounds = new Numbers(arrayLimits);
-        positive = new Numbers(arrayLimits);
-        negative = new Numbers(arrayLimits);
-        quantiles = new Numbers(arrayLimits);
-        quantileValues = new Numbers(arrayLimits);
+        bucketCounts = new RepeatedNumbers(arrayLimits);
+        bounds = new RepeatedNumbers(arrayLimits);
+        positive = new RepeatedNumbers(arrayLimits);
+        negative = new RepeatedNumbers(arrayLimits);
+        quantiles = new RepeatedNumbers(arrayLimits);
+        quantileValues = new RepeatedNumbers(arrayLimits);
     }
 
     /// Number of bytes of all lists of numbers.

@@ -3,14 +3,14 @@ package io.openwit.wire.otlp;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.PointColumns;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.otlp.answer.MendReason;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.MetricKind;
+import io.openwit.wire.encoding.OtlpMessages;
+import io.openwit.wire.encoding.OtlpTags.DataTag;
+import io.openwit.wire.encoding.OtlpTags.MetricTag;
+import io.openwit.wire.encoding.ProtobufReader;
+import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.MetricKind;
-import io.openwit.wire.otlp.wire.OtlpMessages;
-import io.openwit.wire.otlp.wire.Tags.DataTag;
-import io.openwit.wire.otlp.wire.Tags.MetricTag;
-import io.openwit.wire.otlp.wire.Wire;
 
 /// Reads metrics into rows, one row for each data point. Not thread-safe.
 ///
@@ -48,8 +48,8 @@ final class PointReader extends RowReader {
 
     private boolean hasMetadata;
 
-    /// What was mended in the metadata when it was stored.
-    private int metadataMends;
+    /// What was corrected in the metadata when it was stored.
+    private int metadataCorrections;
     private int temporality;
     private boolean monotonic;
     private boolean metricRead;
@@ -59,7 +59,7 @@ final class PointReader extends RowReader {
 
     private long metricLow;
 
-    PointReader(RowState row, OpenRows rows) {
+    PointReader(RowState row, RowCollector rows) {
         super(row, rows, row.limits.pointAttributes());
     }
 
@@ -82,8 +82,8 @@ final class PointReader extends RowReader {
         while (at < end) {
             int field = at;
             long head = wire.head(at, end);
-            at = Wire.behind(head);
-            int tag = Wire.tag(head);
+            at = ProtobufReader.behind(head);
+            int tag = ProtobufReader.tag(head);
             switch (tag) {
                 case MetricTag.NAME -> {
                     name = wire.slice(at, end);
@@ -152,8 +152,8 @@ final class PointReader extends RowReader {
         int at = from;
         while (at < end) {
             long head = wire.head(at, end);
-            at = Wire.behind(head);
-            int tag = Wire.tag(head);
+            at = ProtobufReader.behind(head);
+            int tag = ProtobufReader.tag(head);
             if (tag == DataTag.AGGREGATION_TEMPORALITY) {
                 temporality = (int) wire.varint(at, end);
                 at = wire.next;
@@ -245,7 +245,7 @@ final class PointReader extends RowReader {
 
     private void judge(int i) {
         if (kind.isTemporal() && temporality == 0) {
-            row.mend(MendReason.TEMPORALITY_UNSPECIFIED);
+            row.correct(CorrectionReason.TEMPORALITY_UNSPECIFIED);
         }
         if (points.time[i] == 0) {
             row.reject(RejectReason.POINT_TIME_MISSING);
@@ -257,9 +257,9 @@ final class PointReader extends RowReader {
             row.judgeOutOfRange(time, !row.isOutOfRange(time));
         }
         if (isCut) {
-            row.mend(MendReason.TRUNCATED);
+            row.correct(CorrectionReason.TRUNCATED);
         }
-        if (!row.limits.truncate() && (isCut || (metadata.mends(0) & MendReason.TRUNCATED.bit()) != 0)) {
+        if (!row.limits.truncate() && (isCut || (metadata.corrections(0) & CorrectionReason.TRUNCATED.bit()) != 0)) {
             row.reject(RejectReason.LIMIT_EXCEEDED);
         }
     }
@@ -268,7 +268,7 @@ final class PointReader extends RowReader {
     void finish(int count) throws MalformedRequestException {
         super.finish(count);
         for (int i = 0; i < count; i++) {
-            rows.mend(i, metadata.mends(0));
+            rows.correct(i, metadata.corrections(0));
         }
     }
 
@@ -291,7 +291,7 @@ final class PointReader extends RowReader {
     @Override
     void store(Columns to, int count) {
         PointColumns out = (PointColumns) to;
-        long mendedBefore = out.mendedTexts();
+        long correctedBefore = out.correctedTexts();
         for (int i = 0; i < count; i++) {
             fingerprint.resume(rows.high[i], rows.low[i]);
             points.addTo(fingerprint, i);
@@ -308,8 +308,8 @@ final class PointReader extends RowReader {
         keepTimes(points.start, count);
         keepTimes(points.time, count);
         points.store(out, row.names, count);
-        if (out.mendedTexts() != mendedBefore) {
-            noteMended(count);
+        if (out.correctedTexts() != correctedBefore) {
+            noteCorrected(count);
         }
         storeMetadata(out, count);
     }
@@ -319,32 +319,32 @@ final class PointReader extends RowReader {
     private void storeMetadata(PointColumns out, int count) {
         int written = 0;
         if (!rows.sharedStored()) {
-            long mendedBefore = out.mendedTexts();
+            long correctedBefore = out.correctedTexts();
             metadata.store(out.metadata, out.metadataTypes);
             out.metadataDropped.append(metadata.dropped(0));
-            metadataMends = out.mendedTexts() == mendedBefore ? 0 : MendReason.UTF8.bit();
+            metadataCorrections = out.correctedTexts() == correctedBefore ? 0 : CorrectionReason.UTF8.bit();
             written = 1;
         }
         out.repeatMetadata(count - written);
-        for (int i = 0; i < count && metadataMends != 0; i++) {
-            rows.mend(i, metadataMends);
+        for (int i = 0; i < count && metadataCorrections != 0; i++) {
+            rows.correct(i, metadataCorrections);
         }
     }
 
-    private void noteMended(int count) {
-        boolean metricMended = false;
+    private void noteCorrected(int count) {
+        boolean metricCorrected = false;
         for (int i = 0; i < count; i++) {
             // Points of the same metric refer to the same slices of the request, so these are checked once.
             if (i == 0
                     || points.name[i] != points.name[i - 1]
                     || points.unit[i] != points.unit[i - 1]
                     || points.description[i] != points.description[i - 1]) {
-                metricMended = row.isMended(points.name[i])
-                        || row.isMended(points.unit[i])
-                        || row.isMended(points.description[i]);
+                metricCorrected = row.isCorrected(points.name[i])
+                        || row.isCorrected(points.unit[i])
+                        || row.isCorrected(points.description[i]);
             }
-            if (metricMended || attributes.isMended(i) || exemplars.isMended(i)) {
-                rows.mend(i, MendReason.UTF8.bit());
+            if (metricCorrected || attributes.isCorrected(i) || exemplars.isCorrected(i)) {
+                rows.correct(i, CorrectionReason.UTF8.bit());
             }
         }
     }

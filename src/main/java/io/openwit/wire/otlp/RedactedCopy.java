@@ -3,21 +3,21 @@ package io.openwit.wire.otlp;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.otlp.find.KeyHint;
-import io.openwit.wire.otlp.rules.KeyRule;
-import io.openwit.wire.otlp.rules.KeyRules;
-import io.openwit.wire.otlp.rules.ReaderLimits;
-import io.openwit.wire.otlp.rules.RedactedJson;
-import io.openwit.wire.otlp.rules.RowRules;
-import io.openwit.wire.otlp.rules.Secrets;
-import io.openwit.wire.otlp.rules.Secrets.Verdict;
-import io.openwit.wire.otlp.wire.ByteSink;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.OtlpMessages;
-import io.openwit.wire.otlp.wire.OtlpMessages.Field;
-import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
-import io.openwit.wire.otlp.wire.Tags.StatusTag;
-import io.openwit.wire.otlp.wire.Wire;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpMessages;
+import io.openwit.wire.encoding.OtlpMessages.Field;
+import io.openwit.wire.encoding.OtlpMessages.MessageType;
+import io.openwit.wire.encoding.OtlpTags.StatusTag;
+import io.openwit.wire.encoding.ProtobufReader;
+import io.openwit.wire.redact.KeyHint;
+import io.openwit.wire.rules.KeyRule;
+import io.openwit.wire.rules.KeyRules;
+import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RedactedJson;
+import io.openwit.wire.rules.RowRules;
+import io.openwit.wire.rules.SecretKeyRules;
+import io.openwit.wire.rules.SecretKeyRules.Verdict;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -40,7 +40,7 @@ final class RedactedCopy {
     }
 
     /// The wire from which the parts are copied.
-    Wire wire() {
+    ProtobufReader wire() {
         return row.wire;
     }
 
@@ -70,7 +70,7 @@ final class RedactedCopy {
 
     /// Copies a line that is not valid JSON. The secrets are removed as far as their keys can be recognised.
     void line(byte[] text, long line, int maxBytes, ByteArrayOutputStream out) {
-        Secrets secrets = row.rules.secrets();
+        SecretKeyRules secrets = row.rules.secrets();
         Bytes rest = !secrets.searchesRejectedInput()
                 ? null
                 : RedactedJson.ofRefused(
@@ -87,24 +87,24 @@ final class RedactedCopy {
     /// @param inside rules for the attributes directly inside the field
     private void field(MessageType type, int from, int end, KeyRules inside, ByteSink out)
             throws MalformedRequestException {
-        Wire wire = row.wire;
+        ProtobufReader wire = row.wire;
         long head = wire.head(from, end);
-        int tag = Wire.tag(head);
+        int tag = ProtobufReader.tag(head);
         MessageType message = isNeeded() ? messageOf(type, tag) : null;
         Verdict ofBody = row.rules.secrets().insideBody();
         if (type == OtlpMessages.STATUS && tag == StatusTag.MESSAGE && row.rules.secrets().reachesIntoValues()) {
-            values.text(tag, wire.slice(Wire.behind(head), end), Secrets.KEPT, out);
+            values.text(tag, wire.slice(ProtobufReader.behind(head), end), SecretKeyRules.KEPT, out);
             return;
         }
         if (row.redactor.isOn() && message == null && (tag & 7) == 2) {
-            name(type, tag, wire.slice(Wire.behind(head), end), out);
+            name(type, tag, wire.slice(ProtobufReader.behind(head), end), out);
             return;
         }
         if (message == null || (message == OtlpMessages.ANY_VALUE && ofBody == null)) {
             out.put(wire.bytes(), from, end - from);
             return;
         }
-        long content = wire.slice(Wire.behind(head), end);
+        long content = wire.slice(ProtobufReader.behind(head), end);
         if (message == OtlpMessages.KEY_VALUE) {
             attribute(tag, from, end, content, verdicts(List.of(content), row.rules.ofOthers())[0], out);
         } else if (message == OtlpMessages.ANY_VALUE && ofBody != null) {
@@ -133,13 +133,13 @@ final class RedactedCopy {
 
     private void message(MessageType type, long content, KeyRules rules, ByteSink out)
             throws MalformedRequestException {
-        Wire wire = row.wire;
+        ProtobufReader wire = row.wire;
         int end = Slice.end(content);
         List<Long> entries = new ArrayList<>();
         for (int at = Slice.at(content); at < end; at = wire.skip(wire.head(at, end), end)) {
             long head = wire.head(at, end);
-            if (messageOf(type, Wire.tag(head)) == OtlpMessages.KEY_VALUE) {
-                entries.add(wire.slice(Wire.behind(head), end));
+            if (messageOf(type, ProtobufReader.tag(head)) == OtlpMessages.KEY_VALUE) {
+                entries.add(wire.slice(ProtobufReader.behind(head), end));
             }
         }
         Verdict[] verdicts = verdicts(entries, rules);
@@ -148,8 +148,8 @@ final class RedactedCopy {
         while (at < end) {
             long head = wire.head(at, end);
             int next = wire.skip(head, end);
-            if (messageOf(type, Wire.tag(head)) == OtlpMessages.KEY_VALUE) {
-                attribute(Wire.tag(head), at, next, entries.get(entry), verdicts[entry], out);
+            if (messageOf(type, ProtobufReader.tag(head)) == OtlpMessages.KEY_VALUE) {
+                attribute(ProtobufReader.tag(head), at, next, entries.get(entry), verdicts[entry], out);
                 entry++;
             } else {
                 field(type, at, next, row.rules.ofOthers(), out);
@@ -176,7 +176,7 @@ final class RedactedCopy {
             Verdict verdict = key.isEmpty()
                     ? new Verdict(rules.of(key).isDropped(), rules.of(key).isHashed(), List.of())
                     : new Verdict(
-                            names.entry(place) == KeyList.LEFT_OUT,
+                            names.entry(place) == AttributeKeyList.LEFT_OUT,
                             KeyRule.isHashed(names.target(place)),
                             rules.secrets().of(key).paths(),
                             rules.secrets().of(key).hint());

@@ -2,22 +2,22 @@ package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.otlp.find.KeyHint;
-import io.openwit.wire.otlp.rules.Secrets.Verdict;
-import io.openwit.wire.otlp.rules.TextHashes;
-import io.openwit.wire.otlp.wire.ByteSink;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.Tags.ArrayTag;
-import io.openwit.wire.otlp.wire.Tags.KeyValueTag;
-import io.openwit.wire.otlp.wire.Tags.KvlistTag;
-import io.openwit.wire.otlp.wire.Tags.ValueTag;
-import io.openwit.wire.otlp.wire.Wire;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpTags.ArrayTag;
+import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
+import io.openwit.wire.encoding.OtlpTags.KvlistTag;
+import io.openwit.wire.encoding.OtlpTags.ValueTag;
+import io.openwit.wire.encoding.ProtobufReader;
+import io.openwit.wire.redact.KeyHint;
+import io.openwit.wire.rules.SecretKeyRules.Verdict;
+import io.openwit.wire.rules.TextHashes;
 import org.jspecify.annotations.Nullable;
 
 /// Copies AnyValues in protobuf without the secrets in them, for [RedactedCopy]. Not thread-safe.
 final class RedactedValues {
     private final RowState row;
-    private final Wire wire;
+    private final ProtobufReader wire;
     private final AnyValues values;
     private final Bytes texts = new Bytes(256);
 

@@ -2,20 +2,20 @@ package io.openwit.wire.otlp;
 
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.otlp.answer.Places;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.MetricKind;
+import io.openwit.wire.encoding.OtlpMessages;
+import io.openwit.wire.encoding.OtlpMessages.MessageType;
+import io.openwit.wire.encoding.OtlpTags.DataTag;
+import io.openwit.wire.encoding.OtlpTags.EntryTag;
+import io.openwit.wire.encoding.OtlpTags.RequestTag;
+import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.otlp.answer.ReadResult;
-import io.openwit.wire.otlp.rules.ReaderLimits;
-import io.openwit.wire.otlp.rules.RowRules;
-import io.openwit.wire.otlp.wire.ByteSink;
-import io.openwit.wire.otlp.wire.LargeRequestException;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.MetricKind;
-import io.openwit.wire.otlp.wire.OtlpMessages;
-import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
-import io.openwit.wire.otlp.wire.Tags.DataTag;
-import io.openwit.wire.otlp.wire.Tags.EntryTag;
-import io.openwit.wire.otlp.wire.Tags.RequestTag;
-import io.openwit.wire.otlp.wire.Wire;
+import io.openwit.wire.otlp.answer.RejectedPositions;
+import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowRules;
 import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
 
@@ -29,8 +29,8 @@ public final class RejectedRows {
     private static final int POINT_LEVEL = 4;
 
     private final RedactedCopy redacted;
-    private final Wire wire;
-    private Places places = new Places();
+    private final ProtobufReader wire;
+    private RejectedPositions places = new RejectedPositions();
     private ByteSink out = new ByteSink(1);
     private int rowLevel;
     private int maxBytes;
@@ -130,12 +130,12 @@ public final class RejectedRows {
         while (at < end) {
             int field = at;
             long head = wire.head(at, end);
-            if (!leadsToRows(level, Wire.tag(head))) {
+            if (!leadsToRows(level, ProtobufReader.tag(head))) {
                 at = wire.skip(head, end);
                 redacted.field(type, field, at, out);
                 continue;
             }
-            long inner = wire.slice(Wire.behind(head), end);
+            long inner = wire.slice(ProtobufReader.behind(head), end);
             at = Slice.end(inner);
             // An empty row at the end of its message has the position of that end.
             boolean hasRejected = next < places.count() && Slice.at(places.slice(next)) <= at;
@@ -144,7 +144,7 @@ public final class RejectedRows {
                 continue;
             }
             if (level < rowLevel) {
-                copyAround(type, level, Wire.tag(head), inner);
+                copyAround(type, level, ProtobufReader.tag(head), inner);
             } else if (places.slice(next) == inner) {
                 next++;
                 copyRow(type, field, at);
@@ -207,7 +207,7 @@ public final class RejectedRows {
     /// @param maxBytes no further line is copied beyond this size
     public byte[] lines(byte[] text, ReadResult result, int maxBytes) {
         ByteArrayOutputStream copy = new ByteArrayOutputStream();
-        Places lines = result.rejectedLines();
+        RejectedPositions lines = result.rejectedLines();
         copied = 0;
         for (int i = 0; i < lines.count(); i++) {
             long line = lines.slice(i);

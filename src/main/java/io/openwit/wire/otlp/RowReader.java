@@ -2,27 +2,27 @@ package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.Fingerprint;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.Wire;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.ProtobufReader;
 import java.util.Arrays;
 
 /// Reads the content of a ScopeLogs, ScopeSpans or ScopeMetrics: log records, spans, or metrics with their points.
 abstract sealed class RowReader permits LogReader, SpanReader, PointReader {
     final RowState row;
-    final Wire wire;
+    final ProtobufReader wire;
     final Fingerprint fingerprint;
-    final OpenRows rows;
+    final RowCollector rows;
 
     /// The attributes of the block's rows.
     final AttributeLists attributes;
 
-    private InnerRows[] inner = {};
+    private NestedRows[] inner = {};
 
     /// Whether a row of the block may have a time out of range, which must be cleared before it is stored.
     boolean hasTimeOutOfRange;
 
     /// @param maxAttributes most attributes that are stored of a row
-    RowReader(RowState row, OpenRows rows, int maxAttributes) {
+    RowReader(RowState row, RowCollector rows, int maxAttributes) {
         this.row = row;
         this.rows = rows;
         wire = row.wire;
@@ -31,27 +31,27 @@ abstract sealed class RowReader permits LogReader, SpanReader, PointReader {
     }
 
     /// Declares a kind of inner rows, which the methods of this class then include.
-    final <T extends InnerRows> T inner(T kind) {
+    final <T extends NestedRows> T inner(T kind) {
         inner = Arrays.copyOf(inner, inner.length + 1);
         inner[inner.length - 1] = kind;
         return kind;
     }
 
-    /// Reads one message into zero or more rows of the open block, and passes each row to [OpenRows].
+    /// Reads one message into zero or more rows of the open block, and passes each row to [RowCollector].
     abstract void read(int from, int end) throws MalformedRequestException;
 
-    /// Reads what is read only once for the whole block, and notes with [OpenRows#mend] what was mended.
+    /// Reads what is read only once for the whole block, and notes with [RowCollector#correct] what was corrected.
     ///
     /// @param count number of rows in the block, 1 or more
     void finish(int count) throws MalformedRequestException {
         attributes.read();
         for (int i = 0; i < count; i++) {
-            rows.mend(i, attributes.mends(i));
+            rows.correct(i, attributes.corrections(i));
         }
-        for (InnerRows kind : inner) {
+        for (NestedRows kind : inner) {
             kind.attributes.read();
             for (int i = 0; i < count; i++) {
-                rows.mend(i, kind.mends(i));
+                rows.correct(i, kind.corrections(i));
             }
         }
     }
@@ -65,7 +65,7 @@ abstract sealed class RowReader permits LogReader, SpanReader, PointReader {
     /// Number of entries of the longest attribute list in the block.
     final int longestList() {
         int longest = attributes.longest();
-        for (InnerRows kind : inner) {
+        for (NestedRows kind : inner) {
             longest = Math.max(longest, kind.attributes.longest());
         }
         return longest;
@@ -75,8 +75,8 @@ abstract sealed class RowReader permits LogReader, SpanReader, PointReader {
     /// lists of numbers, which can be as small as two bytes on the wire, and the JSON of nested values.
     long innerBytes() {
         long bytes = attributes.textBytes();
-        for (InnerRows kind : inner) {
-            bytes += (long) InnerRows.BYTES * kind.count() + kind.attributes.textBytes();
+        for (NestedRows kind : inner) {
+            bytes += (long) NestedRows.BYTES * kind.count() + kind.attributes.textBytes();
         }
         return bytes;
     }
@@ -89,7 +89,7 @@ abstract sealed class RowReader permits LogReader, SpanReader, PointReader {
     /// Removes the rows from `count` on.
     void truncate(int count) {
         attributes.truncate(count);
-        for (InnerRows kind : inner) {
+        for (NestedRows kind : inner) {
             kind.attributes.truncate(kind.first(count));
         }
     }
@@ -117,7 +117,7 @@ abstract sealed class RowReader permits LogReader, SpanReader, PointReader {
     final void cut(int i, long body, long[]... texts) {
         row.lengths.clear();
         attributes.entries.addLengths(row.lengths);
-        for (InnerRows kind : inner) {
+        for (NestedRows kind : inner) {
             kind.attributes.entries.addLengths(row.lengths);
         }
         row.lengths.add(body);
@@ -135,7 +135,7 @@ abstract sealed class RowReader permits LogReader, SpanReader, PointReader {
     /// @param count number of rows that have been begun in it
     void clear(int count) {
         attributes.clear();
-        for (InnerRows kind : inner) {
+        for (NestedRows kind : inner) {
             kind.attributes.clear();
         }
         hasTimeOutOfRange = false;

@@ -3,25 +3,25 @@ package io.openwit.wire.otlp;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.DictColumn;
+import io.openwit.wire.columnar.DictionaryKeys;
 import io.openwit.wire.columnar.Fingerprint;
-import io.openwit.wire.columnar.FrequentTexts;
-import io.openwit.wire.columnar.TextKeys;
+import io.openwit.wire.columnar.FrequentTextCache;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.columnar.bytes.Utf8;
-import io.openwit.wire.otlp.answer.MendReason;
+import io.openwit.wire.encoding.ProtobufReader;
+import io.openwit.wire.encoding.ProtobufValidator;
+import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.otlp.answer.RequestTimes;
-import io.openwit.wire.otlp.find.KeyHint;
-import io.openwit.wire.otlp.rules.ReaderLimits;
-import io.openwit.wire.otlp.rules.ReaderRules;
-import io.openwit.wire.otlp.rules.RedactedJson;
-import io.openwit.wire.otlp.rules.Redactor;
-import io.openwit.wire.otlp.rules.RowRules;
-import io.openwit.wire.otlp.rules.Secrets.Verdict;
-import io.openwit.wire.otlp.wire.Wire;
-import io.openwit.wire.otlp.wire.WireCheck;
+import io.openwit.wire.redact.KeyHint;
+import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.ReaderRules;
+import io.openwit.wire.rules.RedactedJson;
+import io.openwit.wire.rules.Redactor;
+import io.openwit.wire.rules.RowRules;
+import io.openwit.wire.rules.SecretKeyRules.Verdict;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -30,25 +30,25 @@ import org.jspecify.annotations.Nullable;
 /// State that the readers of one request share: the wire, the limits, and the findings about the current row. Not
 /// thread-safe.
 final class RowState {
-    final Wire wire = new Wire();
-    final WireCheck check;
+    final ProtobufReader wire = new ProtobufReader();
+    final ProtobufValidator check;
     final ReaderLimits limits;
     final Fingerprint fingerprint;
 
     /// Fingerprint of key lists. They are hashed once, not with every row.
     final Fingerprint keysFingerprint;
 
-    final FrequentTexts frequentTexts;
+    final FrequentTextCache frequentTexts;
 
     final AnyValues values;
 
     /// The operator's rules for the current request.
     final ReaderRules rules = new ReaderRules();
 
-    final RowJudge judge;
+    final SchemaValidator judge;
     final HashedValues hashedValues = new HashedValues(this);
     final Redactor redactor = new Redactor(hashedValues.hashes);
-    final NamedValues namedValues = new NamedValues(this);
+    final SecretValueMasker namedValues = new SecretValueMasker(this);
     final NameColumns names = new NameColumns(this);
 
     final RequestTimes times = new RequestTimes();
@@ -82,8 +82,8 @@ final class RowState {
     /// Lengths of the values of a large row.
     final ValueLengths lengths = new ValueLengths();
 
-    /// What was mended in the current row, one bit for each [MendReason].
-    private int mends;
+    /// What was corrected in the current row, one bit for each [CorrectionReason].
+    private int corrections;
 
     private @Nullable RejectReason reject;
 
@@ -91,11 +91,11 @@ final class RowState {
         this.limits = limits;
         maxValueBytes = limits.maxValueBytes();
         fingerprint = new Fingerprint(key);
-        frequentTexts = new FrequentTexts(fingerprint);
+        frequentTexts = new FrequentTextCache(fingerprint);
         keysFingerprint = new Fingerprint(key);
-        check = new WireCheck(wire, limits.maxDepth());
+        check = new ProtobufValidator(wire, limits.maxDepth());
         values = new AnyValues(this);
-        judge = new RowJudge(this);
+        judge = new SchemaValidator(this);
     }
 
     void rules(RowRules next) {
@@ -131,16 +131,16 @@ final class RowState {
     }
 
     void beginRow() {
-        mends = 0;
+        corrections = 0;
         reject = null;
     }
 
-    void mend(MendReason reason) {
-        mends |= 1 << reason.ordinal();
+    void correct(CorrectionReason reason) {
+        corrections |= 1 << reason.ordinal();
     }
 
-    void mend(int reasons) {
-        mends |= reasons;
+    void correct(int reasons) {
+        corrections |= reasons;
     }
 
     /// Rejects the current row. If there are several reasons, the first one counts.
@@ -150,14 +150,14 @@ final class RowState {
         }
     }
 
-    int mends() {
-        return mends;
+    int corrections() {
+        return corrections;
     }
 
-    /// Returns what was mended, and resets it.
-    int takeMends() {
-        int taken = mends;
-        mends = 0;
+    /// Returns what was corrected, and resets it.
+    int takeCorrections() {
+        int taken = corrections;
+        corrections = 0;
         return taken;
     }
 
@@ -202,7 +202,7 @@ final class RowState {
     /// @param isPlaced whether something else says when the row happened
     void judgeOutOfRange(long nanos, boolean isPlaced) {
         if (isPlaced) {
-            mend(MendReason.TIME_OUT_OF_RANGE);
+            correct(CorrectionReason.TIME_OUT_OF_RANGE);
         } else {
             rejectTime(RejectReason.TIME_OUT_OF_RANGE, nanos);
         }
@@ -227,7 +227,7 @@ final class RowState {
     /// is stored as [#innerTime].
     void checkInnerTime(long nanos) {
         if (nanos < 0) {
-            mend(MendReason.TIME_OUT_OF_RANGE);
+            correct(CorrectionReason.TIME_OUT_OF_RANGE);
         }
     }
 
@@ -265,7 +265,7 @@ final class RowState {
     /// Adds one string to each of several fingerprints. Empty strings add nothing.
     ///
     /// @param keys receives the dictionary keys of the strings that are not empty
-    void addOptional(int tag, long[] texts, int count, long[] high, long[] low, TextKeys keys) {
+    void addOptional(int tag, long[] texts, int count, long[] high, long[] low, DictionaryKeys keys) {
         int from = 0;
         while (from < count) {
             if (Slice.length(texts[from]) == 0) {
@@ -305,20 +305,20 @@ final class RowState {
     }
 
     /// Notes ids that are present but invalid. They are stored as null.
-    void mendIds(long trace, long span) {
+    void correctIds(long trace, long span) {
         if (Slice.length(trace) != 0 && !isId(trace, 16) || Slice.length(span) != 0 && !isId(span, 8)) {
-            mend(MendReason.IDS);
+            correct(CorrectionReason.IDS);
         }
     }
 
-    /// Whether a string of the request was mended when it was stored.
-    boolean isMended(long text) {
+    /// Whether a string of the request was corrected when it was stored.
+    boolean isCorrected(long text) {
         return !Utf8.isValid(wire.bytes(), Slice.at(text), Slice.length(text));
     }
 
-    /// Whether the stored part of a string value was mended.
-    boolean isMendedValue(long text) {
-        return isMended(Slice.of(Slice.at(text), kept((byte) 's', text)));
+    /// Whether the stored part of a string value was corrected.
+    boolean isCorrectedValue(long text) {
+        return isCorrected(Slice.of(Slice.at(text), kept((byte) 's', text)));
     }
 
     /// Number of bytes that are stored of a string or bytes value.
@@ -338,7 +338,7 @@ final class RowState {
 
     /// Returns a string of the request without the secrets in it; null if it has none.
     ///
-    /// @param owner as from [io.openwit.wire.otlp.rules.Secrets#inside]
+    /// @param owner as from [io.openwit.wire.rules.SecretKeyRules#inside]
     /// @param maxBytes a longer result is incomplete
     @Nullable
     Bytes redacted(long text, @Nullable Verdict owner, int maxBytes) {
@@ -384,7 +384,7 @@ final class RowState {
     /// Shortens a string of a large row to the limit, and notes if it was cut.
     long shortened(long text) {
         if (Slice.length(text) > maxValueBytes) {
-            mend(MendReason.TRUNCATED);
+            correct(CorrectionReason.TRUNCATED);
         }
         return cut(text);
     }

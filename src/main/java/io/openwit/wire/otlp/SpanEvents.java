@@ -3,15 +3,15 @@ package io.openwit.wire.otlp;
 import io.openwit.wire.columnar.Column;
 import io.openwit.wire.columnar.SpanColumns;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.Tags.EventTag;
-import io.openwit.wire.otlp.wire.Wire;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpTags.EventTag;
+import io.openwit.wire.encoding.ProtobufReader;
 import java.util.Arrays;
 
 /// The events of a block of spans. Not thread-safe.
 ///
 /// Source: opentelemetry-proto 1.11, `Span.Event`.
-final class SpanEvents extends InnerRows {
+final class SpanEvents extends NestedRows {
     private static final int NAME_TAG = 5;
 
     private long[] time = new long[16];
@@ -39,8 +39,8 @@ final class SpanEvents extends InnerRows {
         int end = Slice.end(event);
         while (at < end) {
             long head = wire.head(at, end);
-            at = Wire.behind(head);
-            switch (Wire.tag(head)) {
+            at = ProtobufReader.behind(head);
+            switch (ProtobufReader.tag(head)) {
                 case EventTag.TIME_UNIX_NANO -> at = wire.fixed64(at, end, time, i);
                 case EventTag.NAME -> at = wire.slice(at, end, name, i);
                 case EventTag.ATTRIBUTES -> at = attributes.addRun(EventTag.ATTRIBUTES, at, end);

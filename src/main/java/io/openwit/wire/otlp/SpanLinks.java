@@ -3,15 +3,15 @@ package io.openwit.wire.otlp;
 import io.openwit.wire.columnar.Column;
 import io.openwit.wire.columnar.SpanColumns;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.Tags.LinkTag;
-import io.openwit.wire.otlp.wire.Wire;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpTags.LinkTag;
+import io.openwit.wire.encoding.ProtobufReader;
 import java.util.Arrays;
 
 /// The links of a block of spans. Not thread-safe.
 ///
 /// Source: opentelemetry-proto 1.11, `Span.Link`.
-final class SpanLinks extends InnerRows {
+final class SpanLinks extends NestedRows {
     private static final int TRACE_TAG = 1;
     private static final int SPAN_TAG = 2;
     private static final int STATE_TAG = 4;
@@ -47,8 +47,8 @@ final class SpanLinks extends InnerRows {
         int end = Slice.end(link);
         while (at < end) {
             long head = wire.head(at, end);
-            at = Wire.behind(head);
-            switch (Wire.tag(head)) {
+            at = ProtobufReader.behind(head);
+            switch (ProtobufReader.tag(head)) {
                 case LinkTag.TRACE_ID -> at = wire.slice(at, end, trace, i);
                 case LinkTag.SPAN_ID -> at = wire.slice(at, end, span, i);
                 case LinkTag.TRACE_STATE -> at = wire.slice(at, end, state, i);
@@ -59,7 +59,7 @@ final class SpanLinks extends InnerRows {
             }
         }
         attributes.end();
-        row.mendIds(trace[i], span[i]);
+        row.correctIds(trace[i], span[i]);
         return end;
     }
 

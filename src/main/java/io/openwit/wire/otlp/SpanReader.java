@@ -2,19 +2,19 @@ package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.Column;
 import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.columnar.DictionaryKeys;
 import io.openwit.wire.columnar.SpanColumns;
-import io.openwit.wire.columnar.TextKeys;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.otlp.answer.MendReason;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpMessages;
+import io.openwit.wire.encoding.OtlpTags.SpanTag;
+import io.openwit.wire.encoding.OtlpTags.StatusTag;
+import io.openwit.wire.encoding.ProtobufReader;
+import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.otlp.rules.Secrets;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.OtlpMessages;
-import io.openwit.wire.otlp.wire.Tags.SpanTag;
-import io.openwit.wire.otlp.wire.Tags.StatusTag;
-import io.openwit.wire.otlp.wire.Wire;
+import io.openwit.wire.rules.SecretKeyRules;
 
 /// Reads spans into rows. Not thread-safe.
 ///
@@ -31,22 +31,22 @@ final class SpanReader extends RowReader {
     private final SpanLinks links = inner(new SpanLinks(row));
 
     /// The fields of the block's rows.
-    private final long[] trace = new long[OpenRows.ROWS];
+    private final long[] trace = new long[RowCollector.ROWS];
 
-    private final long[] span = new long[OpenRows.ROWS];
-    private final long[] parent = new long[OpenRows.ROWS];
-    private final long[] state = new long[OpenRows.ROWS];
-    private final long[] name = new long[OpenRows.ROWS];
-    private final int[] kind = new int[OpenRows.ROWS];
-    private final int[] flags = new int[OpenRows.ROWS];
-    private final long[] start = new long[OpenRows.ROWS];
-    private final long[] finish = new long[OpenRows.ROWS];
+    private final long[] span = new long[RowCollector.ROWS];
+    private final long[] parent = new long[RowCollector.ROWS];
+    private final long[] state = new long[RowCollector.ROWS];
+    private final long[] name = new long[RowCollector.ROWS];
+    private final int[] kind = new int[RowCollector.ROWS];
+    private final int[] flags = new int[RowCollector.ROWS];
+    private final long[] start = new long[RowCollector.ROWS];
+    private final long[] finish = new long[RowCollector.ROWS];
 
-    private final int[] droppedAttributes = new int[OpenRows.ROWS];
-    private final int[] droppedEvents = new int[OpenRows.ROWS];
-    private final int[] droppedLinks = new int[OpenRows.ROWS];
-    private final int[] statusCode = new int[OpenRows.ROWS];
-    private final long[] statusMessage = new long[OpenRows.ROWS];
+    private final int[] droppedAttributes = new int[RowCollector.ROWS];
+    private final int[] droppedEvents = new int[RowCollector.ROWS];
+    private final int[] droppedLinks = new int[RowCollector.ROWS];
+    private final int[] statusCode = new int[RowCollector.ROWS];
+    private final long[] statusMessage = new long[RowCollector.ROWS];
 
     /// The Status message of the open row; 0 if there is none.
     private long status;
@@ -55,10 +55,10 @@ final class SpanReader extends RowReader {
     private long statuses;
 
     /// The dictionary keys of the names, and those of texts that need none.
-    private final TextKeys names = new TextKeys(OpenRows.ROWS);
-    private final TextKeys otherTexts = new TextKeys(OpenRows.ROWS);
+    private final DictionaryKeys names = new DictionaryKeys(RowCollector.ROWS);
+    private final DictionaryKeys otherTexts = new DictionaryKeys(RowCollector.ROWS);
 
-    SpanReader(RowState row, OpenRows rows) {
+    SpanReader(RowState row, RowCollector rows) {
         super(row, rows, row.limits.rowAttributes());
     }
 
@@ -161,8 +161,8 @@ final class SpanReader extends RowReader {
         int at = from;
         while (at < end) {
             long head = wire.head(at, end);
-            at = Wire.behind(head);
-            switch (Wire.tag(head)) {
+            at = ProtobufReader.behind(head);
+            switch (ProtobufReader.tag(head)) {
                 case SpanTag.TRACE_ID -> at = wire.slice(at, end, trace, i);
                 case SpanTag.SPAN_ID -> at = wire.slice(at, end, span, i);
                 case SpanTag.TRACE_STATE -> at = wire.slice(at, end, state, i);
@@ -203,7 +203,7 @@ final class SpanReader extends RowReader {
             hasTimeOutOfRange = true;
             row.judgeOutOfRange(start[i] != 0 ? start[i] : finish[i], (itsStart | itsEnd) != 0);
         } else if (itsEnd < itsStart) {
-            row.mend(MendReason.END_BEFORE_START);
+            row.correct(CorrectionReason.END_BEFORE_START);
         }
         return itsStart != 0 ? itsStart : itsEnd;
     }
@@ -213,7 +213,7 @@ final class SpanReader extends RowReader {
             row.reject(RejectReason.SPAN_IDS_INVALID);
         }
         if (Slice.length(parent[i]) != 0 && !row.isId(parent[i], 8)) {
-            row.mend(MendReason.PARENT_ID);
+            row.correct(CorrectionReason.PARENT_ID);
         }
     }
 
@@ -224,8 +224,8 @@ final class SpanReader extends RowReader {
         int at = Slice.at(status);
         while (at < end) {
             long head = wire.head(at, end);
-            at = Wire.behind(head);
-            switch (Wire.tag(head)) {
+            at = ProtobufReader.behind(head);
+            switch (ProtobufReader.tag(head)) {
                 case StatusTag.MESSAGE -> at = wire.slice(at, end, statusMessage, i);
                 case StatusTag.CODE -> at = wire.varint(at, end, statusCode, i);
                 default -> at = wire.skip(head, end);
@@ -239,7 +239,7 @@ final class SpanReader extends RowReader {
     void store(Columns to, int count) {
         SpanColumns out = (SpanColumns) to;
         byte[] bytes = wire.bytes();
-        long mendedBefore = out.mendedTexts();
+        long correctedBefore = out.correctedTexts();
         addFields(count);
         attributes.store(out.attributes, out.attributesTypes, rows.high, rows.low);
         events.store(out.events);
@@ -269,8 +269,8 @@ final class SpanReader extends RowReader {
         out.droppedLinks.append(droppedLinks, 0, all, count);
         out.events.list.append(events.ends, all, count);
         out.links.list.append(links.ends, all, count);
-        if (out.mendedTexts() != mendedBefore) {
-            noteMended(count);
+        if (out.correctedTexts() != correctedBefore) {
+            noteCorrected(count);
         }
     }
 
@@ -281,12 +281,12 @@ final class SpanReader extends RowReader {
             return;
         }
         for (int i = 0; i < count; i++) {
-            Bytes redacted = row.redacted(statusMessage[i], Secrets.KEPT, row.maxValueBytes());
+            Bytes redacted = row.redacted(statusMessage[i], SecretKeyRules.KEPT, row.maxValueBytes());
             if (redacted == null) {
                 out.statusMessage.append(wire.bytes(), statusMessage, i, row.texts(statusMessage, i, 1), 1);
             } else {
                 out.statusMessage.append(redacted.array(), 0, row.kept(redacted));
-                rows.mend(i, redacted.size() > row.maxValueBytes() ? MendReason.TRUNCATED.bit() : 0);
+                rows.correct(i, redacted.size() > row.maxValueBytes() ? CorrectionReason.TRUNCATED.bit() : 0);
             }
         }
     }
@@ -321,15 +321,15 @@ final class SpanReader extends RowReader {
         return (long) upper << 32 | lower & 0xffffffffL;
     }
 
-    private void noteMended(int count) {
+    private void noteCorrected(int count) {
         for (int i = 0; i < count; i++) {
-            if (row.isMended(state[i])
-                    || row.isMended(name[i])
-                    || row.isMended(statusMessage[i])
-                    || attributes.isMended(i)
-                    || events.isMended(i)
-                    || links.isMended(i)) {
-                rows.mend(i, MendReason.UTF8.bit());
+            if (row.isCorrected(state[i])
+                    || row.isCorrected(name[i])
+                    || row.isCorrected(statusMessage[i])
+                    || attributes.isCorrected(i)
+                    || events.isCorrected(i)
+                    || links.isCorrected(i)) {
+                rows.correct(i, CorrectionReason.UTF8.bit());
             }
         }
     }

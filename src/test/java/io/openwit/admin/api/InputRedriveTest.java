@@ -4,19 +4,19 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.luben.zstd.Zstd;
-import io.openwit.base.deadletter.InputLetter;
+import io.openwit.base.deadletter.InputDeadLetter;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.door.DoorFixture;
-import io.openwit.door.kafka.PayloadFormat;
-import io.openwit.door.kafka.TopicRule;
+import io.openwit.source.SourceFixture;
+import io.openwit.source.kafka.PayloadFormat;
+import io.openwit.source.kafka.TopicRule;
 import io.openwit.wire.columnar.OpenedRows;
-import io.openwit.wire.otlp.find.Sensitive;
-import io.openwit.wire.otlp.rules.Normalisation;
-import io.openwit.wire.otlp.rules.Redaction;
-import io.openwit.wire.otlp.rules.RowRules;
+import io.openwit.wire.redact.SensitiveKind;
+import io.openwit.wire.rules.Normalisation;
+import io.openwit.wire.rules.Redaction;
+import io.openwit.wire.rules.RowRules;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -28,10 +28,10 @@ import org.junit.jupiter.api.Test;
 
 /// Sends whole Kafka records to a gateway, as their topic's rule makes requests of them.
 class InputRedriveTest {
-    private static final long MILLIS = DoorFixture.TIME / 1_000_000 - 3_600_000;
+    private static final long MILLIS = SourceFixture.TIME / 1_000_000 - 3_600_000;
     private static final byte[] LINE = "{\"msg\":\"m\"}".getBytes(UTF_8);
 
-    private final DoorFixture door = new DoorFixture();
+    private final SourceFixture source = new SourceFixture();
     private PayloadFormat format = PayloadFormat.NDJSON;
 
     /// The rejected rows of the letter; 0 for a whole record.
@@ -39,7 +39,7 @@ class InputRedriveTest {
 
     @AfterEach
     void close() {
-        door.close();
+        source.close();
     }
 
     @Test
@@ -86,11 +86,11 @@ class InputRedriveTest {
     void aRedactedLetterOfTextGivesTheSameRowAsItsRecord() throws Exception {
         format = PayloadFormat.TEXT;
         Normalisation hashes = new Normalisation(List.of(), List.of("user"), Map.of(), Normalisation.KeyCase.KEEP);
-        door.rules = new RowRules(
-                Optional.empty(), false, hashes.with(Optional.empty(), Redaction.of(Set.of(Sensitive.values()))));
+        source.rules = new RowRules(
+                Optional.empty(), false, hashes.with(Optional.empty(), Redaction.of(Set.of(SensitiveKind.values()))));
         for (String line : List.of("login password=leak by leak@example.com", "{\"user\":\"leak\"}")) {
             byte[] value = line.getBytes(UTF_8);
-            byte[] kept = door.gateway.redact(value).orElseThrow().value();
+            byte[] kept = source.gateway.redact(value).orElseThrow().value();
 
             assertThat(kept).asString(UTF_8).doesNotContain("leak");
             assertThat(row(send(MILLIS, "ndjson_redacted", kept)).get("body"))
@@ -103,16 +103,16 @@ class InputRedriveTest {
     }
 
     private Batch send(long recordMillis, @Nullable String encoding, byte[] value) {
-        var payload = new InputLetter.Payload(encoding, null, List.of(), value);
+        var payload = new InputDeadLetter.Payload(encoding, null, List.of(), value);
         SourceRange place = new SourceRange("lines", 0, 4, 4);
-        door.batches.clear();
+        source.batches.clear();
         TenantId acme = new TenantId("acme");
         InputRedrive redrive =
                 new InputRedrive(List.of(new TopicRule("lines", format, Signal.LOGS, acme, false, false)));
-        redrive.through(door.gateway);
-        redrive.send("1", new InputLetter(Instant.EPOCH, "kafka", rows > 0 ? acme : null,
+        redrive.through(source.gateway);
+        redrive.send("1", new InputDeadLetter(Instant.EPOCH, "kafka", rows > 0 ? acme : null,
                 rows > 0 ? Signal.LOGS : null, "", rows, place, recordMillis, payload)).join();
-        return door.batches.getFirst();
+        return source.batches.getFirst();
     }
 
     private static Map<String, @Nullable Object> row(Batch batch) throws Exception {

@@ -137,16 +137,16 @@ class BackupTest {
     @Test
     void aNodeRefusesABackupThatIsIncompleteOrMixedWithOtherFiles() throws Exception {
         assertThatThrownBy(() -> run(failingFrom(0))).isInstanceOf(IOException.class);
-        assertRefused(() -> Restore.prepare(disk, backup), "incomplete backup: `openwit backup` has not finished");
+        assertRefused(() -> BackupRestore.prepare(disk, backup), "incomplete backup: `openwit backup` has not finished");
 
         run(disk);
         Path stranger = Files.createFile(backup.resolve("wal/000009.wal"));
-        assertRefused(() -> Restore.prepare(disk, backup), "000009.wal does not belong to the backup");
+        assertRefused(() -> BackupRestore.prepare(disk, backup), "000009.wal does not belong to the backup");
         assertRefused(() -> run(disk), "000009.wal does not belong to the backup");
 
         Files.delete(stranger);
         Files.delete(backup.resolve("wal/000001.wal"));
-        assertRefused(() -> Restore.prepare(disk, backup), "is an incomplete backup: wal/000001.wal is missing");
+        assertRefused(() -> BackupRestore.prepare(disk, backup), "is an incomplete backup: wal/000001.wal is missing");
     }
 
     @Test
@@ -181,7 +181,7 @@ class BackupTest {
         node = new TinyNode(node.data, 2);
         assertRefused(() -> run(disk), "has the backup of another data directory");
 
-        Restore.prepare(disk, backup);
+        BackupRestore.prepare(disk, backup);
         assertRefused(() -> run(disk, directory.resolve("lost"), backup), "a node has run on it");
     }
 

@@ -22,7 +22,7 @@ import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.files.StoredTenant;
 import io.openwit.storage.sql.QueryFailedException;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalConfig;
@@ -38,7 +38,7 @@ import java.util.Map;
 import java.util.Random;
 
 /// The WAL, the archive and the storage of a node, on real files and without threads. Its files are tiny, so a few
-/// steps recycle a segment, convert a landing file or merge files.
+/// steps recycle a segment, convert a staging file or merge files.
 final class TinyNode implements AutoCloseable {
     private static final int SEGMENT_BYTES = 64 << 10;
     private static final long DAY_MILLIS = 86_400_000;
@@ -54,8 +54,8 @@ final class TinyNode implements AutoCloseable {
     private final Random random;
     private final SteppedStore storage;
     private final Archive archive;
-    private final Follower handoff;
-    private final Follower metastore;
+    private final FollowerCursor handoff;
+    private final FollowerCursor metastore;
     private int appended;
 
     TinyNode(Path data, long seed) throws IOException {
@@ -68,7 +68,7 @@ final class TinyNode implements AutoCloseable {
         this.acknowledged = acknowledged;
         random = new Random(seed);
         Files.writeString(Files.createDirectories(data).resolve(DataDirectory.LOCK), "" + seed);
-        Restore.prepare(disk, data);
+        BackupRestore.prepare(disk, data);
         storage = new SteppedStore(disk, RunningStorage.eager(data.resolve("storage")), clocks, seed);
         WalConfig config = new WalConfig(
                 data.resolve("wal"), new NodeId("n1"), SEGMENT_BYTES, 64 << 20, 0, true, Duration.ofSeconds(60), 0);
@@ -109,7 +109,7 @@ final class TinyNode implements AutoCloseable {
 
     void follow() throws IOException {
         for (Frame frame = handoff.next(); frame != null; frame = handoff.next()) {
-            storage.land(acknowledged.get(frame.id()));
+            storage.stage(acknowledged.get(frame.id()));
             handoff.advance(frame.end());
         }
         handoff.commit();
@@ -175,7 +175,7 @@ final class TinyNode implements AutoCloseable {
     public void close() throws IOException {
         archive.close();
         wal.close();
-        storage.lander.close();
+        storage.stagingWriter.close();
         storage.store.close();
     }
 }

@@ -69,13 +69,13 @@ class FairQueueTest {
     /// Without authentication, each request may name another tenant.
     @Test
     void tenantsThatComeOnlyOnceAreForgotten() {
-        FairTurns turns = new FairTurns();
+        FairTurnCounter turns = new FairTurnCounter();
         long last = turns.next(FLOOD, 1_000_000);
-        for (int i = 0; i < 5 * FairTurns.MOST; i++) {
+        for (int i = 0; i < 5 * FairTurnCounter.MOST; i++) {
             turns.began(turns.next(new TenantId("t" + i), 100));
         }
 
-        assertThat(turns.tenants()).isLessThanOrEqualTo(2 * FairTurns.MOST);
+        assertThat(turns.tenants()).isLessThanOrEqualTo(2 * FairTurnCounter.MOST);
         assertThat(turns.next(FLOOD, 1)).isGreaterThan(last);
     }
 

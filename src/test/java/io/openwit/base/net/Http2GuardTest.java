@@ -33,7 +33,7 @@ class Http2GuardTest {
     @BeforeEach
     void open() {
         channel.freezeTime();
-        HeadDeadline deadline = new HeadDeadline();
+        RequestHeadDeadline deadline = new RequestHeadDeadline();
         Http2ConnectionHandler http2 = new Http2ConnectionHandlerBuilder()
                 .frameListener(new Http2FrameAdapter())
                 .gracefulShutdownTimeoutMillis(0)

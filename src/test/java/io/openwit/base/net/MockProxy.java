@@ -40,12 +40,12 @@ public final class MockProxy implements AutoCloseable {
     }
 
     /// An environment in which only this variable names the proxy.
-    public Proxies in(String variable) {
-        return new Proxies(Map.of(variable, url()));
+    public ProxyChooser in(String variable) {
+        return new ProxyChooser(Map.of(variable, url()));
     }
 
-    public Proxies in(String variable, String password) {
-        return new Proxies(Map.of(variable, "http://me:" + password + "@127.0.0.1:" + listener.getLocalPort()));
+    public ProxyChooser in(String variable, String password) {
+        return new ProxyChooser(Map.of(variable, "http://me:" + password + "@127.0.0.1:" + listener.getLocalPort()));
     }
 
     /// With the right password.

@@ -60,7 +60,7 @@ class BucketEnvironmentTest {
     private final HttpHandler handler = exchange -> {
         boolean isForKeys = !exchange.getRequestMethod().equals("PUT");
         int ofStore = exchange.getRequestHeaders().containsKey("Proxy-Authorization") ? 400 : 200;
-        ObjectStoresTest.answer(exchange, isForKeys ? status : ofStore, isForKeys ? body : "");
+        RoutingObjectStoreTest.answer(exchange, isForKeys ? status : ofStore, isForKeys ? body : "");
     };
 
     private HttpServer mock;
@@ -74,14 +74,14 @@ class BucketEnvironmentTest {
             Map<String, ObjectStore> stores = new HashMap<>();
             BufferedReader lines = new BufferedReader(new InputStreamReader(System.in, UTF_8));
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                ObjectStore store = stores.computeIfAbsent(line, text -> new ObjectStores(new BucketConfig(
+                ObjectStore store = stores.computeIfAbsent(line, text -> new RoutingObjectStore(new BucketConfig(
                         Optional.of(URI.create(text.split(" ", 2)[0])), Optional.empty(), text.endsWith("true"),
                         Optional.empty()), new Metrics()));
                 try {
                     store.put(ObjectUrl.parse("s3://telemetry/one"), ObjectContent.of(new byte[] {1}));
                     System.out.println("written");
                 } catch (IOException e) {
-                    System.out.println((e instanceof ObjectsRefusedException ? "refused: " : "away: ")
+                    System.out.println((e instanceof ObjectStoreRejectedException ? "refused: " : "away: ")
                             + e.getMessage());
                 }
             }

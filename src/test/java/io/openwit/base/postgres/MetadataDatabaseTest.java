@@ -17,7 +17,7 @@ import io.openwit.follower.metastore.BatchSearch;
 import io.openwit.follower.metastore.BatchTables;
 import io.openwit.follower.metastore.MetadataTables;
 import io.openwit.follower.metastore.NodeStart;
-import io.openwit.follower.metastore.StartQueries;
+import io.openwit.follower.metastore.StartupQueries;
 import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -93,7 +93,7 @@ class MetadataDatabaseTest {
             BatchTables batches = new BatchTables(absent, 1, Long.MAX_VALUE);
             Thread.currentThread().interrupt();
 
-            assertThatThrownBy(() -> new StartQueries(absent, alarms).lastEpoch(batches, new NodeId("n1"), true))
+            assertThatThrownBy(() -> new StartupQueries(absent, alarms).lastEpoch(batches, new NodeId("n1"), true))
                     .isInstanceOf(InterruptedException.class);
             assertThat(alarms.standing()).isEmpty();
         } finally {

@@ -12,7 +12,7 @@ import io.openwit.follower.metastore.BatchTables;
 import io.openwit.follower.metastore.MetadataTables;
 import io.openwit.follower.metastore.NodeStart;
 import io.openwit.follower.metastore.PositionSample;
-import io.openwit.follower.metastore.StartQueries;
+import io.openwit.follower.metastore.StartupQueries;
 import io.openwit.guards.Effort;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -70,7 +70,7 @@ class PgBouncerTest {
             try (MetadataDatabase database = pooled.open(1)) {
                 NodeId node = new NodeId(name);
                 BatchTables tables = new BatchTables(database, 3, Long.MAX_VALUE);
-                new StartQueries(database, RightsTest.alarms()).lastEpoch(tables, node, false);
+                new StartupQueries(database, PostgresPrivilegesTest.alarms()).lastEpoch(tables, node, false);
                 MetadataTables.Known known = tables.recordStart(new NodeStart(node, epoch, 1, false, 0), List.of(), 0);
                 for (int i = 0; i < WRITES; i++) {
                     BatchRow row = BatchDaysTest.row(node, epoch * WRITES + i, Instant.EPOCH);

@@ -16,7 +16,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
-import io.openwit.door.PlainBytes;
+import io.openwit.source.PlainBytes;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;

@@ -3,8 +3,8 @@ package io.openwit.base.system;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import io.openwit.base.disk.LargeMemory;
 import io.openwit.base.disk.MemoryFile;
+import io.openwit.base.disk.OffHeapMemory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +34,7 @@ class LibcTest {
 
     @Test
     void memoryIsMappedAndCanBeAFile() throws IOException {
-        try (LargeMemory memory = new LargeMemory(4 << 20); MemoryFile file = MemoryFile.create(dir.resolve("link"))) {
+        try (OffHeapMemory memory = new OffHeapMemory(4 << 20); MemoryFile file = MemoryFile.create(dir.resolve("link"))) {
             Files.writeString(dir.resolve("link"), "abc");
 
             assertThat(memory.address() % (2 << 20)).isZero();

@@ -34,7 +34,7 @@ class AuditTest {
     }
 
     @Test
-    void aFloodHidesNoOtherHostReasonDoorOrEvent() {
+    void aFloodHidesNoOtherHostReasonSourceOrEvent() {
         for (int i = 0; i < 10_000; i++) {
             audit.accessRefused("http", "10.0.0.7:1", "no token");
             audit.handshakeRefused("http", "10.0.0.7:1", "reason " + i);

@@ -14,9 +14,9 @@ import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
 import io.opentelemetry.sdk.trace.export.SpanExporter;
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.BatchOrigin;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.Origin;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.SystemClocks;
@@ -149,26 +149,26 @@ class SpansTest {
 
     @Test
     void theMarkOfTheGatewayDecidesForEveryRatioButZero() {
-        assertThat(tracedOf(OriginMark.TRACED, Signal.LOGS)).isZero();
+        assertThat(tracedOf(BatchSamplingMark.TRACED, Signal.LOGS)).isZero();
 
         sample(0.25);
 
-        assertThat(tracedOf(OriginMark.TRACED, Signal.TRACES)).isEqualTo(1_000);
-        assertThat(tracedOf(OriginMark.UNTRACED, Signal.LOGS)).isZero();
-        assertThat(tracedOf(OriginMark.NONE, Signal.LOGS)).isBetween(200L, 300L);
-        assertThat(tracedOf(OriginMark.NONE, Signal.TRACES)).isZero();
+        assertThat(tracedOf(BatchSamplingMark.TRACED, Signal.TRACES)).isEqualTo(1_000);
+        assertThat(tracedOf(BatchSamplingMark.UNTRACED, Signal.LOGS)).isZero();
+        assertThat(tracedOf(BatchSamplingMark.NONE, Signal.LOGS)).isBetween(200L, 300L);
+        assertThat(tracedOf(BatchSamplingMark.NONE, Signal.TRACES)).isZero();
     }
 
     @Test
     void aReroutedBatchStaysInItsTrace() {
         sample(1);
-        Optional<BatchId> origin = origin(OriginMark.TRACED, 1);
+        Optional<BatchId> origin = origin(BatchSamplingMark.TRACED, 1);
 
         BatchTrace first = spans.batch(origin, new BatchId(new NodeId("n1"), 1, 1, 1), Signal.LOGS);
         BatchTrace second = spans.batch(origin, new BatchId(new NodeId("n2"), 2, 2, 2), Signal.LOGS);
 
         assertThat(second.root).isEqualTo(first.root);
-        assertThat(spans.batch(origin(OriginMark.TRACED, 2), null, Signal.LOGS).root.getTraceId())
+        assertThat(spans.batch(origin(BatchSamplingMark.TRACED, 2), null, Signal.LOGS).root.getTraceId())
                 .isNotEqualTo(first.root.getTraceId());
         assertThat(first.root.getTraceId() + "-" + first.root.getSpanId())
                 .as("what other releases in the cluster compute")
@@ -179,7 +179,7 @@ class SpansTest {
     void aBatchLinksToALimitedNumberOfRequestsButEachOfThemToTheBatch() {
         sample(1);
         List<RequestTrace> requests = Stream.generate(() -> spans.request("http", SAMPLED)).limit(50).toList();
-        BatchTrace batch = spans.batch(origin(OriginMark.TRACED, 1), null, Signal.LOGS);
+        BatchTrace batch = spans.batch(origin(BatchSamplingMark.TRACED, 1), null, Signal.LOGS);
 
         telemetry.begin(Stage.BATCH).rootOf(batch, requests).close();
         requests.forEach(RequestTrace::end);
@@ -192,7 +192,7 @@ class SpansTest {
     @Test
     void whatIsNotSampledAllocatesNothing() {
         sample(Double.MIN_VALUE);
-        Optional<BatchId> origin = origin(OriginMark.UNTRACED, 1);
+        Optional<BatchId> origin = origin(BatchSamplingMark.UNTRACED, 1);
         Telemetry.Timing timing = telemetry.begin(Stage.STORE);
         byte[] body = new byte[100];
         Runnable request = () -> {
@@ -241,11 +241,11 @@ class SpansTest {
                 .build();
     }
 
-    private long tracedOf(OriginMark mark, Signal signal) {
+    private long tracedOf(BatchSamplingMark mark, Signal signal) {
         return LongStream.range(0, 1_000).filter(n -> spans.batch(origin(mark, n), null, signal).isSampled()).count();
     }
 
-    private static Optional<BatchId> origin(OriginMark mark, long sequence) {
-        return Optional.of(new BatchId(Origin.GATEWAY, 7, mark.on(1L << 31), sequence));
+    private static Optional<BatchId> origin(BatchSamplingMark mark, long sequence) {
+        return Optional.of(new BatchId(BatchOrigin.GATEWAY, 7, mark.on(1L << 31), sequence));
     }
 }

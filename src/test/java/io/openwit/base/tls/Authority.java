@@ -27,7 +27,7 @@ public final class Authority {
 
     /// A certificate with the CA's, and its key.
     public record Signed(Path certificate, Path key) {
-        /// The files of a client or a door that trusts this CA.
+        /// The files of a client or a port that trusts this CA.
         public TlsFiles trusting(Authority authority) {
             return new TlsFiles(
                     Optional.of(certificate), Optional.of(key),

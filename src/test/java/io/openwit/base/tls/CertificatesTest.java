@@ -47,9 +47,9 @@ class CertificatesTest {
     private final Certificates certificates = new Certificates(clocks, telemetry);
 
     private Authority authority;
-    private SSLServerSocket door;
+    private SSLServerSocket listener;
 
-    /// What the door knows of each client.
+    /// What the port knows of each client.
     private final BlockingQueue<SSLSession> clients = new ArrayBlockingQueue<>(10);
     private final BlockingQueue<IOException> failures = new LinkedBlockingQueue<>();
 
@@ -60,8 +60,8 @@ class CertificatesTest {
 
     @AfterEach
     void close() throws IOException {
-        if (door != null) {
-            door.close();
+        if (listener != null) {
+            listener.close();
         }
     }
 
@@ -108,9 +108,9 @@ class CertificatesTest {
     }
 
     @Test
-    void aDoorWithoutAuthoritiesAsksForNoCertificate() throws Exception {
-        Signed door = authority.sign("door");
-        TlsFiles files = new TlsFiles(Optional.of(door.certificate()), Optional.of(door.key()), Optional.empty());
+    void aSourceWithoutAuthoritiesAsksForNoCertificate() throws Exception {
+        Signed listener = authority.sign("door");
+        TlsFiles files = new TlsFiles(Optional.of(listener.certificate()), Optional.of(listener.key()), Optional.empty());
         open(certificates.server(files, ClientCertificates.DEMANDED));
 
         assertThat(shown(trusting(authority))).isNotNull();
@@ -121,10 +121,10 @@ class CertificatesTest {
     @Test
     void aCertificateThatEndsWithinTwoWeeksRaisesAnAlarmUntilItIsReplaced() throws Exception {
         Instant now = Instant.ofEpochSecond(0, clocks.wallNanos());
-        Signed door = authority.write("door", authority.sign(Authority.leaf("door")
+        Signed listener = authority.write("door", authority.sign(Authority.leaf("door")
                 .notBefore(now.minus(Duration.ofDays(75)))
                 .notAfter(now.plus(Duration.ofDays(15)))));
-        certificates.server(door.trusting(authority), ClientCertificates.ASKED);
+        certificates.server(listener.trusting(authority), ClientCertificates.ASKED);
         certificates.step();
         assertThat(telemetry.alarms().standing()).isEmpty();
 
@@ -146,8 +146,8 @@ class CertificatesTest {
     @Test
     void aNewCertificateForSixDaysRaisesNoAlarm() throws Exception {
         Instant now = Instant.ofEpochSecond(0, clocks.wallNanos());
-        X509Bundle door = authority.sign(Authority.leaf("door").notBefore(now).notAfter(now.plus(Duration.ofDays(6))));
-        certificates.server(authority.write("door", door).trusting(authority), ClientCertificates.ASKED);
+        X509Bundle listener = authority.sign(Authority.leaf("door").notBefore(now).notAfter(now.plus(Duration.ofDays(6))));
+        certificates.server(authority.write("door", listener).trusting(authority), ClientCertificates.ASKED);
 
         clocks.passSeconds(Duration.ofDays(4).toSeconds());
         certificates.step();
@@ -180,7 +180,7 @@ class CertificatesTest {
         assertThat(failure(elsewhere)).contains("the server's certificate is not signed by a trusted CA");
         assertThat(failure(trusting(authority))).hasValueSatisfying(
                 words -> assertThat(words).startsWith("the server rejects this client's certificate, or asks for one"));
-        door.close();
+        listener.close();
 
         open(certificates.server(
                 authority.write("old", authority.sign("old", Algorithm.ecp256, Instant.now().minusSeconds(60)))
@@ -190,12 +190,12 @@ class CertificatesTest {
                 words -> assertThat(words).startsWith("the server's certificate has ended"));
     }
 
-    /// Waits for the door's word before it sends anything. A door that closes with unread bytes resets the connection,
+    /// Waits for the port's word before it sends anything. A port that closes with unread bytes resets the connection,
     /// and its word may be lost.
     private Optional<String> failure(ClientTls client) {
         try (SSLSocket socket = (SSLSocket) client.context()
                 .getSocketFactory()
-                .createSocket(InetAddress.getLoopbackAddress(), door.getLocalPort())) {
+                .createSocket(InetAddress.getLoopbackAddress(), listener.getLocalPort())) {
             socket.setSoTimeout(30_000);
             socket.startHandshake();
             socket.getInputStream().read();
@@ -217,7 +217,7 @@ class CertificatesTest {
         }
     }
 
-    /// Opens a door that sends back each byte.
+    /// Opens a port that sends back each byte.
     private void open(ServerTls tls) throws IOException {
         SSLServerSocket opened = (SSLServerSocket) tls.context()
                 .getServerSocketFactory()
@@ -226,7 +226,7 @@ class CertificatesTest {
         if (tls.clients() == ClientCertificates.DEMANDED) {
             opened.setNeedClientAuth(true);
         }
-        door = opened;
+        listener = opened;
         Thread.ofVirtual().start(() -> {
             while (!opened.isClosed()) {
                 try {
@@ -252,7 +252,7 @@ class CertificatesTest {
     private SSLSocket connect(ClientTls tls) throws IOException {
         SSLSocket socket = (SSLSocket) tls.context()
                 .getSocketFactory()
-                .createSocket(InetAddress.getLoopbackAddress(), door.getLocalPort());
+                .createSocket(InetAddress.getLoopbackAddress(), listener.getLocalPort());
         socket.setSoTimeout(30_000);
         try {
             echo(socket);

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.pkitesting.CertificateBuilder.Algorithm;
 import io.netty.pkitesting.X509Bundle;
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,7 +45,7 @@ class PemFileTest {
     void keysAreReadInPkcs8(Algorithm algorithm) throws Exception {
         X509Bundle signed = authority.sign("door", algorithm, LATER);
 
-        Identity identity = identity(signed.getCertificatePathPEM(), signed.getPrivateKeyPEM());
+        TlsIdentity identity = identity(signed.getCertificatePathPEM(), signed.getPrivateKeyPEM());
 
         assertThat(identity.chain().certificates().getFirst()).isEqualTo(signed.getCertificate());
         assertThat(identity.key()).isEqualTo(signed.getKeyPair().getPrivate());
@@ -106,7 +106,7 @@ class PemFileTest {
     void mistakesInBothFilesAreReportedAtOnce() throws Exception {
         assertThatThrownBy(() -> identity("nothing", "-----BEGIN ENCRYPTED PRIVATE KEY-----\nAA==\n"
                 + "-----END ENCRYPTED PRIVATE KEY-----\n"))
-                .isInstanceOfSatisfying(MistakenFileException.class, mistaken -> assertThat(mistaken.mistakes())
+                .isInstanceOfSatisfying(InvalidFileException.class, mistaken -> assertThat(mistaken.mistakes())
                         .satisfiesExactly(
                                 first -> assertThat(first).startsWith("cert.pem: has no certificate"),
                                 second -> assertThat(second).startsWith("key.pem:1: the key is encrypted")));
@@ -154,8 +154,8 @@ class PemFileTest {
                         third -> assertThat(third).startsWith(authorities + ": has no certificate"));
     }
 
-    private static Identity identity(String certificates, String key) throws MistakenFileException {
-        return Identity.of(() -> pem("cert.pem", certificates), () -> pem("key.pem", key));
+    private static TlsIdentity identity(String certificates, String key) throws InvalidFileException {
+        return TlsIdentity.of(() -> pem("cert.pem", certificates), () -> pem("key.pem", key));
     }
 
     private static PemFile pem(String name, String text) {

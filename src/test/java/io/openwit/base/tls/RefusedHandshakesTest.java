@@ -13,8 +13,8 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.Authority.Signed;
 import io.openwit.base.tls.ServerTls.ClientCertificates;
-import io.openwit.door.DoorFixture;
-import io.openwit.door.http.OtlpHttpServer;
+import io.openwit.source.SourceFixture;
+import io.openwit.source.http.OtlpHttpServer;
 import io.openwit.storage.RunningStorage;
 import io.openwit.wal.ManualClocks;
 import java.io.EOFException;
@@ -42,7 +42,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// A gRPC server, the HTTP door and the Jetty of the admin port, which demand a certificate, and clients that fail at
+/// A gRPC server, the HTTP port and the Jetty of the admin port, which demand a certificate, and clients that fail at
 /// the handshake.
 class RefusedHandshakesTest {
     private static final int LIMIT_MILLIS = 30_000;
@@ -52,8 +52,8 @@ class RefusedHandshakesTest {
 
     private final Telemetry telemetry = new Telemetry(new ManualClocks(), OpenTelemetry.noop());
     private final org.eclipse.jetty.server.Server jetty = new org.eclipse.jetty.server.Server();
-    private final DoorFixture behind = new DoorFixture();
-    private OtlpHttpServer httpDoor;
+    private final SourceFixture behind = new SourceFixture();
+    private OtlpHttpServer httpSource;
     private Authority authority;
     private Server grpc;
     private Map<String, Integer> ports;
@@ -71,54 +71,54 @@ class RefusedHandshakesTest {
         connector.setHost("127.0.0.1");
         jetty.addConnector(connector);
         jetty.start();
-        httpDoor = behind.httpDoor(tls, telemetry);
-        ports = Map.of("grpc", grpc.getPort(), "http", httpDoor.port(), "admin", connector.getLocalPort());
+        httpSource = behind.httpSource(tls, telemetry);
+        ports = Map.of("grpc", grpc.getPort(), "http", httpSource.port(), "admin", connector.getLocalPort());
     }
 
     @AfterEach
     void close() throws Exception {
         grpc.shutdownNow().awaitTermination();
         jetty.stop();
-        httpDoor.close();
+        httpSource.close();
         behind.close();
     }
 
     @ParameterizedTest
     @CsvSource({"grpc, TLSv1.3", "grpc, TLSv1.2", "http, TLSv1.3", "http, TLSv1.2", "admin, TLSv1.3", "admin, TLSv1.2"})
-    void theAuditFileSaysWhatIsWrongWithACertificate(String door, String protocol) throws Exception {
+    void theAuditFileSaysWhatIsWrongWithACertificate(String listener, String protocol) throws Exception {
         Authority unknown = new Authority(directory, "unknown");
         Signed stranger = unknown.sign("stranger");
         Optional<Path> ca = Optional.of(authority.file());
         Signed ended = authority.sign("ended", Instant.now().minus(Duration.ofHours(1)));
 
-        assertThat(refusal(door, protocol, new TlsFiles(Optional.empty(), Optional.empty(), ca)))
+        assertThat(refusal(listener, protocol, new TlsFiles(Optional.empty(), Optional.empty(), ca)))
                 .isEqualTo("the client shows no certificate");
         assertThat(refusal(
-                door, protocol,
+                listener, protocol,
                 new TlsFiles(Optional.of(stranger.certificate()), Optional.of(stranger.key()), ca)))
                 .isEqualTo("the client's certificate is not signed by a trusted CA");
-        assertThat(refusal(door, protocol, ended.trusting(authority)))
+        assertThat(refusal(listener, protocol, ended.trusting(authority)))
                 .startsWith("the client's certificate has ended (NotAfter: ");
-        assertThat(refusal(door, protocol, stranger.trusting(unknown)))
+        assertThat(refusal(listener, protocol, stranger.trusting(unknown)))
                 .startsWith("the client does not accept the certificate or the TLS of this port (")
                 .endsWith("certificate_unknown)");
     }
 
     @ParameterizedTest
     @CsvSource({"grpc, TLSv1.3", "grpc, TLSv1.2", "http, TLSv1.3", "http, TLSv1.2", "admin, TLSv1.3", "admin, TLSv1.2"})
-    void eachOtherFaultOfACertificateIsAuditedToo(String door, String protocol) throws Exception {
+    void eachOtherFaultOfACertificateIsAuditedToo(String listener, String protocol) throws Exception {
         X509Bundle forServers = authority.sign(Authority.leaf("a").addExtendedKeyUsageServerAuth());
         X509Bundle notForSigning = authority.sign(Authority.leaf("b").setKeyUsage(true, KeyUsage.keyAgreement));
         X509Bundle ofNamesake = Authority.leaf("c").buildIssuedBy(Authority.ca("root").buildSelfSigned());
         X509Bundle critical = authority.sign(Authority.leaf("d").addExtensionUtf8String("1.2.3.4", true, "x"));
 
-        assertThat(refusal(door, protocol, forServers))
+        assertThat(refusal(listener, protocol, forServers))
                 .startsWith("the client's certificate has the wrong key usage (Extended key usage");
-        assertThat(refusal(door, protocol, notForSigning))
+        assertThat(refusal(listener, protocol, notForSigning))
                 .startsWith("the client's certificate has the wrong key usage (KeyUsage");
-        assertThat(refusal(door, protocol, ofNamesake))
+        assertThat(refusal(listener, protocol, ofNamesake))
                 .isEqualTo("the client's certificate is not signed by a trusted CA");
-        assertThat(refusal(door, protocol, critical)).startsWith("the client's certificate is refused (");
+        assertThat(refusal(listener, protocol, critical)).startsWith("the client's certificate is refused (");
     }
 
     @Test
@@ -127,16 +127,16 @@ class RefusedHandshakesTest {
                 .startsWith("the client does not offer HTTP/2");
     }
 
-    private String refusal(String door, String protocol, X509Bundle shown) throws Exception {
-        return refusal(door, protocol, authority.write("shown", shown).trusting(authority));
+    private String refusal(String listener, String protocol, X509Bundle shown) throws Exception {
+        return refusal(listener, protocol, authority.write("shown", shown).trusting(authority));
     }
 
     /// The reason in the only event after a handshake.
-    private String refusal(String door, String protocol, TlsFiles files) throws Exception {
+    private String refusal(String listener, String protocol, TlsFiles files) throws Exception {
         try (SSLSocket socket = (SSLSocket) ClientTls.of(files)
                 .context()
                 .getSocketFactory()
-                .createSocket(InetAddress.getLoopbackAddress(), ports.get(door))) {
+                .createSocket(InetAddress.getLoopbackAddress(), ports.get(listener))) {
             socket.setSoTimeout(LIMIT_MILLIS);
             socket.setEnabledProtocols(new String[] {protocol});
             assertThatThrownBy(() -> {
@@ -148,18 +148,18 @@ class RefusedHandshakesTest {
             })
                     .isInstanceOf(IOException.class)
                     .isNotInstanceOf(SocketTimeoutException.class);
-            return reason(door, socket);
+            return reason(listener, socket);
         }
     }
 
-    private String reason(String door, Socket client) {
+    private String reason(String listener, Socket client) {
         List<String> events = new ArrayList<>();
         await().until(() -> {
             events.addAll(telemetry.audit().take());
             return !events.isEmpty();
         });
         assertThat(events).hasSize(1);
-        String before = "\"event\":\"handshake_refused\",\"door\":\"" + door + "\",\"client\":\"127.0.0.1:"
+        String before = "\"event\":\"handshake_refused\",\"door\":\"" + listener + "\",\"client\":\"127.0.0.1:"
                 + client.getLocalPort() + "\",\"reason\":\"";
         String event = events.getFirst();
         assertThat(event).contains(before).endsWith("\"}");
@@ -168,21 +168,21 @@ class RefusedHandshakesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"grpc", "http", "admin"})
-    void aClientWithoutTlsIsAuditedWithoutWhatItHasSent(String door) throws Exception {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), ports.get(door))) {
+    void aClientWithoutTlsIsAuditedWithoutWhatItHasSent(String listener) throws Exception {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), ports.get(listener))) {
             socket.getOutputStream().write("POST /v1/logs HTTP/1.1\r\n\r\nsecret".getBytes(US_ASCII));
 
-            assertThat(reason(door, socket)).isEqualTo("the client does not use TLS");
+            assertThat(reason(listener, socket)).isEqualTo("the client does not use TLS");
         }
     }
 
     /// Load balancers probe a port by connecting to it.
     @ParameterizedTest
     @ValueSource(strings = {"grpc", "http", "admin"})
-    void aClientThatJustGoesIsNoEvent(String door) throws Exception {
+    void aClientThatJustGoesIsNoEvent(String listener) throws Exception {
         byte[] beginOfAHandshake = {22, 3, 1, 0, 100, 1};
         for (byte[] sent : List.of(new byte[0], beginOfAHandshake)) {
-            try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), ports.get(door))) {
+            try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), ports.get(listener))) {
                 socket.getOutputStream().write(sent);
                 socket.shutdownOutput();
                 awaitEnd(socket);
@@ -190,15 +190,15 @@ class RefusedHandshakesTest {
         }
 
         // The server has closed both connections, and this event is the first one.
-        aClientWithoutTlsIsAuditedWithoutWhatItHasSent(door);
+        aClientWithoutTlsIsAuditedWithoutWhatItHasSent(listener);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"grpc", "http", "admin"})
-    void aFloodOfHandshakesIsCountedAndLeavesRoomForOtherEvents(String door) throws Exception {
+    void aFloodOfHandshakesIsCountedAndLeavesRoomForOtherEvents(String listener) throws Exception {
         int clients = 300;
         for (int i = 0; i < clients; i++) {
-            try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), ports.get(door))) {
+            try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), ports.get(listener))) {
                 socket.getOutputStream().write("GET / HTTP/1.1\r\n\r\n".getBytes(US_ASCII));
                 awaitEnd(socket);
             }

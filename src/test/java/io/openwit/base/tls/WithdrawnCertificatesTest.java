@@ -20,8 +20,8 @@ import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.Authority.Signed;
 import io.openwit.base.tls.ServerTls.ClientCertificates;
-import io.openwit.door.DoorFixture;
-import io.openwit.door.http.OtlpHttpServer;
+import io.openwit.source.SourceFixture;
+import io.openwit.source.http.OtlpHttpServer;
 import io.openwit.wal.ManualClocks;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -46,7 +46,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// A gRPC server, the HTTP door and the Jetty of the admin port, and clients whose certificates become
+/// A gRPC server, the HTTP port and the Jetty of the admin port, and clients whose certificates become
 /// invalid after their first handshake.
 class WithdrawnCertificatesTest {
     private static final Duration LIFE = Duration.ofHours(1);
@@ -59,7 +59,7 @@ class WithdrawnCertificatesTest {
     private final Certificates certificates = new Certificates(clocks, telemetry);
     private final HealthStatusManager health = new HealthStatusManager();
     private final org.eclipse.jetty.server.Server jetty = new org.eclipse.jetty.server.Server();
-    private final DoorFixture behind = new DoorFixture();
+    private final SourceFixture behind = new SourceFixture();
     private Authority kept;
     private Authority removed;
     private Path authorities;
@@ -67,7 +67,7 @@ class WithdrawnCertificatesTest {
     private ServerConnector admin;
     private OtlpHttpServer http;
 
-    record Way(String door, String protocol, String application) {}
+    record Way(String listener, String protocol, String application) {}
 
     private static Stream<Way> ways() {
         return Stream.of("TLSv1.3", "TLSv1.2").flatMap(protocol -> Stream.of(
@@ -84,16 +84,16 @@ class WithdrawnCertificatesTest {
         removed = new Authority(directory, "removed");
         authorities = Files.writeString(
                 directory.resolve("clients.pem"), Files.readString(kept.file()) + Files.readString(removed.file()));
-        Signed door = kept.sign("door");
+        Signed listener = kept.sign("door");
         ServerTls tls = certificates.server(
-                new TlsFiles(Optional.of(door.certificate()), Optional.of(door.key()), Optional.of(authorities)),
+                new TlsFiles(Optional.of(listener.certificate()), Optional.of(listener.key()), Optional.of(authorities)),
                 ClientCertificates.ASKED);
         InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         grpc = NettyServerBuilder.forAddress(any, tls.forGrpc("grpc", telemetry.audit()))
                 .addService(health.getHealthService())
                 .build()
                 .start();
-        http = behind.httpDoor(tls, telemetry);
+        http = behind.httpSource(tls, telemetry);
         HttpConnectionFactory http1 = new HttpConnectionFactory();
         admin = new ServerConnector(jetty, tls.forJetty(http1.getProtocol(), "admin", telemetry.audit()), http1);
         admin.setHost("127.0.0.1");
@@ -114,14 +114,14 @@ class WithdrawnCertificatesTest {
     @MethodSource("ways")
     void aClientOfARemovedAuthorityLosesItsConnectionAndItsSession(Way way) throws Exception {
         ClientTls client = ClientTls.of(removed.sign("acme").trusting(kept));
-        try (DoorClient open = connect(client, way)) {
+        try (SourceClient open = connect(client, way)) {
             assertThat(open.isServed()).isTrue();
 
             Files.writeString(authorities, Files.readString(kept.file()));
             readFiles();
 
             open.awaitEnd();
-            assertThat(dismissals()).singleElement().asString().contains("\"door\":\"" + way.door + "\",\"client\":\""
+            assertThat(dismissals()).singleElement().asString().contains("\"door\":\"" + way.listener + "\",\"client\":\""
                     + open.address() + "\",\"reason\":\"the client's certificate is not signed by a trusted CA; its"
                     + " connection was closed");
             assertThat(isServed(client, way)).isFalse();
@@ -132,7 +132,7 @@ class WithdrawnCertificatesTest {
     @MethodSource("ways")
     void anEndedCertificateLosesItsConnectionAndARenewedOneIsServed(Way way) throws Exception {
         ClientTls client = certificates.client(kept.sign("acme", Instant.now().plus(LIFE)).trusting(kept));
-        try (DoorClient open = connect(client, way)) {
+        try (SourceClient open = connect(client, way)) {
             assertThat(open.isServed()).isTrue();
             assertThat(isServed(client, way)).as("with its session").isTrue();
 
@@ -176,7 +176,7 @@ class WithdrawnCertificatesTest {
     void aConnectionEndsWithAnIntermediateAuthorityOfItsClient() throws Exception {
         X509Bundle intermediate = kept.sign(Authority.ca("team").notAfter(Instant.now().plus(LIFE)));
         Signed signed = kept.write("acme", Authority.leaf("acme").buildIssuedBy(intermediate));
-        try (DoorClient open = connect(ClientTls.of(signed.trusting(kept)), new Way("http", "TLSv1.3", "h2"))) {
+        try (SourceClient open = connect(ClientTls.of(signed.trusting(kept)), new Way("http", "TLSv1.3", "h2"))) {
             assertThat(open.isServed()).isTrue();
 
             pass(LIFE.plusMinutes(1));
@@ -232,8 +232,8 @@ class WithdrawnCertificatesTest {
     @Test
     void closedConnectionsAreForgotten() throws Exception {
         ClientTls client = ClientTls.of(kept.sign("acme", Instant.now().plus(LIFE)).trusting(kept));
-        try (DoorClient toGrpc = connect(client, new Way("grpc", "TLSv1.3", "h2"));
-                DoorClient toHttp = connect(client, new Way("http", "TLSv1.3", "h2"))) {
+        try (SourceClient toGrpc = connect(client, new Way("grpc", "TLSv1.3", "h2"));
+                SourceClient toHttp = connect(client, new Way("http", "TLSv1.3", "h2"))) {
             assertThat(toGrpc.isServed() && toHttp.isServed()).isTrue();
             close();
         }
@@ -258,13 +258,13 @@ class WithdrawnCertificatesTest {
         return stream;
     }
 
-    private DoorClient connect(ClientTls client, Way way) throws IOException {
-        int port = Map.of("grpc", grpc.getPort(), "http", http.port(), "admin", admin.getLocalPort()).get(way.door);
-        return new DoorClient(client, port, way.protocol, way.application);
+    private SourceClient connect(ClientTls client, Way way) throws IOException {
+        int port = Map.of("grpc", grpc.getPort(), "http", http.port(), "admin", admin.getLocalPort()).get(way.listener);
+        return new SourceClient(client, port, way.protocol, way.application);
     }
 
     private boolean isServed(ClientTls client, Way way) throws IOException {
-        try (DoorClient connection = connect(client, way)) {
+        try (SourceClient connection = connect(client, way)) {
             return connection.isServed();
         }
     }

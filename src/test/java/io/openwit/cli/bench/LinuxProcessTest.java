@@ -2,7 +2,7 @@ package io.openwit.cli.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.base.telemetry.JvmReadings;
+import io.openwit.base.telemetry.JvmMetrics;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -18,6 +18,6 @@ class LinuxProcessTest {
     @Test
     @EnabledOnOs(OS.LINUX)
     void theMemoryOfThisProcessIsKnown() {
-        assertThat(JvmReadings.residentBytes()).isGreaterThan(10 << 20);
+        assertThat(JvmMetrics.residentBytes()).isGreaterThan(10 << 20);
     }
 }

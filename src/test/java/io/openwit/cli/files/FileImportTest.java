@@ -171,7 +171,7 @@ final class FileImportTest {
             }
         }
         assertThat(found).isEqualTo(expected);
-        assertThat(read.requests).allMatch(each -> each.body().remaining() <= Chunks.BYTES);
+        assertThat(read.requests).allMatch(each -> each.body().remaining() <= ImportRequestPacker.BYTES);
     }
 
     @Test
@@ -189,7 +189,7 @@ final class FileImportTest {
             {"resourceLogs":[{"scopeLogs":[{"logRecords":[
             {"body":{"stringValue":"a"}},{"body":{"stringValue":"%s"}},{"body":{"stringValue":"b"}}]}]}]}"""})
     void aRowThatIsTooLargeIsRejectedAlone(String form) throws Exception {
-        ImportTarget read = read(form.formatted("x".repeat(TextWindow.MAX_ROW_BYTES + 1)));
+        ImportTarget read = read(form.formatted("x".repeat(LookaheadReader.MAX_ROW_BYTES + 1)));
 
         assertThat(read.faults).singleElement().asString().endsWith(form.startsWith("a") ? "2 MiB" : "8 MiB");
         assertThat(read.bodies()).containsExactly("a", "b");

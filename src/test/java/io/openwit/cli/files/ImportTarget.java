@@ -6,12 +6,12 @@ import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.opentelemetry.proto.logs.v1.LogsData;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
-import io.openwit.cli.load.Export;
+import io.openwit.cli.load.LoadRequest;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.loglines.NdjsonTranscoder;
+import io.openwit.wire.loglines.TimeWarning;
 import io.openwit.wire.otlp.answer.ReadResult;
-import io.openwit.wire.otlp.loglines.NdjsonTranscoder;
-import io.openwit.wire.otlp.loglines.TimeDoubt;
-import io.openwit.wire.otlp.wire.ByteSink;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,7 +30,7 @@ public final class ImportTarget implements FileImport.Target {
     static final FileImport.Options SHOP =
             new FileImport.Options(Optional.empty(), Optional.of("shöp"), ZoneOffset.ofHours(1), false);
 
-    final List<Export> requests = new ArrayList<>();
+    final List<LoadRequest> requests = new ArrayList<>();
     final List<String> faults = new ArrayList<>();
     final List<String> doubts = new ArrayList<>();
 
@@ -59,7 +59,7 @@ public final class ImportTarget implements FileImport.Target {
     }
 
     @Override
-    public void send(Export request, NavigableMap<Integer, Long> lines) {
+    public void send(LoadRequest request, NavigableMap<Integer, Long> lines) {
         requests.add(request);
     }
 
@@ -74,8 +74,8 @@ public final class ImportTarget implements FileImport.Target {
     }
 
     @Override
-    public void doubt(long line, TimeDoubt doubt) {
-        if (!doubt.equals(TimeDoubt.NONE)) {
+    public void doubt(long line, TimeWarning doubt) {
+        if (!doubt.equals(TimeWarning.NONE)) {
             doubts.add(line + ": " + doubt.warning());
         }
     }
@@ -87,7 +87,7 @@ public final class ImportTarget implements FileImport.Target {
     /// All requests of a signal as one, as the node reads them.
     byte[] protobuf(Signal signal) throws MalformedRequestException {
         ByteSink out = new ByteSink(ByteSink.MAX_BYTES);
-        for (Export request : requests.stream().filter(each -> each.signal() == signal).toList()) {
+        for (LoadRequest request : requests.stream().filter(each -> each.signal() == signal).toList()) {
             byte[] body = request.body().array();
             if (request.isLines()) {
                 new NdjsonTranscoder().toProtobuf(body, 0, body.length, out, new ReadResult());

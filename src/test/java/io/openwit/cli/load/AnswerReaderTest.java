@@ -48,13 +48,13 @@ final class AnswerReaderTest {
 
     @Test
     void anEmptyResponseRejectsNothing() throws Exception {
-        assertThat(AnswerReader.exportResponse(new byte[0])).isEqualTo(new Answer.Acknowledged(0, ""));
+        assertThat(AnswerReader.exportResponse(new byte[0])).isEqualTo(new SendResult.Acknowledged(0, ""));
     }
 
     @Test
     void rejectedRowsAndTheirReasonAreReadAmongFieldsThatNobodyKnows() throws Exception {
         assertThat(AnswerReader.exportResponse(RESPONSE))
-                .isEqualTo(new Answer.Acknowledged(5_000_000_000L, "zu alt, größer"));
+                .isEqualTo(new SendResult.Acknowledged(5_000_000_000L, "zu alt, größer"));
     }
 
     @Test

@@ -26,6 +26,6 @@ final class HttpSenderTest {
     @ParameterizedTest
     @CsvSource({"''", "soon", "-1", "1.5", "9999999999999999999"})
     void anotherRetryAfterSaysNothing(String header) {
-        assertThat(HttpSender.retryAfterNanos(header, WALL)).isEqualTo(Answer.Again.NO_DELAY);
+        assertThat(HttpSender.retryAfterNanos(header, WALL)).isEqualTo(SendResult.Again.NO_DELAY);
     }
 }

@@ -37,7 +37,7 @@ class ControlPlaneTest {
                 start,
                 store,
                 this::view,
-                new Thresholds(1000, 10_000, 85),
+                new LoadThresholds(1000, 10_000, 85),
                 ControlPlane.LEASE,
                 ControlPlane.INTERVAL,
                 clocks,

@@ -81,7 +81,7 @@ class ControlTablesTest {
 
     private ControlPlane plane(String start) {
         return new ControlPlane(
-                start, tables, () -> new ClusterView(List.of()), new Thresholds(0, 0, 100), Duration.ofSeconds(2),
+                start, tables, () -> new ClusterView(List.of()), new LoadThresholds(0, 0, 100), Duration.ofSeconds(2),
                 Duration.ofSeconds(1), CLOCKS, telemetry);
     }
 

@@ -49,7 +49,7 @@ class MemberCodecTest {
         Set<NodeId> draining = new HashSet<>(orders.keySet());
         draining.removeIf(node -> !orders.get(node).drains());
         Member leader = new Member(
-                MEMBER.node(), 7, MEMBER.roles(), MEMBER.doors(), MEMBER.state(), 90, 0,
+                MEMBER.node(), 7, MEMBER.roles(), MEMBER.ports(), MEMBER.state(), 90, 0,
                 new RoutingPlan(3, 5, draining, Set.of(), orders), 1, "1.2.0");
 
         assertThat(MemberCodec.decode(ByteBuffer.wrap(MemberCodec.encode(leader)))).isEqualTo(leader);
@@ -70,7 +70,7 @@ class MemberCodecTest {
 
         assertThat(member.protocol()).isEqualTo(2);
         assertThat(member.roles()).isEqualTo(MEMBER.roles());
-        assertThat(member.doors()).isEqualTo(MEMBER.doors());
+        assertThat(member.ports()).isEqualTo(MEMBER.ports());
     }
 
     /// Otherwise a member in a state that this release does not know would get new work.

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cluster.gossip.MemberRecords.Entry;
-import io.openwit.cluster.gossip.PacketCheck.Refusal;
+import io.openwit.cluster.gossip.PacketAuthenticator.Refusal;
 import io.openwit.wal.ManualClocks;
 import io.scalecube.cluster.Member;
 import io.scalecube.cluster.membership.MemberStatus;
@@ -30,13 +30,13 @@ class MemberSearchTest {
     private final Map<String, String> alive = new HashMap<>();
     private final List<String> asked = new ArrayList<>();
     private final Map<String, Message> questions = new HashMap<>();
-    private final Seeds seeds =
-            new Seeds(List.of("all.test:7946"), new HostAddresses(this::resolve, Runnable::run, clocks), () -> {});
+    private final SeedAddresses seeds =
+            new SeedAddresses(List.of("all.test:7946"), new HostAddresses(this::resolve, Runnable::run, clocks), () -> {});
     private final MemberSearch search = new MemberSearch(SELF, seeds, alive, this::send, clocks);
     private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-    private final PacketCheck check = new PacketCheck(() -> TestMember.SECRET, clocks, telemetry);
-    private final AloneWatch watch =
-            new AloneWatch(SELF.address(), seeds, search, check::mismatch, clocks, telemetry.alarms());
+    private final PacketAuthenticator check = new PacketAuthenticator(() -> TestMember.SECRET, clocks, telemetry);
+    private final IsolatedNodeWatch watch =
+            new IsolatedNodeWatch(SELF.address(), seeds, search, check::mismatch, clocks, telemetry.alarms());
     private List<String> listed = List.of();
 
     private static Member member(String start, String address) {

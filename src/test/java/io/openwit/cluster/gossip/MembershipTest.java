@@ -176,15 +176,15 @@ class MembershipTest {
             awaitAlive("n1.1", "n2.1");
             InetSocketAddress toN1 = new InetSocketAddress(InetAddress.getLoopbackAddress(), n1.port());
 
-            DatagramPacket recorded = new DatagramPacket(new byte[Packet.MAX_BYTES], Packet.MAX_BYTES);
+            DatagramPacket recorded = new DatagramPacket(new byte[GossipPacket.MAX_BYTES], GossipPacket.MAX_BYTES);
             recorder.receive(recorded);
             byte[] sync = Arrays.copyOf(recorded.getData(), recorded.getLength());
             for (int i = 0; i < 10; i++) {
                 recorder.send(new DatagramPacket(sync, sync.length, toN1));
             }
-            Packet elsewhere = new Packet(
-                    Packet.read(sync).run() + 1, 0, new SystemClocks().wallNanos(), "n9:7946",
-                    MessageFormat.encode(Message.withQualifier("sc/fdetector/ping").build()));
+            GossipPacket elsewhere = new GossipPacket(
+                    GossipPacket.read(sync).run() + 1, 0, new SystemClocks().wallNanos(), "n9:7946",
+                    GossipMessageFormat.encode(Message.withQualifier("sc/fdetector/ping").build()));
             byte[] ping = elsewhere.sign(TestMember.SECRET, 0);
             recorder.send(new DatagramPacket(ping, ping.length, toN1));
             Random random = new Random(22);

@@ -9,7 +9,7 @@ import io.openwit.base.model.RoutingPlan;
 import io.openwit.base.model.RoutingTable;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Metrics;
-import io.openwit.cluster.control.Routing;
+import io.openwit.cluster.control.RoutingPlanner;
 import io.openwit.wal.ManualClocks;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -20,7 +20,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /// Gateways, ingest nodes and control nodes whose network loses and delays messages, in one thread and on a virtual
-/// clock. The gateways use the real [KnownMembers], [Routing] and [RoutingTable].
+/// clock. The gateways use the real [KnownMembers], [RoutingPlanner] and [RoutingTable].
 ///
 /// Design note: scalecube itself does not run here. It draws from the thread's own random numbers, so no seed would
 /// repeat a run. Its place takes what it reports: a member that was heard for the first time, one that has changed, and
@@ -77,7 +77,7 @@ final class SimulatedCluster {
     private Start start(String node, MemberRole role) {
         long epoch = epochs.merge(node, 1L, Long::sum);
         Start start = new Start(new Member(
-                new NodeId(node), epoch, Set.of(role), Map.of(Routing.DOOR, node + ":1"), MemberState.READY,
+                new NodeId(node), epoch, Set.of(role), Map.of(RoutingPlanner.PORT_NAME, node + ":1"), MemberState.READY,
                 Member.IDLE, 0, RoutingPlan.NONE, 1, "test"));
         starts.add(start);
         return start;
@@ -126,7 +126,7 @@ final class SimulatedCluster {
 
     private static Member changed(Member member, MemberState state, int capacity) {
         return new Member(
-                member.node(), member.epoch(), member.roles(), member.doors(), state, capacity, 0,
+                member.node(), member.epoch(), member.roles(), member.ports(), state, capacity, 0,
                 member.plan(), 1, "test");
     }
 
@@ -141,7 +141,7 @@ final class SimulatedCluster {
         plan = new RoutingPlan(plan.term() + 1, 1, random.nextBoolean() ? Set.of(drained) : Set.of(), Set.of());
         Member member = leader.member;
         leader.member = new Member(
-                member.node(), member.epoch(), member.roles(), member.doors(), member.state(), member.capacity(), 0,
+                member.node(), member.epoch(), member.roles(), member.ports(), member.state(), member.capacity(), 0,
                 plan, 1, "test");
     }
 
@@ -201,8 +201,8 @@ final class SimulatedCluster {
             }
             ClusterView view = members.view("gateway");
             check(view);
-            Map<NodeId, Routing.Fitness> fitness = Routing.fitness(view, Routing.plan(view), Set.of());
-            Routing.table(fitness).ifPresent(this::replace);
+            Map<NodeId, RoutingPlanner.Fitness> fitness = RoutingPlanner.fitness(view, RoutingPlanner.plan(view), Set.of());
+            RoutingPlanner.table(fitness).ifPresent(this::replace);
         }
 
         private void check(ClusterView view) {

@@ -18,14 +18,14 @@ import io.openwit.base.tls.Authority;
 import io.openwit.base.tls.Authority.Signed;
 import io.openwit.config.AdminSettings;
 import io.openwit.config.ConfigKeys;
-import io.openwit.door.grpc.GrpcSettings;
-import io.openwit.door.http.HttpSettings;
-import io.openwit.door.kafka.KafkaSettings;
 import io.openwit.gateway.GatewaySettings;
+import io.openwit.source.grpc.GrpcSettings;
+import io.openwit.source.http.HttpSettings;
+import io.openwit.source.kafka.KafkaSettings;
 import io.openwit.storage.config.StorageSettings;
 import io.openwit.wal.ingest.IngestSettings;
 import io.openwit.wire.bulk.BulkSettings;
-import io.openwit.wire.otlp.rules.ReaderLimits;
+import io.openwit.wire.rules.ReaderLimits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,7 +62,7 @@ class ConfigTest {
     }
 
     @Test
-    void theDoorsOfANodeWithAStorageInsideTakeNothingThatItWouldRefuseForItsAge() throws Exception {
+    void theSourcesOfANodeWithAStorageInsideTakeNothingThatItWouldRefuseForItsAge() throws Exception {
         String retention = "storage_node.retention.days: 30\n";
 
         assertThat(rowLimits("").retention().general()).isZero();
@@ -80,7 +80,7 @@ class ConfigTest {
     }
 
     @Test
-    void theDoorsApplyTheDaysOfEachTenant() throws Exception {
+    void theSourcesApplyTheDaysOfEachTenant() throws Exception {
         RetentionDays days = rowLimits("storage_node.retention: {days: 30, tenants: {a: {days: 0}, b: {days: 3},"
                 + " c: {max_bytes: 5GiB}}}\n")
                 .retention();
@@ -407,7 +407,7 @@ class ConfigTest {
     @ParameterizedTest
     @ValueSource(strings = {"ingestion.grpc.bind=0.0.0.0", "ingestion.http.bind=::", "admin.bind=192.0.2.1",
         "ingest_node.bind=0.0.0.0", "storage_node.flight.bind_addr=0.0.0.0:9401"})
-    void aDoorWithoutTokensStaysOnLoopbackUnlessThatIsAllowed(String bind) throws Exception {
+    void aSourceWithoutTokensStaysOnLoopbackUnlessThatIsAllowed(String bind) throws Exception {
         assertThat(mistakesOfSets(bind)).singleElement().asString().contains("security.allow_unauthenticated: true");
         assertThat(read(List.of(bind, "security.allow_unauthenticated=true"))).isNotNull();
         Path tokens = Files.writeString(directory.resolve("tokens.yaml"), "tokens: []");
@@ -450,7 +450,7 @@ class ConfigTest {
     @Test
     void everyMistakeOfTheCertificateFilesIsReportedAtOnce() throws Exception {
         Authority authority = new Authority(directory, "root");
-        Signed door = authority.sign("door");
+        Signed server = authority.sign("door");
         Signed other = authority.sign("other");
         Path empty = Files.writeString(directory.resolve("empty.pem"), "");
 
@@ -464,7 +464,7 @@ class ConfigTest {
                       key_path: %s
                       client_ca_path: %s
                 admin: {tls: {enabled: true, cert_path: none.pem, key_path: none.key}}
-                """.formatted(door.certificate(), other.key(), empty)))
+                """.formatted(server.certificate(), other.key(), empty)))
                 .satisfiesExactly(
                         one -> assertThat(one).isEqualTo(file + ":2: ingestion.grpc.tls.enabled needs"
                                 + " ingestion.grpc.tls.cert_path: a PEM file"),
@@ -477,7 +477,7 @@ class ConfigTest {
     }
 
     @Test
-    void clientsNeedTheKeyOfTheirCertificateAndDoorsOfOtherRolesAreNotChecked() throws Exception {
+    void clientsNeedTheKeyOfTheirCertificateAndSourcesOfOtherRolesAreNotChecked() throws Exception {
         assertThat(mistakesOfSets(
                 "deployment.role=gateway", "gateway.ingest_nodes=a:1", "gateway.tls.enabled=true",
                 "gateway.tls.cert_path=none.pem", "storage_node.tls.enabled=true"))
@@ -536,14 +536,14 @@ class ConfigTest {
     void aWarningTellsThatCertificatesOfTenantsCountAsThoseOfNodes() throws Exception {
         Authority authority = new Authority(directory, "root");
         Authority ofNodes = new Authority(directory, "nodes");
-        Signed door = authority.sign("door");
+        Signed server = authority.sign("door");
         Path tokens = Files.writeString(directory.resolve("tokens.yaml"), "tokens: []");
         List<String> sets = new ArrayList<>(List.of(
                 "security.authentication.enabled=true", "security.authentication.tokens_file=" + tokens));
         for (String section : List.of("ingestion.http", "storage_node")) {
             sets.addAll(List.of(
-                    section + ".tls.enabled=true", section + ".tls.cert_path=" + door.certificate(),
-                    section + ".tls.key_path=" + door.key()));
+                    section + ".tls.enabled=true", section + ".tls.cert_path=" + server.certificate(),
+                    section + ".tls.key_path=" + server.key()));
         }
         sets.add("ingestion.http.tls.client_ca_path=" + authority.file());
 
@@ -557,13 +557,13 @@ class ConfigTest {
     }
 
     @Test
-    void aDoorThatTakesCertificatesMayListenElsewhere() throws Exception {
+    void aSourceThatTakesCertificatesMayListenElsewhere() throws Exception {
         Authority authority = new Authority(directory, "root");
-        Signed door = authority.sign("door");
+        Signed server = authority.sign("door");
         for (String section : List.of("ingestion.grpc", "ingestion.http", "ingest_node", "admin")) {
             List<String> sets = List.of(
                     section + ".bind=0.0.0.0", section + ".tls.enabled=true",
-                    section + ".tls.cert_path=" + door.certificate(), section + ".tls.key_path=" + door.key());
+                    section + ".tls.cert_path=" + server.certificate(), section + ".tls.key_path=" + server.key());
             assertThat(mistakesOfSets(sets.toArray(String[]::new))).singleElement().asString().contains("0.0.0.0");
 
             List<String> certified = new ArrayList<>(sets);

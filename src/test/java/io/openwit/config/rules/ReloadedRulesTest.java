@@ -10,8 +10,8 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.reload.ReloadRequests;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.gateway.rules.RuleBook;
-import io.openwit.wire.otlp.rules.RowRules;
+import io.openwit.gateway.rules.RowRuleSet;
+import io.openwit.wire.rules.RowRules;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +38,7 @@ class ReloadedRulesTest {
     private final ManualClocks clocks = new ManualClocks();
     private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
     private Path file;
-    private ReloadedFiles<RuleBook> rules;
+    private ReloadedFiles<RowRuleSet> rules;
 
     private static final class ManualClocks implements Clocks {
         private long nanos;

@@ -12,14 +12,14 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.door.DoorFixture;
 import io.openwit.gateway.Encoding;
 import io.openwit.gateway.FakeRejects;
 import io.openwit.gateway.RedactedRecord;
-import io.openwit.gateway.Rejects;
+import io.openwit.gateway.RejectedRowSink;
+import io.openwit.source.SourceFixture;
 import io.openwit.wire.columnar.OpenedRows;
+import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.otlp.json.JsonTranscoder;
-import io.openwit.wire.otlp.wire.ByteSink;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,12 +44,12 @@ class SecretsTest {
             "validation.schemas=[{tenant: default, signal: logs, attributes: {absent: {type: int, required: true}}}]";
 
     private final FakeRejects rejects = new FakeRejects();
-    private final List<Rejects.Rows> letters = rejects.kept;
-    private final DoorFixture door = new DoorFixture(rejects);
+    private final List<RejectedRowSink.Rows> letters = rejects.kept;
+    private final SourceFixture server = new SourceFixture(rejects);
 
     @AfterEach
     void close() {
-        door.close();
+        server.close();
     }
 
     @ParameterizedTest
@@ -105,7 +105,7 @@ class SecretsTest {
                     level          | nested=false              | {'msg':'m','level':'tulip'}
                     """)
     void aListedValueIsInNoRowAndInNoLetter(String key, String others, String written) throws Exception {
-        String line = written.replace("NOW", Instant.ofEpochSecond(0, DoorFixture.TIME).toString());
+        String line = written.replace("NOW", Instant.ofEpochSecond(0, SourceFixture.TIME).toString());
         for (String rule : List.of("drop=" + key, "hash=" + key)) {
             rules(rule + " " + others);
             // The second line takes the path for lists whose keys are known.
@@ -181,12 +181,12 @@ class SecretsTest {
         String request = ("{'resourceSpans':[{'resource':{%1$s},'scopeSpans':[{'scope':{%1$s},'spans':[{%2$s'name':'s',"
                 + "'status':{'message':'400 {\\'pin\\':\\'tulip\\'}'},"
                 + "'startTimeUnixNano':%3$d,'endTimeUnixNano':%3$d,%1$s,'events':[{%1$s}],'links':[{%2$s%1$s}]}]}]}]}")
-                .formatted(list, ids, DoorFixture.TIME);
+                .formatted(list, ids, SourceFixture.TIME);
 
         export(Signal.TRACES, Encoding.JSON, json(request).getBytes(UTF_8));
 
         assertThat(rows(Signal.TRACES).toString()).contains("b={}", "400 {}").doesNotContain(SECRET);
-        assertThat(new String(door.gateway.redact(json(request).getBytes(UTF_8)).orElseThrow().value(), ISO_8859_1))
+        assertThat(new String(server.gateway.redact(json(request).getBytes(UTF_8)).orElseThrow().value(), ISO_8859_1))
                 .contains("400 {}")
                 .doesNotContain(SECRET);
     }
@@ -202,7 +202,7 @@ class SecretsTest {
 
     @Test
     void aLetterThatIsSentAgainGivesTheRowThatWouldHaveBeenStored() throws Exception {
-        String line = "{'time':" + DoorFixture.TIME + ",'msg':{'mail':7,'pin':1},'a':[{'mail':{'b':[1.5,true]}}],"
+        String line = "{'time':" + SourceFixture.TIME + ",'msg':{'mail':7,'pin':1},'a':[{'mail':{'b':[1.5,true]}}],"
                 + "'raw':'{\\'mail\\':\\'tulip\\'}'}";
         rules("drop=pin hash=mail nested=true", REJECT_ALL);
         store(Encoding.NDJSON, line);
@@ -240,12 +240,12 @@ class SecretsTest {
                 otlp.getBytes(UTF_8),
                 otlp.substring(0, otlp.length() - 4).getBytes(UTF_8),
                 lines.getBytes(UTF_8))) {
-            assertThat(new String(door.gateway.redact(value).orElseThrow().value(), ISO_8859_1))
+            assertThat(new String(server.gateway.redact(value).orElseThrow().value(), ISO_8859_1))
                     .contains("kept")
                     .doesNotContain(SECRET);
         }
-        assertThat(door.gateway.redact("no secret".getBytes(UTF_8))).isEmpty();
-        RedactedRecord letter = door.gateway.redact(lines.getBytes(UTF_8)).orElseThrow();
+        assertThat(server.gateway.redact("no secret".getBytes(UTF_8))).isEmpty();
+        RedactedRecord letter = server.gateway.redact(lines.getBytes(UTF_8)).orElseThrow();
         export(Signal.LOGS, letter.encoding(), letter.value());
         assertThat(rows(Signal.LOGS).getFirst().get("attributes")).isEqualTo(Map.of("mail", hash(SECRET)));
     }
@@ -275,15 +275,15 @@ class SecretsTest {
             byte[] zipped = gzip(whole);
             for (byte[] value : List.of(cut, zipped, gzip(cut), Arrays.copyOf(zipped, zipped.length - 9),
                     Zstd.compress(whole), gzip(Zstd.compress(zipped)))) {
-                assertThat(new String(door.gateway.redact(value).orElseThrow().value(), ISO_8859_1))
+                assertThat(new String(server.gateway.redact(value).orElseThrow().value(), ISO_8859_1))
                         .contains("kept", "rose")
                         .doesNotContain(SECRET);
             }
         }
-        assertThat(door.gateway.redact(gzip("no secret".getBytes(UTF_8)))).isEmpty();
-        assertThat(door.gateway.redact(gzip(new byte[5 << 20])).orElseThrow().value()).isEmpty();
-        assertThat(door.gateway.redact(Zstd.compress(new byte[5 << 20])).orElseThrow().value()).isEmpty();
-        assertThat(door.gateway.redact(gzip(gzip(gzip(gzip(protobuf))))).orElseThrow().value()).isEmpty();
+        assertThat(server.gateway.redact(gzip("no secret".getBytes(UTF_8)))).isEmpty();
+        assertThat(server.gateway.redact(gzip(new byte[5 << 20])).orElseThrow().value()).isEmpty();
+        assertThat(server.gateway.redact(Zstd.compress(new byte[5 << 20])).orElseThrow().value()).isEmpty();
+        assertThat(server.gateway.redact(gzip(gzip(gzip(gzip(protobuf))))).orElseThrow().value()).isEmpty();
     }
 
     @Test
@@ -292,27 +292,27 @@ class SecretsTest {
 
         for (String member : List.of("'msg':'a'", "'msg':'b'", "'a':'x {\\'pin\\':1} y'", "'a':'x {\\'pin\\':2} y'")) {
             String lines =
-                    "{'time':" + (DoorFixture.TIME + 7) + "}{'time':" + (DoorFixture.TIME + 1_001) + "," + member + "}";
+                    "{'time':" + (SourceFixture.TIME + 7) + "}{'time':" + (SourceFixture.TIME + 1_001) + "," + member + "}";
             store(Encoding.NDJSON, lines);
             store(Encoding.NDJSON, lines);
         }
 
-        assertThat(door.parts()).isEqualTo(4);
+        assertThat(server.parts()).isEqualTo(4);
     }
 
     @Test
     void aRequestIsRecognisedAfterNestedRulesHaveChanged() throws Exception {
         // Two exact times identify the request.
-        byte[] line = json("{'time':" + (DoorFixture.TIME + 7) + "}{'time':" + (DoorFixture.TIME + 1_001)
+        byte[] line = json("{'time':" + (SourceFixture.TIME + 7) + "}{'time':" + (SourceFixture.TIME + 1_001)
                 + ",'log':'{\\'level\\':30,\\'pin\\':1}',"
                 + "'a':{'pin':1,'mail':[2],'raw':'{\\'pin\\':1}'}}").getBytes(UTF_8);
         export(Signal.LOGS, Encoding.NDJSON, line);
-        Batch before = door.batches.getFirst();
+        Batch before = server.batches.getFirst();
 
         rules("drop=pin hash=mail nested=true");
         export(Signal.LOGS, Encoding.NDJSON, line);
 
-        assertThat(door.batches.getFirst().header().partHigh(0)).isEqualTo(before.header().partHigh(0));
+        assertThat(server.batches.getFirst().header().partHigh(0)).isEqualTo(before.header().partHigh(0));
     }
 
     @Test
@@ -353,7 +353,7 @@ class SecretsTest {
     private void rules(String normalisation, String... others) throws Exception {
         List<String> sets = new ArrayList<>(List.of(others));
         Arrays.stream(normalisation.split(" ", -1)).forEach(set -> sets.add("normalisation." + set));
-        door.rules = RuleSections.book(ConfigRules.read(Optional.empty(), sets, Optional.empty(), _ -> null))
+        server.rules = RowRulesReader.book(ConfigRules.read(Optional.empty(), sets, Optional.empty(), _ -> null))
                 .of(TenantId.DEFAULT, Signal.LOGS);
     }
 
@@ -363,13 +363,13 @@ class SecretsTest {
     }
 
     private Accepted export(Signal signal, Encoding encoding, byte[] bytes) throws Exception {
-        door.batches.clear();
-        return (Accepted) door.export(TenantId.DEFAULT, signal, encoding, bytes);
+        server.batches.clear();
+        return (Accepted) server.export(TenantId.DEFAULT, signal, encoding, bytes);
     }
 
     private List<Map<String, Object>> rows(Signal signal) throws Exception {
         List<Map<String, Object>> rows = new ArrayList<>();
-        for (Batch batch : door.batches) {
+        for (Batch batch : server.batches) {
             rows.addAll(OpenedRows.of(signal, batch.rows()));
         }
         return rows;

@@ -3,8 +3,8 @@ package io.openwit.config.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.keys.ConfigException;
+import io.openwit.config.ConfigOverrides;
 import io.openwit.config.ConfigReader;
-import io.openwit.config.Overrides;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +36,7 @@ class SenderOptionsTest {
 
     private List<String> options(String yaml) throws IOException, ConfigException {
         Path file = Files.writeString(directory.resolve("openwit.yaml"), yaml);
-        Overrides overrides = new Overrides(List.of(), Optional.empty(), Optional.empty());
+        ConfigOverrides overrides = new ConfigOverrides(List.of(), Optional.empty(), Optional.empty());
         return SenderOptions.of(
                 ConfigReader.read(Optional.of(file), overrides, _ -> null, _ -> List.of()),
                 Optional.empty());

@@ -1,9 +1,9 @@
 package io.openwit.config.rules;
 
 import static io.openwit.config.AdminSettings.ADMIN_TLS;
-import static io.openwit.door.grpc.GrpcSettings.GRPC_TLS;
-import static io.openwit.door.http.HttpSettings.HTTP_TLS;
 import static io.openwit.follower.handoff.HandoffSettings.FLIGHT_TLS;
+import static io.openwit.source.grpc.GrpcSettings.GRPC_TLS;
+import static io.openwit.source.http.HttpSettings.HTTP_TLS;
 import static io.openwit.storage.config.StorageSettings.STORAGE_TLS;
 import static io.openwit.wire.bulk.BulkSettings.GATEWAY_TLS;
 import static io.openwit.wire.bulk.BulkSettings.INGEST_TLS;
@@ -25,9 +25,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The section `tls`, and how the keys of single doors and clients override it.
+/// The section `tls`, and how the keys of single ports and clients override it.
 class TlsRulesTest {
-    private static final List<TlsKeys> DOORS = List.of(GRPC_TLS, HTTP_TLS, INGEST_TLS, STORAGE_TLS, ADMIN_TLS);
+    private static final List<TlsKeys> SOURCES = List.of(GRPC_TLS, HTTP_TLS, INGEST_TLS, STORAGE_TLS, ADMIN_TLS);
     private static final String MEMBER = "networking.gossip.seeds=127.0.0.1:7946";
     private static final String ENDPOINT = "handoff.flight.endpoint=grpc://a:1";
 
@@ -41,12 +41,12 @@ class TlsRulesTest {
     }
 
     @Test
-    void theSectionServesAllDoorsAndItsCaLetsNoClientIn() throws Exception {
+    void theSectionServesAllSourcesAndItsCaLetsNoClientIn() throws Exception {
         Config config = read();
 
-        assertThat(TlsRules.doors(config)).isEqualTo(DOORS).allSatisfy(door -> {
-            assertThat(TlsRules.files(config, door)).isEqualTo(showing(node));
-            assertThat(TlsRules.takesCertificates(config, door)).isFalse();
+        assertThat(TlsRules.ports(config)).isEqualTo(SOURCES).allSatisfy(server -> {
+            assertThat(TlsRules.files(config, server)).isEqualTo(showing(node));
+            assertThat(TlsRules.takesCertificates(config, server)).isFalse();
         });
         assertThat(warnings()).isEmpty();
         assertThat(mistakes("ingest_node.bind=0.0.0.0")).singleElement().asString().contains("without a token");
@@ -57,11 +57,11 @@ class TlsRulesTest {
         Config config = ConfigRules.read(
                 Optional.of(Path.of("docs/openwit.example.yaml")), section(), Optional.empty(), _ -> null);
 
-        assertThat(TlsRules.doors(config)).isEqualTo(DOORS);
+        assertThat(TlsRules.ports(config)).isEqualTo(SOURCES);
     }
 
     @Test
-    void aDoorCanBeSwitchedOffOrShowAnotherCertificate() throws Exception {
+    void aSourceCanBeSwitchedOffOrShowAnotherCertificate() throws Exception {
         Signed other = authority.sign("other");
         String[] sets = {
             "admin.tls.enabled=false",
@@ -69,24 +69,24 @@ class TlsRulesTest {
             "ingestion.http.tls.key_path=" + other.key()
         };
 
-        assertThat(TlsRules.doors(read(sets))).containsExactly(GRPC_TLS, HTTP_TLS, INGEST_TLS, STORAGE_TLS);
+        assertThat(TlsRules.ports(read(sets))).containsExactly(GRPC_TLS, HTTP_TLS, INGEST_TLS, STORAGE_TLS);
         assertThat(TlsRules.files(read(sets), HTTP_TLS)).isEqualTo(showing(other));
         assertThat(warnings(sets)).isEmpty();
     }
 
     @Test
-    void aSingleDoorCanUseTheFilesOfTheSection() throws Exception {
+    void aSingleSourceCanUseTheFilesOfTheSection() throws Exception {
         String[] sets = {"tls.enabled=false", "admin.tls.enabled=true"};
 
-        assertThat(TlsRules.doors(read(sets))).containsExactly(ADMIN_TLS);
+        assertThat(TlsRules.ports(read(sets))).containsExactly(ADMIN_TLS);
         assertThat(warnings(sets)).isEmpty();
     }
 
     @Test
-    void theCaOfTenantsOpensNoDoorForNodes() throws Exception {
+    void theCaOfTenantsOpensNoSourceForNodes() throws Exception {
         Config config = read("tls.client_ca_path=" + authority.file());
 
-        assertThat(DOORS.stream().filter(door -> TlsRules.takesCertificates(config, door)))
+        assertThat(SOURCES.stream().filter(server -> TlsRules.takesCertificates(config, server)))
                 .containsExactly(GRPC_TLS, HTTP_TLS, ADMIN_TLS);
     }
 
@@ -132,7 +132,7 @@ class TlsRulesTest {
     void aSectionWithoutEffectIsAWarning() throws Exception {
         assertThat(warnings("tls.enabled=false"))
                 .containsExactly("--set: tls.cert_path has no effect, because tls.enabled is false");
-        assertThat(warnings(DOORS.stream().map(door -> door.enabled().name() + "=false").toArray(String[]::new)))
+        assertThat(warnings(SOURCES.stream().map(server -> server.enabled().name() + "=false").toArray(String[]::new)))
                 .singleElement().asString().contains("tls.enabled has no effect on any port", "admin.tls.enabled");
     }
 

@@ -349,7 +349,7 @@ class ArchiveCompactionTest {
         archive.close();
         clocks.advanceMillis(3_600_000);
         ArchiveDay day = ArchiveDay.open(
-                largeFiles(), new FileDisk(), new LargeWrites(), DAY,
+                largeFiles(), new FileDisk(), new StreamAppender(), DAY,
                 Files.size(dir.resolve("day=" + DAY).resolve(CatalogueFormat.NAME)), null, true, what -> {});
         day.end();
         day.force();

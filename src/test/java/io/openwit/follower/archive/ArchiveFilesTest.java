@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.BatchOrigin;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Origin;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
@@ -23,10 +23,10 @@ import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.resend.BatchSource;
-import io.openwit.follower.resend.Counts;
 import io.openwit.follower.resend.HeardLines;
 import io.openwit.follower.resend.Resend;
-import io.openwit.follower.resend.Target;
+import io.openwit.follower.resend.ResendProgress;
+import io.openwit.follower.resend.ResendTarget;
 import io.openwit.guards.Effort;
 import io.openwit.wire.flight.BatchMetadata;
 import java.io.IOException;
@@ -280,7 +280,7 @@ class ArchiveFilesTest {
         drain();
 
         try (FakeStorage storage = new FakeStorage(0)) {
-            Counts counts = restore(storage, ArchiveSelection.ALL, PER_BATCH);
+            ResendProgress counts = restore(storage, ArchiveSelection.ALL, PER_BATCH);
 
             assertThat(counts.complete()).isTrue();
             assertThat(counts.answered()).isEqualTo(3);
@@ -312,14 +312,14 @@ class ArchiveFilesTest {
 
             assertThat(storage.received()).extracting(Received::texts).containsExactly(
                     List.of("a", "b"), List.of("c"), List.of("of an earlier release"));
-            List<Optional<Origin>> origins = new ArrayList<>();
+            List<Optional<BatchOrigin>> origins = new ArrayList<>();
             for (Received batch : storage.received()) {
                 origins.add(BatchMetadata.parse(batch.metadata().getBytes(UTF_8)).origin());
             }
             assertThat(origins)
                     .containsExactly(
-                            Optional.of(new Origin(TestBatches.origin(1), 0)),
-                            Optional.of(new Origin(TestBatches.origin(2), 1)),
+                            Optional.of(new BatchOrigin(TestBatches.origin(1), 0)),
+                            Optional.of(new BatchOrigin(TestBatches.origin(2), 1)),
                             Optional.empty());
         }
     }
@@ -372,7 +372,7 @@ class ArchiveFilesTest {
             assertThat(answeredBefore).isPositive().isLessThan(20);
 
             storage.react((id, answers) -> answers.answer(id));
-            Counts counts = restore(storage, ArchiveSelection.ALL, PER_BATCH);
+            ResendProgress counts = restore(storage, ArchiveSelection.ALL, PER_BATCH);
 
             assertThat(resumed).isEqualTo(answeredBefore);
             assertThat(counts.complete()).isTrue();
@@ -402,7 +402,7 @@ class ArchiveFilesTest {
                 }
                 answers.answer(id);
             });
-            Counts counts = restore(storage, ArchiveSelection.ALL, PER_BATCH);
+            ResendProgress counts = restore(storage, ArchiveSelection.ALL, PER_BATCH);
 
             assertThat(counts.answered()).isEqualTo(5);
             assertThat(counts.refused()).isEqualTo(1);
@@ -474,7 +474,7 @@ class ArchiveFilesTest {
         Files.write(stream, bytes);
 
         try (FakeStorage storage = new FakeStorage(0)) {
-            Counts counts = restore(storage, ArchiveSelection.ALL, PER_BATCH);
+            ResendProgress counts = restore(storage, ArchiveSelection.ALL, PER_BATCH);
 
             assertThat(storage.received().stream().flatMap(batch -> batch.texts().stream())).containsExactly("a");
             assertThat(counts.unsent()).isEqualTo(1);
@@ -520,14 +520,14 @@ class ArchiveFilesTest {
         return data.resolve("restore.state");
     }
 
-    private Counts restore(FakeStorage storage, ArchiveSelection selection, Acknowledge acknowledge)
+    private ResendProgress restore(FakeStorage storage, ArchiveSelection selection, Acknowledge acknowledge)
             throws Exception {
         HandoffConfig config = new HandoffConfig(
                 new FlightEndpoint("127.0.0.1", storage.port()), Optional.empty(), acknowledge, 2, maxInFlightBytes,
                 Duration.ofSeconds(3),
                 Handoff.MAX_WINDOW, HandoffConfig.Compression.LZ4);
         BatchSource source =
-                new ArchiveRestore(reader(), selection, RestoreShare.all(), Target.storage(config, new RealClocks()));
+                new ArchiveRestore(reader(), selection, RestoreFilter.all(), ResendTarget.storage(config, new RealClocks()));
         return ArchiveRestore.toStorage(source, config.endpoint(), new FileDisk(), state(), answered -> {
             resumed = answered.size();
             return new Resend(Optional.of(answered), new HeardLines(unsent, refusals));

@@ -18,7 +18,7 @@ import io.openwit.follower.handoff.GapPolicy;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.wal.FaultDisk;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalConfig;
@@ -62,8 +62,8 @@ class ArchiveGapTest {
     private long reserveBytes;
     private Path dir;
     private Wal wal;
-    private Follower observer;
-    private Follower follower;
+    private FollowerCursor observer;
+    private FollowerCursor follower;
     private Archive archive;
 
     @BeforeEach
@@ -377,7 +377,7 @@ class ArchiveGapTest {
         wal = wal();
         wal.followers().release("archive");
         observer = wal.follower("observer", false);
-        Follower handoff = wal.follower("handoff", true);
+        FollowerCursor handoff = wal.follower("handoff", true);
         for (int i = 0; i < batches; i++) {
             appendOne();
             handoff.advance(requireNonNull(handoff.next()).end());

@@ -14,7 +14,7 @@ import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.guards.Effort;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wire.columnar.Schemas;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,7 +47,7 @@ class ArchiveScrubTest {
     private final TestClocks clocks = new TestClocks(FIRST_DAY);
     private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
     private FollowedWal wal;
-    private Follower follower;
+    private FollowerCursor follower;
     private Archive archive;
     private ArchiveScrub scrub;
 

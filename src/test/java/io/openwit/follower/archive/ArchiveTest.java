@@ -18,7 +18,7 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wire.columnar.Schemas;
 import java.io.IOException;
 import java.io.InputStream;
@@ -493,7 +493,7 @@ class ArchiveTest {
     }
 
     private Archive archive(ArchiveConfig config, Disk disk) throws IOException {
-        Follower follower = wal.follower("archive", true);
+        FollowerCursor follower = wal.follower("archive", true);
         return new Archive(config, follower, disk, clocks, new Random(1), telemetry);
     }
 

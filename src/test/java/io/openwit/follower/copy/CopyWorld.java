@@ -3,12 +3,12 @@ package io.openwit.follower.copy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.deadletter.BatchLetter;
+import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.job.Job;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.Erased;
+import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.TenantId;
@@ -16,18 +16,18 @@ import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cluster.StartEpoch;
-import io.openwit.follower.copy.CopyRepair.Skipper;
+import io.openwit.follower.copy.WalCopyRepair.Skipper;
+import io.openwit.follower.handoff.BacklogSkipper;
 import io.openwit.follower.handoff.Destination;
-import io.openwit.follower.handoff.Skipping;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.WalRange;
-import io.openwit.follower.output.CopyTarget;
 import io.openwit.follower.output.OutputDirectory;
 import io.openwit.follower.output.OutputGap;
+import io.openwit.follower.output.WalCopyTarget;
 import io.openwit.follower.resend.HeardLines;
 import io.openwit.follower.resend.Resend;
 import io.openwit.simulation.SimulatedDisk;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.ManualClocks;
 import io.openwit.wal.Wal;
@@ -68,7 +68,7 @@ final class CopyWorld implements AutoCloseable {
 
     final TestRecipient storage = new TestRecipient();
     final TestRecipient output = new TestRecipient();
-    final List<BatchLetter> letters = new ArrayList<>();
+    final List<BatchDeadLetter> letters = new ArrayList<>();
 
     private final Random random;
     private final int segmentBytes;
@@ -76,15 +76,15 @@ final class CopyWorld implements AutoCloseable {
 
     /// The batches of [#storage] up to this index are safe from the loss of the disk.
     private int published;
-    private OptionalLong landedSinceNanos = OptionalLong.empty();
+    private OptionalLong stagedSinceNanos = OptionalLong.empty();
 
     // --- the process
 
     Telemetry telemetry;
     SteppedNode node;
-    CopyFollower copy;
-    CopyRecovery recovery;
-    CopySweeper sweeper;
+    WalCopyWriter copy;
+    WalCopyRecovery recovery;
+    WalCopySweeper sweeper;
     Job roll;
     boolean isReplaced;
 
@@ -94,11 +94,11 @@ final class CopyWorld implements AutoCloseable {
     /// Where the group of each batch begins.
     private final List<Long> writtenAt = new ArrayList<>();
 
-    private Follower toStorage;
-    private Follower toOutput;
+    private FollowerCursor toStorage;
+    private FollowerCursor toOutput;
 
-    /// A copy of the node's disk, with the landed batches on it.
-    record Snapshot(SimulatedDisk disk, List<TestRecipient.Taken> landed) {}
+    /// A copy of the node's disk, with the staged batches on it.
+    record Snapshot(SimulatedDisk disk, List<TestRecipient.Taken> staged) {}
 
     CopyWorld(long seed) throws IOException {
         this(seed, SEGMENT_BYTES);
@@ -136,13 +136,13 @@ final class CopyWorld implements AutoCloseable {
         Wal wal = node.wal();
         toStorage = wal.follower("handoff", true);
         toOutput = wal.follower("output:" + OUTPUT, true);
-        CopyRecipients recipients = new CopyRecipients(
+        WalCopyRecipients recipients = new WalCopyRecipients(
                 List.of(ENDPOINT), _ -> ENDPOINT.name(), List.of(toStorage::doneBytes),
                 Map.of(OUTPUT, toOutput::doneBytes));
-        CopyPlace place = new CopyPlace(NODE, wal.epoch(), wal.incarnation());
-        Follower toCopy = wal.follower(CopyFollower.NAME, true);
+        WalCopyDirectory place = new WalCopyDirectory(NODE, wal.epoch(), wal.incarnation());
+        FollowerCursor toCopy = wal.follower(WalCopyWriter.NAME, true);
         SkippedRanges ofCopy = new SkippedRanges(disk, SKIPPED, toCopy, wal.start());
-        copy = new CopyFollower(
+        copy = new WalCopyWriter(
                 place, bucket, toCopy, recipients, ofCopy, node.node().awaitCopy()::copied, uploads::add, clocks,
                 random,
                 telemetry);
@@ -154,25 +154,25 @@ final class CopyWorld implements AutoCloseable {
             ofOutput.record(ranges);
             OutputGap.leave(outputFiles(), wal.start(), ranges);
         });
-        CopyRepair repair = new CopyRepair(
+        WalCopyRepair repair = new WalCopyRepair(
                 place, List.of(new Skipper.Endpoint(ENDPOINT, ofStorage), new Skipper.Output(outputFiles(), ofOutput)),
                 ofCopy, telemetry.alarms());
-        recovery = new CopyRecovery(bucket, new Recovering(wal.ends()), repair, Runnable::run, clocks, telemetry);
-        List<CopyPlace> earlier =
-                wal.ends().keySet().stream().map(each -> new CopyPlace(NODE, each.epoch(), each.incarnation()))
+        recovery = new WalCopyRecovery(bucket, new Recovering(wal.ends()), repair, Runnable::run, clocks, telemetry);
+        List<WalCopyDirectory> earlier =
+                wal.ends().keySet().stream().map(each -> new WalCopyDirectory(NODE, each.epoch(), each.incarnation()))
                         .toList();
-        RollCall call = new RollCall(
-                rolls, new RollCall.Self(place, earlier, () -> isReplaced, disk, Path.of("/n1/foreign")),
+        LiveEpochProbe call = new LiveEpochProbe(
+                rolls, new LiveEpochProbe.Self(place, earlier, () -> isReplaced, disk, Path.of("/n1/foreign")),
                 telemetry.alarms());
         roll = call.job(clocks);
-        landedSinceNanos = OptionalLong.empty();
-        noteLanded();
-        sweeper = new CopySweeper(
-                bucket, copy, recovery, call, wal.durable(), new Grace(KEEP, () -> landedSinceNanos), Runnable::run,
+        stagedSinceNanos = OptionalLong.empty();
+        noteStaged();
+        sweeper = new WalCopySweeper(
+                bucket, copy, recovery, call, wal.durable(), new DeletionGracePeriod(KEEP, () -> stagedSinceNanos), Runnable::run,
                 clocks, telemetry);
     }
 
-    private static void listen(Follower follower, Skipping.Recorder recorder) {
+    private static void listen(FollowerCursor follower, BacklogSkipper.Recorder recorder) {
         follower.listen((from, to) -> {
             try {
                 recorder.record(List.of(new WalRange(from, to)));
@@ -186,7 +186,7 @@ final class CopyWorld implements AutoCloseable {
         return OutputDirectory.of(disk, Path.of("/n1"), OUTPUT);
     }
 
-    private final class Recovering implements CopyRecovery.Node {
+    private final class Recovering implements WalCopyRecovery.Node {
         private final Map<Wal.StartName, WalPosition> ends;
 
         Recovering(Map<Wal.StartName, WalPosition> ends) {
@@ -194,14 +194,14 @@ final class CopyWorld implements AutoCloseable {
         }
 
         @Override
-        public long keptOf(CopyPlace start) {
+        public long keptOf(WalCopyDirectory start) {
             return ends.getOrDefault(new Wal.StartName(start.epoch(), start.incarnation()), WalPosition.BEGINNING)
                     .bytes();
         }
 
         @Override
-        public Erased erased() {
-            return Erased.NOTHING;
+        public ErasedTenants erased() {
+            return ErasedTenants.NOTHING;
         }
 
         @Override
@@ -210,12 +210,12 @@ final class CopyWorld implements AutoCloseable {
         }
 
         @Override
-        public CopyTarget endpoint(Destination earlier) {
+        public WalCopyTarget endpoint(Destination earlier) {
             return storage.target((letter, _) -> letters.add(letter));
         }
 
         @Override
-        public CopyTarget output(String name) {
+        public WalCopyTarget output(String name) {
             return output.target((letter, _) -> letters.add(letter));
         }
 
@@ -231,7 +231,7 @@ final class CopyWorld implements AutoCloseable {
     }
 
     Snapshot snapshot() {
-        return new Snapshot(disk.afterKill(), List.copyOf(landed()));
+        return new Snapshot(disk.afterKill(), List.copyOf(staged()));
     }
 
     void loseDisk() throws IOException {
@@ -239,8 +239,8 @@ final class CopyWorld implements AutoCloseable {
     }
 
     void restore(Snapshot old) throws IOException {
-        landed().clear();
-        storage.taken.addAll(old.landed);
+        staged().clear();
+        storage.taken.addAll(old.staged);
         startOn(old.disk.afterKill());
     }
 
@@ -278,7 +278,7 @@ final class CopyWorld implements AutoCloseable {
 
     /// Lets the follower begin an object with all that is forced.
     void pack() {
-        clocks.pass(CopyFollower.GATHER_NANOS);
+        clocks.pass(WalCopyWriter.GATHER_NANOS);
         copy.step();
     }
 
@@ -304,14 +304,14 @@ final class CopyWorld implements AutoCloseable {
 
     void deliverToStorage(int batches) throws IOException {
         deliver(toStorage, storage, batches);
-        noteLanded();
+        noteStaged();
     }
 
     void deliverToOutput(int batches) throws IOException {
         deliver(toOutput, output, batches);
     }
 
-    private static void deliver(Follower follower, TestRecipient to, int batches) throws IOException {
+    private static void deliver(FollowerCursor follower, TestRecipient to, int batches) throws IOException {
         for (int i = 0; i < batches && !to.isAway; i++) {
             Frame frame = follower.next();
             if (frame == null) {
@@ -329,14 +329,14 @@ final class CopyWorld implements AutoCloseable {
 
     /// Lets the node read the roll once, and the sweeper hear of it.
     void readRoll() {
-        clocks.pass(RollCall.READ_NANOS);
+        clocks.pass(LiveEpochProbe.READ_NANOS);
         roll.step();
         sweeper.step();
     }
 
     /// Lets the node wait for the answers of other processes.
     void callRoll() {
-        for (int i = 0; i <= RollCall.ANSWER_READS + 1; i++) {
+        for (int i = 0; i <= LiveEpochProbe.ANSWER_READS + 1; i++) {
             readRoll();
         }
     }
@@ -357,22 +357,22 @@ final class CopyWorld implements AutoCloseable {
 
     void recover() {
         recovery.step();
-        noteLanded();
+        noteStaged();
     }
 
-    private List<TestRecipient.Taken> landed() {
+    private List<TestRecipient.Taken> staged() {
         return storage.taken.subList(published, storage.taken.size());
     }
 
-    private void noteLanded() {
-        if (landedSinceNanos.isEmpty() && !landed().isEmpty()) {
-            landedSinceNanos = OptionalLong.of(clocks.monotonicNanos());
+    private void noteStaged() {
+        if (stagedSinceNanos.isEmpty() && !staged().isEmpty()) {
+            stagedSinceNanos = OptionalLong.of(clocks.monotonicNanos());
         }
     }
 
     void publish() {
         published = storage.taken.size();
-        landedSinceNanos = OptionalLong.empty();
+        stagedSinceNanos = OptionalLong.empty();
     }
 
     List<TestRecipient.Taken> publishedBatches() {
@@ -412,7 +412,7 @@ final class CopyWorld implements AutoCloseable {
     Replayed replay(TestBucket store, ObjectUrl source) {
         Replayed found = new Replayed(new TestRecipient(), new TestRecipient(), new ArrayList<>());
         try {
-            LostCopy lost = new LostCopy(store, source, Runnable::run);
+            LostNodeWalCopy lost = new LostNodeWalCopy(store, source, Runnable::run);
             new Resend(Optional.empty(), new HeardLines(found.problems, found.problems)).run(resend -> {
                 lost.toStorage(Map.of(ENDPOINT, found.storage.way())).read(resend);
                 lost.toOutput(OUTPUT, found.output.way()).read(resend);

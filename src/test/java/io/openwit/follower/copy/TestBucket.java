@@ -53,7 +53,7 @@ final class TestBucket implements ObjectStore {
 
     /// The keys of the objects that are no marks.
     List<String> keys() {
-        return objects.keySet().stream().filter(key -> !key.contains(CopyPlace.MARK)).toList();
+        return objects.keySet().stream().filter(key -> !key.contains(WalCopyDirectory.MARK)).toList();
     }
 
     @Override

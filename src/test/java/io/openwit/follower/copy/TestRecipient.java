@@ -3,14 +3,14 @@ package io.openwit.follower.copy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.Origin;
+import io.openwit.base.model.BatchOrigin;
 import io.openwit.base.model.Signal;
-import io.openwit.follower.handoff.KeptBatch;
+import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.select.Selection;
-import io.openwit.follower.output.CopyTarget;
-import io.openwit.follower.resend.Target;
+import io.openwit.follower.output.WalCopyTarget;
+import io.openwit.follower.resend.ResendTarget;
 import io.openwit.wire.columnar.read.BatchOpener;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -33,18 +33,18 @@ final class TestRecipient implements Resender {
     boolean isAway;
     Predicate<List<String>> refuses = _ -> false;
 
-    record Taken(BatchId id, Optional<Origin> origin, List<String> rows) {}
+    record Taken(BatchId id, Optional<BatchOrigin> origin, List<String> rows) {}
 
     List<String> rows() {
         return taken.stream().flatMap(batch -> batch.rows.stream()).toList();
     }
 
-    CopyTarget target(CopyTarget.RefusedRows refused) {
-        return new CopyTarget(way(), Optional.empty(), refused);
+    WalCopyTarget target(WalCopyTarget.RefusedRows refused) {
+        return new WalCopyTarget(way(), Optional.empty(), refused);
     }
 
-    Target way() {
-        return new Target(Selection.ALL, () -> this);
+    ResendTarget way() {
+        return new ResendTarget(Selection.ALL, () -> this);
     }
 
     static List<String> texts(ByteBuffer sealed) throws IOException {
@@ -63,7 +63,7 @@ final class TestRecipient implements Resender {
     public void giveUp() {}
 
     @Override
-    public void send(KeptBatch batch, Listener listener) throws IOException {
+    public void send(BatchToResend batch, Listener listener) throws IOException {
         if (isAway) {
             throw new IOException("the recipient is away");
         }

@@ -8,7 +8,7 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalConfig;
@@ -36,7 +36,7 @@ public final class FollowedWal implements AutoCloseable {
     private final Set<String> followers = new HashSet<>();
     private final List<BatchId> ids = new ArrayList<>();
     private Wal wal;
-    private Follower observer;
+    private FollowerCursor observer;
     private long endBytes;
     private int readers;
     private long epochFloor;
@@ -91,7 +91,7 @@ public final class FollowedWal implements AutoCloseable {
     }
 
     /// Opens a follower. If it has been open before, the node starts again first.
-    public Follower follower(String name, boolean needsRows) throws IOException {
+    public FollowerCursor follower(String name, boolean needsRows) throws IOException {
         if (!followers.add(name)) {
             restart();
         }
@@ -113,7 +113,7 @@ public final class FollowedWal implements AutoCloseable {
     ///
     /// @return the batches that went to the endpoint
     List<BatchId> deliverAll(BatchDestinations destinations, Destination endpoint) throws IOException {
-        Follower follower = wal.follower(endpoint.follower(), true);
+        FollowerCursor follower = wal.follower(endpoint.follower(), true);
         List<BatchId> delivered = new ArrayList<>();
         for (Frame frame = follower.next(); frame != null; frame = follower.next()) {
             if (destinations.goesTo(endpoint, frame)) {
@@ -134,7 +134,7 @@ public final class FollowedWal implements AutoCloseable {
     }
 
     /// A new follower that begins with the first batch.
-    public Follower reader() throws IOException {
+    public FollowerCursor reader() throws IOException {
         readers++;
         return wal.follower("reader-" + readers, true);
     }
@@ -142,7 +142,7 @@ public final class FollowedWal implements AutoCloseable {
     /// All batches of the WAL.
     public List<Frame> frames() throws IOException {
         List<Frame> frames = new ArrayList<>();
-        Follower reader = reader();
+        FollowerCursor reader = reader();
         for (Frame frame = reader.next(); frame != null; frame = reader.next()) {
             frames.add(frame);
         }

@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.Status;
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.deadletter.BatchLetter;
-import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.deadletter.BatchDeadLetter;
+import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
@@ -19,9 +19,9 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.FakeStorage.Received;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.follower.handoff.HandoffConfig.Compression;
-import io.openwit.follower.handoff.flight.FlightWire;
+import io.openwit.follower.handoff.flight.FlightHandoff;
 import io.openwit.guards.Effort;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -76,8 +76,8 @@ class HandoffTest {
     private final Telemetry telemetry = new Telemetry(CLOCKS, OpenTelemetry.noop());
     private FollowedWal wal;
     private FakeStorage storage;
-    private BatchLetters letters;
-    private Follower follower;
+    private BatchDeadLetterStore letters;
+    private FollowerCursor follower;
     private Handoff handoff;
     private Clocks clocks = CLOCKS;
     private Predicate<Frame> share = batch -> true;
@@ -89,7 +89,7 @@ class HandoffTest {
     @BeforeEach
     void open() throws Exception {
         wal = new FollowedWal(dir.resolve("data"), CLOCKS);
-        letters = new BatchLetters(new FileDisk(), dir.resolve("deadletter"), 1 << 20, telemetry);
+        letters = new BatchDeadLetterStore(new FileDisk(), dir.resolve("deadletter"), 1 << 20, telemetry);
         storage = new FakeStorage(0);
     }
 
@@ -203,7 +203,7 @@ class HandoffTest {
 
             proxy.cut();
             await().atMost(60, SECONDS).until(() -> telemetry.alarms().standing().containsKey("storage-unreachable"));
-            proxy.mend();
+            proxy.correct();
 
             awaitStored();
             assertThat(storage.timesReceived())
@@ -453,8 +453,8 @@ class HandoffTest {
         start(config());
 
         awaitStored();
-        BatchLetter letter =
-                new BatchLetters(new FileDisk(), dir.resolve("deadletter"), 1 << 20, telemetry).all().getFirst();
+        BatchDeadLetter letter =
+                new BatchDeadLetterStore(new FileDisk(), dir.resolve("deadletter"), 1 << 20, telemetry).all().getFirst();
         assertThat(letter.batch()).isEqualTo(bad);
         assertThat(letter.rows()).as("one repeats the batch before").isEqualTo(1);
         assertThat(letter.reason()).contains("INVALID_ARGUMENT", "no such column");
@@ -579,7 +579,7 @@ class HandoffTest {
         start(withTimeout(Acknowledge.PER_STREAM, Duration.ofSeconds(10)));
 
         awaitStored();
-        assertThat(letters.all()).extracting(BatchLetter::batch).containsExactly(wal.ids().get(6));
+        assertThat(letters.all()).extracting(BatchDeadLetter::batch).containsExactly(wal.ids().get(6));
     }
 
     /// Also when the dead letters are full, and the refused batches stay in the WAL.
@@ -589,7 +589,7 @@ class HandoffTest {
         // More batches than the handoff looks at in one step.
         int batches = Effort.of(300, 1_000);
         int lettersWithRoom = lettersFill ? 100 : batches;
-        letters = new BatchLetters(new FileDisk(), dir.resolve("deadletter"), (long) lettersWithRoom << 16, telemetry);
+        letters = new BatchDeadLetterStore(new FileDisk(), dir.resolve("deadletter"), (long) lettersWithRoom << 16, telemetry);
         Set<String> bad = ConcurrentHashMap.newKeySet();
         Set<String> good = ConcurrentHashMap.newKeySet();
         storage.react((id, answers) -> {
@@ -654,7 +654,7 @@ class HandoffTest {
         append(TestBatches.logs(ACME, "later"));
 
         awaitStored();
-        assertThat(letters.all()).extracting(BatchLetter::batch).containsExactly(bad);
+        assertThat(letters.all()).extracting(BatchDeadLetter::batch).containsExactly(bad);
         assertThat(storage.timesReceived()).hasSize(11);
     }
 
@@ -676,10 +676,10 @@ class HandoffTest {
         await().atMost(60, SECONDS).until(() -> storage.timesReceived().size() == 3);
 
         assertThat(handoff.setAside(stuck, tenant -> !tenant.equals(ACME)).get())
-                .isInstanceOf(SetAside.NotWaiting.class);
+                .isInstanceOf(SetAsideResult.NotWaiting.class);
         assertThat(handoff.setAside(BatchId.parse("n1-ba419d35-1-99"), _ -> true).get())
-                .isInstanceOf(SetAside.NotWaiting.class);
-        assertThat(handoff.setAside(stuck, _ -> true).get()).isInstanceOf(SetAside.Done.class);
+                .isInstanceOf(SetAsideResult.NotWaiting.class);
+        assertThat(handoff.setAside(stuck, _ -> true).get()).isInstanceOf(SetAsideResult.Done.class);
 
         awaitStored();
         assertThat(letters.all()).singleElement().satisfies(letter -> {
@@ -805,7 +805,7 @@ class HandoffTest {
     void aLetterThatIsTakenAfterAStartIsForgotten() throws Exception {
         BatchId id = append(TestBatches.logs(ACME, "a"));
         letters.keep(
-                new BatchLetter(
+                new BatchDeadLetter(
                         id, Optional.empty(), ACME, Signal.LOGS, 1, Instant.EPOCH, "transfer", "grpc://x",
                         "no such column",
                         0, 0),
@@ -820,7 +820,7 @@ class HandoffTest {
 
     @Test
     void aRefusedBatchIsRetriedAndBlocksNoOtherWhenDeadLettersAreFull() throws Exception {
-        letters = new BatchLetters(new FileDisk(), dir.resolve("deadletter"), 10, telemetry);
+        letters = new BatchDeadLetterStore(new FileDisk(), dir.resolve("deadletter"), 10, telemetry);
         String bad = refuseOne().toString();
 
         start(config());
@@ -843,7 +843,7 @@ class HandoffTest {
 
     @Test
     void theAlarmSaysWhenARefusedBatchHasStoppedAllDelivery() throws Exception {
-        letters = new BatchLetters(new FileDisk(), dir.resolve("deadletter"), 10, telemetry);
+        letters = new BatchDeadLetterStore(new FileDisk(), dir.resolve("deadletter"), 10, telemetry);
         String bad = refuseOne().toString();
 
         start(new HandoffConfig(
@@ -979,7 +979,7 @@ class HandoffTest {
 
     private void open(HandoffConfig config) throws IOException {
         follower = wal.follower("handoff", true);
-        handoff = FlightWire.handoff(
+        handoff = FlightHandoff.handoff(
                 config,
                 follower,
                 share,

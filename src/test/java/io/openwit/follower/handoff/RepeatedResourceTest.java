@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
-import io.openwit.base.deadletter.BatchLetter;
-import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.deadletter.BatchDeadLetter;
+import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
@@ -109,9 +109,9 @@ class RepeatedResourceTest {
             run("wal", "replay", data.toString(), "--endpoint", endpoint);
             run("wal", "dump", data.toString(), "--limit", DUMPED_ROWS);
 
-            BatchLetters letters = new BatchLetters(new FileDisk(), data.resolve("deadletter"), 1 << 30, telemetry);
+            BatchDeadLetterStore letters = new BatchDeadLetterStore(new FileDisk(), data.resolve("deadletter"), 1 << 30, telemetry);
             letters.keep(
-                    new BatchLetter(
+                    new BatchDeadLetter(
                             id, Optional.empty(), first.header().tenant(), Signal.LOGS, ROWS, Instant.EPOCH,
                             "transfer", endpoint, "refused", 0, 0),
                     ByteBuffer.wrap(Schemas.schemaMessage(Signal.LOGS)),

@@ -5,9 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.Origin;
+import io.openwit.base.model.BatchOrigin;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.Column;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.DictColumn;
@@ -15,7 +16,6 @@ import io.openwit.wire.columnar.FixedColumn;
 import io.openwit.wire.columnar.LogColumns;
 import io.openwit.wire.columnar.OneRow;
 import io.openwit.wire.columnar.PointColumns;
-import io.openwit.wire.columnar.Sealer;
 import io.openwit.wire.columnar.SpanColumns;
 import io.openwit.wire.columnar.Utf8Column;
 import java.lang.reflect.Field;
@@ -47,7 +47,7 @@ public final class TestBatches {
 
     /// The name in the origin of a [#named] batch.
     public static BatchId origin(long number) {
-        return new BatchId(Origin.GATEWAY, 0x12ab34cd, 77, number);
+        return new BatchId(BatchOrigin.GATEWAY, 0x12ab34cd, 77, number);
     }
 
     /// Rows with equal texts are duplicates.
@@ -90,7 +90,7 @@ public final class TestBatches {
             OneRow.end(columns, text.hashCode(), signal.code(), true, 1_000 + text.length(), 10, 0);
         }
         columns.endPart();
-        return columns.seal(new Sealer(), sources);
+        return columns.seal(new BatchSealer(), sources);
     }
 
     private static void fillOthers(Object owner, Column holder) {

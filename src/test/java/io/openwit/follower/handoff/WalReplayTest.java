@@ -12,12 +12,12 @@ import io.openwit.follower.handoff.FakeStorage.Received;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.follower.output.WalReplay;
 import io.openwit.follower.resend.AnsweredBatches;
-import io.openwit.follower.resend.Counts;
 import io.openwit.follower.resend.HeardLines;
 import io.openwit.follower.resend.Resend;
-import io.openwit.follower.resend.Target;
+import io.openwit.follower.resend.ResendProgress;
+import io.openwit.follower.resend.ResendTarget;
 import io.openwit.pipeline.Ended;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
@@ -92,7 +92,7 @@ class WalReplayTest {
         Path copy = copy();
         Map<String, String> before = contentsOf(copy);
 
-        Counts counts = replay(copy, storage);
+        ResendProgress counts = replay(copy, storage);
 
         assertThat(counts.complete()).isTrue();
         assertThat(counts.batches()).isEqualTo(2);
@@ -140,7 +140,7 @@ class WalReplayTest {
         Files.delete(copy.resolve("000001.wal"));
         Files.delete(copy.resolve("000003.wal"));
 
-        Counts counts = replay(copy, storage);
+        ResendProgress counts = replay(copy, storage);
 
         assertThat(counts.complete()).isFalse();
         assertThat(storage.timesReceived()).containsOnlyKeys(expected);
@@ -159,7 +159,7 @@ class WalReplayTest {
             segment.truncate(fourth.offset() + 500);
         }
 
-        Counts counts = replay(copy, storage);
+        ResendProgress counts = replay(copy, storage);
 
         assertThat(counts.answered()).isEqualTo(3);
         assertThat(counts.complete()).isFalse();
@@ -203,7 +203,7 @@ class WalReplayTest {
 
         storage.react((id, answers) -> answers.answer(id));
         try (AnsweredBatches before = AnsweredBatches.open(new FileDisk(), state, "x")) {
-            Counts counts = replay(copy, Map.of("any", storage), Optional.of(before));
+            ResendProgress counts = replay(copy, Map.of("any", storage), Optional.of(before));
             assertThat(counts.answeredBefore()).isEqualTo(2);
             assertThat(counts.answered()).isEqualTo(4);
             assertThat(counts.complete()).isTrue();
@@ -222,7 +222,7 @@ class WalReplayTest {
             answers.answer(id);
         });
 
-        Counts counts = replay(copy(), storage);
+        ResendProgress counts = replay(copy(), storage);
 
         assertThat(counts.answered()).isEqualTo(2);
         assertThat(counts.refused()).isEqualTo(1);
@@ -292,7 +292,7 @@ class WalReplayTest {
 
     /// Lets the handoff pass some batches, as if storage had answered them.
     private void pass(int batches) throws IOException {
-        Follower follower = wal.follower(Destination.ONLY, true);
+        FollowerCursor follower = wal.follower(Destination.ONLY, true);
         for (int i = 0; i < batches; i++) {
             Frame frame = follower.next();
             follower.advance(frame.end());
@@ -354,11 +354,11 @@ class WalReplayTest {
         Files.write(file, bytes);
     }
 
-    private Counts replay(Path wal, FakeStorage to) throws Exception {
+    private ResendProgress replay(Path wal, FakeStorage to) throws Exception {
         return replay(wal, Map.of("any", to), Optional.empty());
     }
 
-    private Counts replay(Path wal, Map<String, FakeStorage> endpoints, Optional<AnsweredBatches> before)
+    private ResendProgress replay(Path wal, Map<String, FakeStorage> endpoints, Optional<AnsweredBatches> before)
             throws Exception {
         damages.clear();
         undelivered.clear();
@@ -372,8 +372,8 @@ class WalReplayTest {
                             Handoff.MAX_WINDOW, HandoffConfig.Compression.LZ4));
         });
         FileDisk disk = new FileDisk();
-        Map<Destination, Target> targets = new LinkedHashMap<>();
-        configs.forEach((to, config) -> targets.put(to, Target.storage(config, CLOCKS)));
+        Map<Destination, ResendTarget> targets = new LinkedHashMap<>();
+        configs.forEach((to, config) -> targets.put(to, ResendTarget.storage(config, CLOCKS)));
         return new Resend(before, new HeardLines(damages, undelivered))
                 .run(WalReplay.toStorage(disk, new WalVerifier(disk, wal), targets));
     }

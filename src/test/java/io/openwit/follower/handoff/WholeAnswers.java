@@ -9,7 +9,7 @@ public record WholeAnswers(Consumer<BatchId> onAnswer, Consumer<String> onRefusa
     @Override
     public void answered(Answer answer) {
         switch (answer) {
-            case Answer.Taken(KeptBatch batch) -> onAnswer.accept(batch.id());
+            case Answer.Taken(BatchToResend batch) -> onAnswer.accept(batch.id());
             case Answer.Refused refusal -> onRefusal.accept(refusal.why());
             case Answer.TakenInPart _,Answer.Unfinished _ -> throw new AssertionError("taken in part: " + answer);
         }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.Erased;
+import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -439,10 +439,10 @@ class LossWatchTest {
         List<WatchedEndpoint> endpoints = List.of(
                 new WatchedEndpoint(a.to, () -> a.acknowledged, a::ask),
                 new WatchedEndpoint(b.to, () -> b.acknowledged, b::ask));
-        OwnArchive archive = new OwnArchive(new ArchiveReader(new FileDisk(), disk.resolve("archive")), true, shipped);
+        LocalArchive archive = new LocalArchive(new ArchiveReader(new FileDisk(), disk.resolve("archive")), true, shipped);
         WatchedNode node = new WatchedNode(
                 disk, WatchedNode.Start.withWal(++epoch, walEnd), endpoints, history, List.of(), () -> walEnd,
-                () -> walEnd, () -> letters, archive, Erased.NOTHING);
+                () -> walEnd, () -> letters, archive, ErasedTenants.NOTHING);
         watch = new LossWatch(node, postgres, new FileDisk(), clocks, telemetry.alarms());
     }
 

@@ -13,7 +13,7 @@ import io.openwit.base.postgres.EmbeddedPostgresServer;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.PostgresTemplate;
 import io.openwit.base.postgres.StaleNodeException;
-import io.openwit.follower.WatchedPosition;
+import io.openwit.follower.ReportedPosition;
 import io.openwit.follower.metastore.BatchInfo.State;
 import io.openwit.follower.metastore.MetadataTables.Known;
 import io.openwit.follower.metastore.NodeBacklogs.FollowerLag;
@@ -184,7 +184,7 @@ class BatchTablesTest {
                 new PositionSample("handoff", 4000, 20 * SECOND),
                 new PositionSample("handoff", 4096, 21 * SECOND),
                 new PositionSample("handoff", 4100, 22 * SECOND),
-                new PositionSample(WatchedPosition.ARCHIVED, 9000, 23 * SECOND));
+                new PositionSample(ReportedPosition.ARCHIVED, 9000, 23 * SECOND));
 
         BatchInfo first = finder.find(id(1)).orElseThrow();
         assertThat(first.state()).isEqualTo(State.STORED);

@@ -10,17 +10,17 @@ import io.openwit.base.postgres.EmbeddedPostgresServer;
 import io.openwit.base.postgres.EmbeddedPostgresServerTest;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.PostgresTemplate;
-import io.openwit.base.postgres.SharedKey;
+import io.openwit.base.postgres.SharedFingerprintKey;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cli.demo.BrokerProcess;
-import io.openwit.follower.WatchedPosition;
+import io.openwit.follower.ReportedPosition;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.metastore.BatchInfo.State;
 import io.openwit.guards.Effort;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -61,7 +61,7 @@ class MetastoreTest {
     private List<FailedBatch> failed = List.of();
     private boolean answersAreLost;
     private FollowedWal wal;
-    private Follower follower;
+    private FollowerCursor follower;
     private MetadataDatabase database;
     private BatchFinder finder;
     private Metastore metastore;
@@ -110,7 +110,7 @@ class MetastoreTest {
                         }),
                 follower,
                 new NodeStart(FollowedWal.NODE, wal.epoch(), wal.incarnation(), newLog, follower.durable().bytes()),
-                List.of(new WatchedPosition("handoff", stored::get)),
+                List.of(new ReportedPosition("handoff", stored::get)),
                 frame -> "handoff",
                 () -> failed,
                 List::of,
@@ -379,7 +379,7 @@ class MetastoreTest {
     @Test
     void allNodesAgreeOnTheKeyOfTheFirst() throws Exception {
         database.prepare();
-        SharedKey key = new SharedKey(database);
+        SharedFingerprintKey key = new SharedFingerprintKey(database);
 
         assertThat(key.agree(new FingerprintKey(1, -2))).isEqualTo(new FingerprintKey(1, -2));
         assertThat(key.agree(new FingerprintKey(3, 4))).isEqualTo(new FingerprintKey(1, -2));

@@ -14,7 +14,7 @@ import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.SharedPostgres;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.WatchedPosition;
+import io.openwit.follower.ReportedPosition;
 import io.openwit.follower.loss.OutputLossWatch;
 import io.openwit.follower.metastore.MetadataTables.Known;
 import io.openwit.guards.Effort;
@@ -181,7 +181,7 @@ class OutputRangesTest {
         for (Signal signal : signals) {
             batches.add(new BatchId(NODE, 1, epoch, batches.size() + 1));
             BatchRow row = new BatchRow(
-                    batches.getLast(), false, ACME, signal, WatchedPosition.ALL_OUTPUTS, 0, 0, walEnd, walEnd + 10,
+                    batches.getLast(), false, ACME, signal, ReportedPosition.ALL_OUTPUTS, 0, 0, walEnd, walEnd + 10,
                     5, 0, 100, 1, 1, "[]", (ARRIVAL.getEpochSecond() + batches.size()) * 1_000_000_000L);
             walEnd += 10;
             known = tables.write(known, walEnd, List.of(row), List.of());

@@ -79,7 +79,7 @@ public final class SimulatedPostgres implements MetadataTables {
     }
 
     /// Ends the current fault and prevents further ones.
-    public void mend() {
+    public void correct() {
         away = false;
         whole = true;
     }

@@ -18,7 +18,7 @@ import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import io.openwit.follower.handoff.select.Selection;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalPosition;
 import java.io.IOException;
@@ -205,7 +205,7 @@ class OutputChangesTest {
     }
 
     private List<BatchId> owedTo(String name) throws IOException {
-        Follower follower = wal.follower(directory(name).follower(), true);
+        FollowerCursor follower = wal.follower(directory(name).follower(), true);
         List<BatchId> ids = new ArrayList<>();
         for (Frame frame = follower.next(); frame != null; frame = follower.next()) {
             ids.add(frame.id());

@@ -9,8 +9,8 @@ import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.config.Overrides;
-import io.openwit.config.rules.NamedOutput;
+import io.openwit.config.ConfigOverrides;
+import io.openwit.config.rules.OutputLookup;
 import io.openwit.follower.archive.Archive;
 import io.openwit.follower.archive.ArchiveConfig;
 import io.openwit.follower.handoff.FakeStorage;
@@ -274,8 +274,8 @@ class OutputRestoreTest {
         append(ACME, "a");
         archive();
         String own = entry;
-        Overrides none = new Overrides(List.of(), Optional.empty(), Optional.empty());
-        directory().use(NamedOutput.read("vendor", Optional.of(config()), none, _ -> null).identity());
+        ConfigOverrides none = new ConfigOverrides(List.of(), Optional.empty(), Optional.empty());
+        directory().use(OutputLookup.read("vendor", Optional.of(config()), none, _ -> null).identity());
         OutputGap gap = leaveGap(range("a", "a"));
 
         entry = own + ", signals: [traces]";

@@ -5,51 +5,51 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.deadletter.BatchLetter;
-import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.deadletter.BatchDeadLetter;
+import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.BucketConfig;
 import io.openwit.base.objects.ObjectStore;
-import io.openwit.base.objects.ObjectStores;
 import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.objects.RoutingObjectStore;
 import io.openwit.base.process.SystemClocks;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.archive.Archive;
 import io.openwit.follower.archive.ArchiveConfig;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveRestore;
 import io.openwit.follower.archive.ArchiveSelection;
+import io.openwit.follower.archive.bucket.ArchiveUploadConfig;
+import io.openwit.follower.archive.bucket.ArchiveUploader;
 import io.openwit.follower.archive.bucket.BucketReader;
 import io.openwit.follower.archive.bucket.BucketRestore;
-import io.openwit.follower.archive.bucket.Shipper;
-import io.openwit.follower.archive.bucket.ShipperConfig;
-import io.openwit.follower.copy.CopyFollower;
-import io.openwit.follower.copy.CopyPlace;
-import io.openwit.follower.copy.CopyRecipients;
-import io.openwit.follower.copy.LostCopy;
+import io.openwit.follower.copy.LostNodeWalCopy;
 import io.openwit.follower.copy.SkippedRanges;
+import io.openwit.follower.copy.WalCopyDirectory;
+import io.openwit.follower.copy.WalCopyRecipients;
+import io.openwit.follower.copy.WalCopyWriter;
+import io.openwit.follower.deadletter.DeadLetterResender;
+import io.openwit.follower.handoff.DeadLetterCodec;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.HandoffConfig;
-import io.openwit.follower.handoff.LetterStream;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.handoff.UsualWays;
+import io.openwit.follower.handoff.otlp.BackendReply;
 import io.openwit.follower.handoff.otlp.OtlpClient;
 import io.openwit.follower.handoff.otlp.OtlpResender;
-import io.openwit.follower.handoff.otlp.Reply;
 import io.openwit.follower.handoff.select.Selection;
-import io.openwit.follower.letters.LetterResend;
 import io.openwit.follower.output.WalReplay;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalVerifier;
 import java.io.IOException;
@@ -83,7 +83,7 @@ class ResendTest {
     private static final List<String> ROWS = List.of("<a1>", "<b1>", "<b2>", "<b3>", "<c1>");
     private static final Pattern ROW = Pattern.compile("<[abc]\\d>");
     private static final Destination ENDPOINT = Destination.parse("handoff=grpc://127.0.0.1:1");
-    private static final Reply TAKEN = new Reply.Taken(0, "");
+    private static final BackendReply TAKEN = new BackendReply.Taken(0, "");
 
     @TempDir
     Path dir;
@@ -91,12 +91,12 @@ class ResendTest {
     private final Disk disk = new FileDisk();
     private final TestClocks clocks = new TestClocks(1_800_000_000_000_000_000L);
     private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-    private final ObjectStore store = new ObjectStores(
+    private final ObjectStore store = new RoutingObjectStore(
             new BucketConfig(Optional.empty(), Optional.empty(), false, Optional.empty()), telemetry.metrics());
     private final List<String> taken = new CopyOnWriteArrayList<>();
     private final List<String> lines = new ArrayList<>();
     private List<BatchId> ids;
-    private BatchLetters letters;
+    private BatchDeadLetterStore letters;
 
     enum Kind {
         WAL,
@@ -152,7 +152,7 @@ class ResendTest {
     void aPartialSuccessIsNeverComplete(Kind kind) throws Exception {
         fill(kind);
 
-        assertThat(isCompleteAfterRun(kind, Wire.OTLP, _ -> new Reply.Taken(1, "too old"))).isFalse();
+        assertThat(isCompleteAfterRun(kind, Wire.OTLP, _ -> new BackendReply.Taken(1, "too old"))).isFalse();
         assertThat(taken).isEqualTo(ROWS);
 
         taken.clear();
@@ -168,9 +168,9 @@ class ResendTest {
 
         assertThat(isCompleteAfterRun(kind, wire, rows -> {
             if (wire == Wire.OTLP && rows.size() > 1) {
-                return new Reply.TooLarge("413");
+                return new BackendReply.TooLarge("413");
             }
-            return rows.contains("<b2>") ? new Reply.Failed("going away", Optional.empty(), false) : TAKEN;
+            return rows.contains("<b2>") ? new BackendReply.Failed("going away", Optional.empty(), false) : TAKEN;
         })).isFalse();
         assertThat(taken).isEqualTo(ROWS.subList(0, wire == Wire.OTLP ? 2 : 1));
         assertThat(isCompleteAfterRun(kind, wire, _ -> TAKEN)).isTrue();
@@ -182,9 +182,9 @@ class ResendTest {
     @ParameterizedTest
     @MethodSource("uncheckedFailures")
     void whatWasTakenIsRecordedAfterAnUncheckedFailure(Runnable failure) throws Exception {
-        Target to = otlp(rows -> {
+        ResendTarget to = otlp(rows -> {
             if (rows.size() > 1) {
-                return new Reply.TooLarge("413");
+                return new BackendReply.TooLarge("413");
             }
             if (rows.contains("<b2>")) {
                 failure.run();
@@ -236,15 +236,15 @@ class ResendTest {
         }
     }
 
-    private static Function<List<String>, Reply> refusing(String... bad) {
-        return rows -> Stream.of(bad).anyMatch(rows::contains) ? new Reply.Invalid("bad row") : TAKEN;
+    private static Function<List<String>, BackendReply> refusing(String... bad) {
+        return rows -> Stream.of(bad).anyMatch(rows::contains) ? new BackendReply.Invalid("bad row") : TAKEN;
     }
 
     // --- the sources
 
     private void fill(Kind kind) throws IOException {
         try (FollowedWal wal = new FollowedWal(dir, clocks)) {
-            Follower follower = wal.follower("source", true);
+            FollowerCursor follower = wal.follower("source", true);
             for (String rows : List.of("<a1>", "<b1> <b2> <b3>", "<c1>")) {
                 wal.append(TestBatches.logs(TenantId.DEFAULT, rows.split(" ")));
                 if (kind == Kind.ARCHIVE || kind == Kind.ARCHIVE_IN_BUCKET) {
@@ -256,9 +256,9 @@ class ResendTest {
                 case WAL -> {
                 }
                 case ARCHIVE, ARCHIVE_IN_BUCKET -> ship(follower);
-                case WAL_COPY -> drain(new CopyFollower(
-                        new CopyPlace(bucket(), wal.epoch(), wal.incarnation()), store, follower,
-                        new CopyRecipients(List.of(ENDPOINT), _ -> ENDPOINT.name(), List.of(), Map.of()),
+                case WAL_COPY -> drain(new WalCopyWriter(
+                        new WalCopyDirectory(bucket(), wal.epoch(), wal.incarnation()), store, follower,
+                        new WalCopyRecipients(List.of(ENDPOINT), _ -> ENDPOINT.name(), List.of(), Map.of()),
                         new SkippedRanges(disk, dir.resolve("skipped"), follower, wal.wal().start()), _ -> {},
                         Runnable::run, clocks, new Random(1), telemetry));
                 case LETTERS -> keepLetters(follower);
@@ -266,7 +266,7 @@ class ResendTest {
         }
     }
 
-    private void archive(Follower follower) throws IOException {
+    private void archive(FollowerCursor follower) throws IOException {
         Path files = dir.resolve("archive");
         try (Archive archive =
                 new Archive(ArchiveConfig.at(files, 1 << 30), follower, disk, clocks, new Random(1), telemetry)) {
@@ -274,21 +274,21 @@ class ResendTest {
         }
     }
 
-    private void ship(Follower follower) throws IOException {
+    private void ship(FollowerCursor follower) throws IOException {
         Path files = dir.resolve("archive");
-        drain(new Shipper(
-                new ShipperConfig(files, dir.resolve("tmp"), bucket(), FollowedWal.NODE, 7, 1 << 20), store, disk,
-                new Shipper.Followed(follower::doneBytes, follower::nowNanos, follower::clockSuspect), clocks,
+        drain(new ArchiveUploader(
+                new ArchiveUploadConfig(files, dir.resolve("tmp"), bucket(), FollowedWal.NODE, 7, 1 << 20), store, disk,
+                new ArchiveUploader.Followed(follower::doneBytes, follower::nowNanos, follower::clockSuspect), clocks,
                 new Random(1), telemetry));
     }
 
-    private void keepLetters(Follower follower) throws IOException {
-        letters = new BatchLetters(disk, dir.resolve("deadletter"), 1 << 20, telemetry);
+    private void keepLetters(FollowerCursor follower) throws IOException {
+        letters = new BatchDeadLetterStore(disk, dir.resolve("deadletter"), 1 << 20, telemetry);
         for (Frame frame = follower.next(); frame != null; frame = follower.next()) {
-            BatchLetter letter = new BatchLetter(
+            BatchDeadLetter letter = new BatchDeadLetter(
                     frame.id(), frame.origin(), TenantId.DEFAULT, Signal.LOGS, frame.header().rows(), Instant.EPOCH,
-                    BatchLetter.TRANSFER, "earlier", "refused", 0, 0);
-            letters.keep(letter, LetterStream.of(Signal.LOGS, frame.rows()));
+                    BatchDeadLetter.TRANSFER, "earlier", "refused", 0, 0);
+            letters.keep(letter, DeadLetterCodec.of(Signal.LOGS, frame.rows()));
         }
     }
 
@@ -312,11 +312,11 @@ class ResendTest {
         }
     }
 
-    private boolean isCompleteAfterRun(Kind kind, Target to) {
+    private boolean isCompleteAfterRun(Kind kind, ResendTarget to) {
         try (AnsweredBatches state = AnsweredBatches.open(disk, dir.resolve("state"), "test")) {
             Resend resend = new Resend(Optional.of(state), new HeardLines(lines, lines));
             ArchiveSelection all = ArchiveSelection.ALL;
-            Map<Destination, Target> endpoints = Map.of(ENDPOINT, to);
+            Map<Destination, ResendTarget> endpoints = Map.of(ENDPOINT, to);
             return switch (kind) {
                 case WAL -> resend.run(WalReplay.toStorage(disk, new WalVerifier(disk, dir), endpoints)).complete();
                 case ARCHIVE ->
@@ -325,10 +325,10 @@ class ResendTest {
                     resend.run(new BucketRestore(new BucketReader(store, bucket()), all, _ -> (_, _) -> true, to))
                             .complete();
                 case WAL_COPY ->
-                    resend.run(new LostCopy(store, bucket(), Runnable::run).toStorage(endpoints)).complete();
+                    resend.run(new LostNodeWalCopy(store, bucket(), Runnable::run).toStorage(endpoints)).complete();
                 case LETTERS -> {
                     try (Resender connection = to.connector().connect()) {
-                        List<String> refused = LetterResend.of(connection, letters, letters.all()).refused();
+                        List<String> refused = DeadLetterResender.of(connection, letters, letters.all()).refused();
                         lines.addAll(refused);
                         yield refused.isEmpty();
                     }
@@ -342,10 +342,10 @@ class ResendTest {
 
     // --- the wires
 
-    private boolean isCompleteAfterRun(Kind kind, Wire wire, Function<List<String>, Reply> judge) throws IOException {
-        Function<List<String>, Reply> backend = rows -> {
-            Reply reply = judge.apply(rows);
-            taken.addAll(reply instanceof Reply.Taken ? rows : List.of());
+    private boolean isCompleteAfterRun(Kind kind, Wire wire, Function<List<String>, BackendReply> judge) throws IOException {
+        Function<List<String>, BackendReply> backend = rows -> {
+            BackendReply reply = judge.apply(rows);
+            taken.addAll(reply instanceof BackendReply.Taken ? rows : List.of());
             return reply;
         };
         if (wire == Wire.OTLP) {
@@ -354,30 +354,30 @@ class ResendTest {
         try (FakeStorage storage = new FakeStorage(0)) {
             storage.react((id, answers) -> {
                 switch (backend.apply(storage.received().getLast().texts())) {
-                    case Reply.Taken _ -> answers.answer(id);
-                    case Reply.Invalid(String why) ->
+                    case BackendReply.Taken _ -> answers.answer(id);
+                    case BackendReply.Invalid(String why) ->
                         throw CallStatus.INVALID_ARGUMENT.withDescription(why).toRuntimeException();
                     default -> throw CallStatus.UNAVAILABLE.withDescription("going away").toRuntimeException();
                 }
             });
             HandoffConfig config = UsualWays.flight(new FlightEndpoint("127.0.0.1", storage.port()));
-            return isCompleteAfterRun(kind, Target.storage(config, new SystemClocks()));
+            return isCompleteAfterRun(kind, ResendTarget.storage(config, new SystemClocks()));
         }
     }
 
-    private Target otlp(Function<List<String>, Reply> backend) {
-        return new Target(Selection.ALL, () -> new OtlpResender(
+    private ResendTarget otlp(Function<List<String>, BackendReply> backend) {
+        return new ResendTarget(Selection.ALL, () -> new OtlpResender(
                 UsualWays.otlp(URI.create("http://127.0.0.1:1")), new Client(backend), OtlpResender.PATIENCE, clocks,
                 new Random(1)));
     }
 
     /// Answers at once. A failure also interrupts the sender.
-    private record Client(Function<List<String>, Reply> backend) implements OtlpClient {
+    private record Client(Function<List<String>, BackendReply> backend) implements OtlpClient {
         @Override
-        public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<Reply> onReply) {
-            Reply reply = backend.apply(
+        public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<BackendReply> onReply) {
+            BackendReply reply = backend.apply(
                     ROW.matcher(ISO_8859_1.decode(request)).results().map(MatchResult::group).toList());
-            if (reply instanceof Reply.Failed) {
+            if (reply instanceof BackendReply.Failed) {
                 Thread.currentThread().interrupt();
             }
             onReply.accept(reply);

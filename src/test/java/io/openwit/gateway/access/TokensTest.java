@@ -9,16 +9,16 @@ import io.openwit.base.keys.Settings;
 import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.door.DoorKeys;
 import io.openwit.gateway.FakeClocks;
 import io.openwit.gateway.GatewayFixture;
 import io.openwit.gateway.GatewayFixture.Limits;
 import io.openwit.gateway.access.Authentication.Known;
 import io.openwit.gateway.access.Authentication.Refused;
+import io.openwit.source.SourceKeys;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests access: tokens, the tokens file, and the headers of requests.
 class TokensTest {
-    private static final Settings HEADERS = DoorKeys.of();
+    private static final Settings HEADERS = SourceKeys.of();
 
     private static final TenantId ACME = new TenantId("acme");
     private static final Duration CHECK = Duration.ofNanos(ReloadedFiles.CHECK_NANOS);
@@ -196,11 +196,11 @@ class TokensTest {
         Files.writeString(file, "this is broken");
 
         assertThatThrownBy(() -> TokenFile.open(file, clocks, telemetry))
-                .isInstanceOf(MistakenFileException.class)
+                .isInstanceOf(InvalidFileException.class)
                 .hasMessageContaining(file.toString())
                 .hasMessageContaining(":1: ");
         assertThatThrownBy(() -> TokenFile.open(dir.resolve("none"), clocks, telemetry))
-                .isInstanceOf(MistakenFileException.class)
+                .isInstanceOf(InvalidFileException.class)
                 .hasMessageContaining("none");
     }
 
@@ -377,7 +377,7 @@ class TokensTest {
     }
 
     @Test
-    void refusalsAreCountedByDoorAndReason() throws Exception {
+    void refusalsAreCountedBySourceAndReason() throws Exception {
         Limits limits = new Limits();
         limits.tokens = open("web-1 secret-1 acme");
         try (GatewayFixture at = new GatewayFixture(limits)) {
@@ -404,7 +404,7 @@ class TokensTest {
         return new Peer("http", "127.0.0.1:1", Optional.of(commonName), headers::get);
     }
 
-    private TokenFile open(String... lines) throws IOException, MistakenFileException {
+    private TokenFile open(String... lines) throws IOException, InvalidFileException {
         write(lines);
         return TokenFile.open(file, clocks, telemetry);
     }

@@ -48,7 +48,7 @@ public class QuotaBenchmark {
 
     @Benchmark
     public boolean checkRequest() {
-        TenantUse use = quotas.of(ACME);
+        TenantQuotaUsage use = quotas.of(ACME);
         boolean counted = use != null && connection.count(use);
         boolean refused = use != null && use.refuse("grpc") != null;
         if (use == null || refused) {

@@ -96,7 +96,7 @@ class QuotasTest {
                 .contains("quota_reached")
                 .contains("bytes_per_second")
                 .contains("acme");
-        at.clocks.advance(Duration.ofNanos(TenantUse.AUDIT_NANOS));
+        at.clocks.advance(Duration.ofNanos(TenantQuotaUsage.AUDIT_NANOS));
         send(ACME, 1);
         assertThat(at.telemetry.audit().take()).hasSize(1);
     }

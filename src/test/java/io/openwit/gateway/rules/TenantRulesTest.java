@@ -10,20 +10,20 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.door.DoorFixture;
 import io.openwit.gateway.Encoding;
 import io.openwit.gateway.FakeRejects;
-import io.openwit.gateway.Rejects;
-import io.openwit.gateway.limits.BodyRefusedException;
+import io.openwit.gateway.RejectedRowSink;
+import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.rules.SeenSchemas.Key;
+import io.openwit.source.SourceFixture;
 import io.openwit.wire.columnar.OpenedRows;
-import io.openwit.wire.otlp.rules.Normalisation;
-import io.openwit.wire.otlp.rules.Normalisation.KeyCase;
-import io.openwit.wire.otlp.rules.RowRules;
-import io.openwit.wire.otlp.rules.RowSchema;
-import io.openwit.wire.otlp.rules.RowSchema.Declared;
-import io.openwit.wire.otlp.rules.RowSchema.Type;
-import io.openwit.wire.otlp.rules.RowSchema.Unknown;
+import io.openwit.wire.rules.Normalisation;
+import io.openwit.wire.rules.Normalisation.KeyCase;
+import io.openwit.wire.rules.RowRules;
+import io.openwit.wire.rules.RowSchema;
+import io.openwit.wire.rules.RowSchema.Declared;
+import io.openwit.wire.rules.RowSchema.Type;
+import io.openwit.wire.rules.RowSchema.Unknown;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -42,12 +42,12 @@ class TenantRulesTest {
     private static final Map<String, Declared> STATUS = Map.of("status", new Declared(Type.INT, true, List.of()));
 
     private final FakeRejects rejects = new FakeRejects();
-    private final List<Rejects.Rows> kept = rejects.kept;
-    private final DoorFixture door = new DoorFixture(rejects);
+    private final List<RejectedRowSink.Rows> kept = rejects.kept;
+    private final SourceFixture source = new SourceFixture(rejects);
 
     @AfterEach
     void close() {
-        door.close();
+        source.close();
     }
 
     private static RowRules rules(@Nullable Map<String, Declared> schema, Normalisation normalisation) {
@@ -57,8 +57,8 @@ class TenantRulesTest {
                 normalisation);
     }
 
-    private Accepted export(Encoding encoding, byte[] bytes) throws BodyRefusedException {
-        return (Accepted) door.export(ACME, Signal.LOGS, encoding, bytes);
+    private Accepted export(Encoding encoding, byte[] bytes) throws BodyRejectedException {
+        return (Accepted) source.export(ACME, Signal.LOGS, encoding, bytes);
     }
 
     /// One log record for each status. The times are exact, so that they identify the request.
@@ -69,7 +69,7 @@ class TenantRulesTest {
         var scope = resource.addScopeLogsBuilder();
         for (String status : statuses) {
             scope.addLogRecordsBuilder()
-                    .setTimeUnixNano(DoorFixture.TIME + 1_001L * (scope.getLogRecordsCount() + 1))
+                    .setTimeUnixNano(SourceFixture.TIME + 1_001L * (scope.getLogRecordsCount() + 1))
                     .addAttributes(entry("password", "row-secret"))
                     .addAttributes(entry("user", "ann"))
                     .addAttributes(entry("status", status));
@@ -86,7 +86,7 @@ class TenantRulesTest {
 
     private List<@Nullable Object> attributes() throws Exception {
         List<@Nullable Object> all = new ArrayList<>();
-        for (Batch batch : door.batches) {
+        for (Batch batch : source.batches) {
             OpenedRows.of(Signal.LOGS, batch.rows()).forEach(row -> all.add(row.get("attributes")));
         }
         return all;
@@ -98,13 +98,13 @@ class TenantRulesTest {
 
     @Test
     void aRejectedRowIsKeptWithoutItsSecretsAndCanBeSentAgain() throws Exception {
-        door.rules = rules(STATUS, SECRETS);
+        source.rules = rules(STATUS, SECRETS);
 
         Accepted answer = export(Encoding.PROTOBUF, request("200", "many"));
 
         assertThat(answer.rejected()).isEqualTo(1);
         assertThat(answer.notice()).isEqualTo("attribute status: expected int, found string");
-        Rejects.Rows letter = kept.getFirst();
+        RejectedRowSink.Rows letter = kept.getFirst();
         assertThat(letter.reason()).isEqualTo("attribute status: expected int, found string");
         assertThat(letter.encoding()).isEqualTo(Encoding.PROTOBUF_REDACTED);
         assertThat(ExportLogsServiceRequest.parseFrom(letter.value()).toString())
@@ -112,8 +112,8 @@ class TenantRulesTest {
                 .doesNotContain("secret")
                 .doesNotContain("\"ann\"");
 
-        door.batches.clear();
-        door.rules = rules(null, SECRETS);
+        source.batches.clear();
+        source.rules = rules(null, SECRETS);
         export(letter.encoding(), letter.value());
 
         assertThat(attributes()).isEqualTo(List.of(Map.of("code", "many", "user", hash("ann"))));
@@ -121,17 +121,17 @@ class TenantRulesTest {
 
     @Test
     void requestsInJsonAndLinesFollowTheSameRules() throws Exception {
-        door.rules = rules(STATUS, SECRETS);
+        source.rules = rules(STATUS, SECRETS);
         String json =
                 """
                         {"resourceLogs":[{"scopeLogs":[{"logRecords":[
                         {"timeUnixNano":"%d","attributes":[{"key":"status","value":{"stringValue":"200"}},{"key":"password","value":{"stringValue":"p"}}]},
                         {"timeUnixNano":"%d","attributes":[{"key":"status","value":{"stringValue":"many"}}]}]}]}]}"""
-                        .formatted(DoorFixture.TIME, DoorFixture.TIME);
+                        .formatted(SourceFixture.TIME, SourceFixture.TIME);
         String lines = """
                 {"time":%d,"message":"a","status":"404","user":"ann"}
                 {"time":%d,"message":"b"}
-                """.formatted(DoorFixture.TIME, DoorFixture.TIME);
+                """.formatted(SourceFixture.TIME, SourceFixture.TIME);
 
         assertThat(export(Encoding.JSON, json.getBytes(UTF_8)).rejected()).isEqualTo(1);
         Accepted ofLines = export(Encoding.NDJSON, lines.getBytes(UTF_8));
@@ -144,11 +144,11 @@ class TenantRulesTest {
     @Test
     void aRequestIsRecognisedAfterAChangeOfTheRules() throws Exception {
         export(Encoding.PROTOBUF, request("200", "404"));
-        door.rules = rules(STATUS, SECRETS);
+        source.rules = rules(STATUS, SECRETS);
         export(Encoding.PROTOBUF, request("200", "404"));
 
-        Batch before = door.batches.getFirst();
-        Batch after = door.batches.getLast();
+        Batch before = source.batches.getFirst();
+        Batch after = source.batches.getLast();
         assertThat(after.header().partHigh(0)).isEqualTo(before.header().partHigh(0));
         assertThat(after.header().partLow(0)).isEqualTo(before.header().partLow(0));
         assertThat(after.header().fingerprintHigh(1)).isEqualTo(before.header().fingerprintHigh(1));
@@ -157,31 +157,31 @@ class TenantRulesTest {
 
     @Test
     void aRejectedRowThatIsSentAgainWithoutRulesStaysMarkedAsRedacted() throws Exception {
-        door.rules = rules(STATUS, SECRETS);
+        source.rules = rules(STATUS, SECRETS);
         export(Encoding.PROTOBUF, request("many"));
 
-        door.rules = rules(STATUS, Normalisation.NONE);
+        source.rules = rules(STATUS, Normalisation.NONE);
         export(kept.getFirst().encoding(), kept.getFirst().value());
 
-        assertThat(kept).extracting(Rejects.Rows::encoding).containsOnly(Encoding.PROTOBUF_REDACTED).hasSize(2);
+        assertThat(kept).extracting(RejectedRowSink.Rows::encoding).containsOnly(Encoding.PROTOBUF_REDACTED).hasSize(2);
     }
 
     @Test
     void equalRowsWithoutTimesAreDifferentEventsWhateverTheRejectedRowsBesideThemSay() throws Exception {
-        door.rules = rules(Map.of("status", new Declared(Type.INT, false, List.of())), Normalisation.NONE);
+        source.rules = rules(Map.of("status", new Declared(Type.INT, false, List.of())), Normalisation.NONE);
 
         for (int i = 1; i <= 2; i++) {
             ExportLogsServiceRequest.Builder request = ExportLogsServiceRequest.newBuilder();
             var scope = request.addResourceLogsBuilder().addScopeLogsBuilder();
             scope.addLogRecordsBuilder().setBody(AnyValue.newBuilder().setStringValue("alive"));
             scope.addLogRecordsBuilder()
-                    .setTimeUnixNano(DoorFixture.TIME + 1_001L * i)
-                    .setObservedTimeUnixNano(DoorFixture.TIME + 1_002L * i)
+                    .setTimeUnixNano(SourceFixture.TIME + 1_001L * i)
+                    .setObservedTimeUnixNano(SourceFixture.TIME + 1_002L * i)
                     .addAttributes(entry("status", "many"));
             assertThat(export(Encoding.PROTOBUF, request.build().toByteArray()).rejected()).isEqualTo(1);
         }
 
-        assertThat(door.parts()).isEqualTo(2);
+        assertThat(source.parts()).isEqualTo(2);
     }
 
     @Test
@@ -189,7 +189,7 @@ class TenantRulesTest {
         export(Encoding.PROTOBUF, request("200", "404"));
         export(Encoding.NDJSON, "{\"message\":\"a\",\"status\":404}".getBytes(UTF_8));
 
-        SeenSchemas.Schema seen = door.gateway.schemas().of(ACME, Signal.LOGS);
+        SeenSchemas.Schema seen = source.gateway.schemas().of(ACME, Signal.LOGS);
 
         assertThat(seen.isComplete()).isTrue();
         assertThat(seen.keys())
@@ -197,6 +197,6 @@ class TenantRulesTest {
                         new Key("password", "string", Map.of("string", 2L), 0),
                         new Key("status", "string", Map.of("int", 1L, "string", 2L), 1),
                         new Key("user", "string", Map.of("string", 2L), 0));
-        assertThat(door.gateway.schemas().of(ACME, Signal.TRACES).keys()).isEmpty();
+        assertThat(source.gateway.schemas().of(ACME, Signal.TRACES).keys()).isEmpty();
     }
 }

@@ -10,8 +10,8 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RoutingPlan;
 import io.openwit.base.model.TenantId;
 import io.openwit.cluster.ClusterRoutes;
-import io.openwit.cluster.control.Routing;
-import io.openwit.cluster.control.Routing.Fitness;
+import io.openwit.cluster.control.RoutingPlanner;
+import io.openwit.cluster.control.RoutingPlanner.Fitness;
 import io.openwit.simulation.cluster.History.Sending;
 import java.util.HashMap;
 import java.util.Map;
@@ -63,7 +63,7 @@ final class BulkLinks implements ClusterRoutes.Connector {
         outOfReach = outOfReach(seen);
         Set<NodeId> failing = new TreeSet<>(links.keySet());
         failing.removeIf(node -> !links.get(node).isFailing());
-        Map<NodeId, Fitness> now = Routing.fitness(seen, RoutingPlan.NONE, failing);
+        Map<NodeId, Fitness> now = RoutingPlanner.fitness(seen, RoutingPlan.NONE, failing);
         if (!now.equals(fitness)) {
             fitness = now;
             lastChange = timeline.now();

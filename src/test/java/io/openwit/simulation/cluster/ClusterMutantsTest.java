@@ -58,18 +58,18 @@ class ClusterMutantsTest {
 
     @Test
     void findsRequestsThatAreNotRecognisedForEachResource() throws ReflectiveOperationException {
-        assertFinds(Oracle.TWICE, changing("gateway.Reading", "hasSections", RETURN_FALSE));
+        assertFinds(Oracle.TWICE, changing("gateway.RequestInProgress", "hasSections", RETURN_FALSE));
     }
 
     @Test
     void findsGatewaysThatDoNotAskTheFormerOwner() throws ReflectiveOperationException {
-        assertFinds(Oracle.TWICE, changing("cluster.FormerOwners", "withAnswers", RETURN_ARGUMENT));
+        assertFinds(Oracle.TWICE, changing("cluster.FormerOwnerLookup", "withAnswers", RETURN_ARGUMENT));
     }
 
     @Test
     void findsANodeWithoutRoomThatDoesNotCountAsFull() throws ReflectiveOperationException {
         assertFinds(ClusterRun.STILL_USED,
-                changing("wal.Room", "usedShare", instead(code -> code.dconst_0().dreturn())));
+                changing("wal.WalCapacity", "usedShare", instead(code -> code.dconst_0().dreturn())));
     }
 
     @Test
@@ -88,7 +88,7 @@ class ClusterMutantsTest {
     @Test
     @Tag(Effort.NIGHTLY)
     void findsStorageThatIgnoresOrigins() throws ReflectiveOperationException {
-        assertFinds(Oracle.TWICE, changing("storage.files.KnownBatches", "hasWholeCopy", RETURN_FALSE));
+        assertFinds(Oracle.TWICE, changing("storage.files.StoredBatchIndex", "hasWholeCopy", RETURN_FALSE));
     }
 
     @Test

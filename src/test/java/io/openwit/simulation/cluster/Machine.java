@@ -6,10 +6,10 @@ import io.openwit.base.keys.HostPort;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.keys.Role;
 import io.openwit.base.model.NodeId;
-import io.openwit.cluster.Drain;
-import io.openwit.cluster.OwnMember;
-import io.openwit.cluster.OwnState;
-import io.openwit.cluster.control.Routing;
+import io.openwit.cluster.DrainState;
+import io.openwit.cluster.LocalMember;
+import io.openwit.cluster.LocalMemberState;
+import io.openwit.cluster.control.RoutingPlanner;
 import io.openwit.config.rules.ConfigRules;
 import io.openwit.simulation.SimulatedDisk;
 import java.io.IOException;
@@ -42,9 +42,9 @@ final class Machine {
 
     // --- the latest process, which may have ended
     private SimulatedProcess process;
-    private Drain drain;
-    private OwnState state;
-    private OwnMember member;
+    private DrainState drain;
+    private LocalMemberState state;
+    private LocalMember member;
     private Optional<RunningIngest> ingest = Optional.empty();
     private Optional<RunningGateway> gateway = Optional.empty();
 
@@ -84,7 +84,7 @@ final class Machine {
         return role.hasIngest();
     }
 
-    HostPort door() {
+    HostPort server() {
         return new HostPort(name.value(), BULK_PORT);
     }
 
@@ -108,14 +108,14 @@ final class Machine {
         process = new SimulatedProcess(name + "/" + ++starts, timeline);
         try {
             Path drainFile = around.directory().resolve(name + ".drain");
-            drain = new Drain(name, drainFile, Duration.ZERO, process);
-            state = new OwnState(drain);
+            drain = new DrainState(name, drainFile, Duration.ZERO, process);
+            state = new LocalMemberState(drain);
             ingest = role.hasIngest() ? Optional.of(new RunningIngest(name, process, disk, around)) : Optional.empty();
         } catch (IOException e) {
             throw new UncheckedIOException(name + " does not start", e);
         }
-        Map<String, String> doors = role.hasIngest() ? Map.of(Routing.DOOR, door().toString()) : Map.of();
-        member = new OwnMember(config, state, () -> doors, process);
+        Map<String, String> ports = role.hasIngest() ? Map.of(RoutingPlanner.PORT_NAME, server().toString()) : Map.of();
+        member = new LocalMember(config, state, () -> ports, process);
         state.setEpoch(starts);
         ingest.ifPresent(running -> {
             state.countUse(running.node()::usedShare);

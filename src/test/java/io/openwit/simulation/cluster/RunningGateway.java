@@ -2,7 +2,7 @@ package io.openwit.simulation.cluster;
 
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.Stepper;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.cluster.ClusterRoutes;
 import io.openwit.cluster.StandaloneRoutes;
 import io.openwit.gateway.Encoding;
@@ -11,13 +11,13 @@ import io.openwit.gateway.Gateway;
 import io.openwit.gateway.GatewayConfig;
 import io.openwit.gateway.GatewayKeys;
 import io.openwit.gateway.PendingAnswer;
-import io.openwit.gateway.Rejects;
+import io.openwit.gateway.RejectedRowSink;
 import io.openwit.gateway.Routes;
 import io.openwit.gateway.access.Caller;
-import io.openwit.gateway.limits.BodyRefusedException;
+import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
-import io.openwit.wire.otlp.rules.ReaderLimits;
-import io.openwit.wire.otlp.rules.RowRules;
+import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowRules;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Map;
@@ -27,7 +27,7 @@ import java.util.function.Supplier;
 /// The real gateway of one process, with the routes that follow from its view of the cluster.
 final class RunningGateway {
     private static final Duration BATCH_TIMEOUT = Duration.ofMillis(200);
-    private static final String DOOR = "http";
+    private static final String PORT_NAME = "http";
 
     /// One worker, so that requests are read in the order of their arrival.
     private static final GatewayConfig CONFIG = new GatewayConfig(
@@ -47,7 +47,7 @@ final class RunningGateway {
         Supplier<Routes> routes;
         if (machine.hasIngest()) {
             StandaloneRoutes.Own own = new StandaloneRoutes.Own(
-                    machine.name(), machine.door(), links.open(machine.door(), machine.name()), () -> false);
+                    machine.name(), machine.server(), links.open(machine.server(), machine.name()), () -> false);
             StandaloneRoutes ofMember = new StandaloneRoutes(own, links, view, process, process.telemetry());
             routing = ofMember;
             routes = ofMember::current;
@@ -67,7 +67,7 @@ final class RunningGateway {
                 process,
                 () -> false,
                 (_, _) -> RowRules.NONE,
-                Rejects.COUNTED,
+                RejectedRowSink.COUNTED,
                 process.telemetry(),
                 process.turns(),
                 around.timeline().random());
@@ -82,19 +82,19 @@ final class RunningGateway {
         return hasOpened && !process.hasEnded();
     }
 
-    /// Passes a request to the gateway, as a door does.
+    /// Passes a request to the gateway, as a source does.
     PendingAnswer submit(Request request) {
         try {
-            RequestBody body = gateway.newBody(request.tenant(), DOOR);
+            RequestBody body = gateway.newBody(request.tenant(), PORT_NAME);
             body.write(request.body(), 0, request.body().length);
             Caller caller = new Caller(request.tenant(), "client", EnumSet.allOf(Signal.class));
             PendingAnswer answer = gateway.submit(new ExportRequest(
-                    caller, request.signal(), Encoding.PROTOBUF, body, request.key().orElse(null), DOOR));
+                    caller, request.signal(), Encoding.PROTOBUF, body, request.key().orElse(null), PORT_NAME));
             var _ = answer.outcome().thenRun(body::close);
             process.after(Duration.ZERO, this::work);
             process.after(BATCH_TIMEOUT.dividedBy(4), this::work);
             return answer;
-        } catch (BodyRefusedException e) {
+        } catch (BodyRejectedException e) {
             throw new AssertionError("the clients of the simulation cannot fill a gateway", e);
         }
     }

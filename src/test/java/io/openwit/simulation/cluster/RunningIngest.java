@@ -3,7 +3,7 @@ package io.openwit.simulation.cluster;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.MethodDescriptor;
-import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.FingerprintKey;
@@ -79,7 +79,7 @@ final class RunningIngest {
                 BatchDestinations.open(disk, config.walDirectory(), node.wal(), List.of(to)),
                 to,
                 name,
-                new BatchLetters(disk, DATA.resolve("deadletter"), SEGMENT_BYTES, process.telemetry()),
+                new BatchDeadLetterStore(disk, DATA.resolve("deadletter"), SEGMENT_BYTES, process.telemetry()),
                 process,
                 timeline.random(),
                 process.telemetry());

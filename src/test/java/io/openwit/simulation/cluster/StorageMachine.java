@@ -10,10 +10,10 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.parquet.StoredBodies;
 import io.openwit.storage.receive.SteppedFlight;
-import io.openwit.storage.sql.NeededTimes;
 import io.openwit.storage.sql.QueryFailedException;
-import io.openwit.storage.sql.Snapshot;
-import io.openwit.storage.sql.Visible;
+import io.openwit.storage.sql.QuerySnapshot;
+import io.openwit.storage.sql.QueryTimeRange;
+import io.openwit.storage.sql.VisibleTenants;
 import io.openwit.wire.flight.BatchMetadata;
 import io.openwit.wire.flight.FlightMessage;
 import io.openwit.wire.flight.PutMessage;
@@ -26,7 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// The machine with the storage of the cluster: the real Flight service, landing files, conversion and recovery.
+/// The machine with the storage of the cluster: the real Flight service, staging files, conversion and recovery.
 final class StorageMachine {
     private static final Duration FLUSH_AFTER = Duration.ofSeconds(45);
 
@@ -71,7 +71,7 @@ final class StorageMachine {
         return flight;
     }
 
-    /// Notes the origin of a batch that arrives, and wakes the lander.
+    /// Notes the origin of a batch that arrives, and wakes the staging writer.
     void receives(FlightMessage message) {
         if (message.appMetadata().length == 0) {
             return; // A schema or a dictionary.
@@ -82,12 +82,12 @@ final class StorageMachine {
         } catch (MalformedBatchException e) {
             throw new AssertionError("a handoff has sent malformed metadata", e);
         }
-        process.after(timeline.millis(1, 20), store.lander::step);
+        process.after(timeline.millis(1, 20), store.stagingWriter::step);
     }
 
     void tick() {
         if (process.runs()) {
-            store.lander.step();
+            store.stagingWriter.step();
             store.converter.step();
         }
     }
@@ -102,7 +102,7 @@ final class StorageMachine {
         Map<Row, List<Copy>> copies = new HashMap<>();
         for (TenantId tenant : Requests.TENANTS) {
             for (Signal signal : Signal.values()) {
-                try (Snapshot snapshot = store.snapshot(signal, NeededTimes.ALL, Visible.only(tenant))) {
+                try (QuerySnapshot snapshot = store.snapshot(signal, QueryTimeRange.ALL, VisibleTenants.only(tenant))) {
                     for (Path file : snapshot.files(signal).keySet()) {
                         List<String> labels = StoredBodies.read(disk, file, signal, Row.column(signal));
                         List<String> ids = StoredBodies.read(disk, file, signal, "batch_id");

@@ -15,7 +15,7 @@ import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.StorageSetup;
-import io.openwit.storage.receive.Lander;
+import io.openwit.storage.receive.StagingWriter;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.wire.flight.SenderEpoch;
 import java.io.IOException;
@@ -53,23 +53,23 @@ class FlippedBitTest {
     private final Random random = new Random(seed);
 
     enum Kind {
-        LANDING_AFTER_A_KILL,
-        LANDING_AFTER_A_STOP,
-        LANDING_OF_EARLIER_RELEASES,
+        STAGING_AFTER_A_KILL,
+        STAGING_AFTER_A_STOP,
+        STAGING_OF_EARLIER_RELEASES,
         PARQUET_AND_SMALL_FILES
     }
 
     private SimulatedDisk stored(Kind kind) throws IOException {
         SimulatedDisk disk = new SimulatedDisk(1);
         SteppedStore process = new SteppedStore(disk, config, clocks, 1);
-        ROWS.forEach(process::land);
-        process.lander.learn(new SenderEpoch(new NodeId("n1"), 3), answer -> {});
-        if (kind == Kind.LANDING_AFTER_A_KILL) {
+        ROWS.forEach(process::stage);
+        process.stagingWriter.learn(new SenderEpoch(new NodeId("n1"), 3), answer -> {});
+        if (kind == Kind.STAGING_AFTER_A_KILL) {
             return disk.afterKill();
         }
-        process.lander.close();
-        if (kind == Kind.LANDING_OF_EARLIER_RELEASES) {
-            toFirstVersion(disk, SteppedStore.files(disk, process.store.layout.landing()).getFirst());
+        process.stagingWriter.close();
+        if (kind == Kind.STAGING_OF_EARLIER_RELEASES) {
+            toFirstVersion(disk, SteppedStore.files(disk, process.store.layout.staging()).getFirst());
         } else if (kind == Kind.PARQUET_AND_SMALL_FILES) {
             clocks.advanceMillis(Duration.ofMinutes(11).toMillis());
             SteppedStore.drain(process.converter);
@@ -80,7 +80,7 @@ class FlippedBitTest {
 
     private static void toFirstVersion(SimulatedDisk disk, Path file) throws IOException {
         ByteBuffer bytes = ByteBuffer.wrap(disk.content(file)).order(LITTLE_ENDIAN);
-        for (LandedBatch batch : LandingScan.of(disk, file).batches()) {
+        for (StagedBatch batch : StagingFileScanner.of(disk, file).batches()) {
             int at = (int) batch.offset();
             bytes.putInt(at + 28, Crc32cMath.of(bytes.slice(at, 28)));
         }
@@ -117,10 +117,10 @@ class FlippedBitTest {
 
     @ParameterizedTest
     @EnumSource(names = {"LANDING_AFTER_A_KILL", "LANDING_AFTER_A_STOP"})
-    void aLandingFileThatWasCutBelowItsForcedEndIsDamaged(Kind kind) throws Exception {
+    void aStagingFileThatWasCutBelowItsForcedEndIsDamaged(Kind kind) throws Exception {
         SimulatedDisk whole = stored(kind);
         Path file = SteppedStore.files(whole, SteppedStore.ROOT.resolve("landing")).getFirst();
-        for (LandedBatch batch : LandingScan.of(whole, file).batches()) {
+        for (StagedBatch batch : StagingFileScanner.of(whole, file).batches()) {
             for (long length : new long[] {batch.offset(), batch.offset() + 8, batch.end() - 8}) {
                 SimulatedDisk disk = whole.afterKill();
                 disk.cut(file, length);
@@ -160,18 +160,18 @@ class FlippedBitTest {
     }
 
     @Test
-    void anOpenLandingFileThatDisappearsIsAGapAsSoonAsAQueryMissesIt() throws Exception {
+    void anOpenStagingFileThatDisappearsIsAGapAsSoonAsAQueryMissesIt() throws Exception {
         SimulatedDisk disk = new SimulatedDisk(1);
         SteppedStore process = new SteppedStore(disk, config, clocks, 2);
-        process.land(ROWS.getFirst());
-        disk.drop(SteppedStore.files(disk, process.store.layout.landing()).getFirst());
+        process.stage(ROWS.getFirst());
+        disk.drop(SteppedStore.files(disk, process.store.layout.staging()).getFirst());
 
         assertThatThrownBy(process::bodies).isInstanceOf(QueryFailedException.class);
-        process.lander.step();
+        process.stagingWriter.step();
         process.converter.step();
 
         assertThat(process.alarms().get("storage-batch-damaged")).contains("has disappeared");
-        process.land(ROWS.getFirst());
+        process.stage(ROWS.getFirst());
         assertThat(process.bodies()).isEqualTo(ROWS.getFirst().bodies());
     }
 
@@ -185,11 +185,11 @@ class FlippedBitTest {
         disk.flip(file, 100, 1);
         SteppedStore first = new SteppedStore(disk, config, clocks, 2);
         first.scrubAll(clocks);
-        first.land(ROWS.getFirst());
+        first.stage(ROWS.getFirst());
         if (isMixed) {
-            first.land(new Rows(4, "acme", SealedLogs.MIDNIGHT, 1));
+            first.stage(new Rows(4, "acme", SealedLogs.MIDNIGHT, 1));
         }
-        first.lander.close();
+        first.stagingWriter.close();
         SteppedStore.drain(first.converter);
 
         disk.replace(file, ByteBuffer.wrap(backup));
@@ -221,7 +221,7 @@ class FlippedBitTest {
             assertThat(next.alarms().toString()).contains(file.toString());
         }
         for (Rows rows : ROWS) {
-            assertThat(process.land(rows)).isInstanceOf(Lander.Stored.class);
+            assertThat(process.stage(rows)).isInstanceOf(StagingWriter.Stored.class);
         }
         Matcher note = Pattern.compile("and then delete (\\S+\\.missing)").matcher(process.alarms().toString());
         while (note.find()) {
@@ -250,7 +250,7 @@ class FlippedBitTest {
     void aMergeGivesDamagedBytesNoNewChecksum() throws Exception {
         SimulatedDisk disk = stored(Kind.PARQUET_AND_SMALL_FILES);
         SteppedStore process = new SteppedStore(disk, RunningStorage.eager(SteppedStore.ROOT), clocks, 2);
-        process.land(new Rows(4, "acme", SealedLogs.MIDNIGHT, 1));
+        process.stage(new Rows(4, "acme", SealedLogs.MIDNIGHT, 1));
         SteppedStore.drain(process.converter);
         Path file = SteppedStore.files(disk, process.store.layout.parquet()).getFirst();
         // The last byte of the page index, which has no checksum in Parquet.
@@ -264,8 +264,8 @@ class FlippedBitTest {
     }
 
     @Test
-    void aDamagedCopyOfLandedRowsIsMadeAgain() throws Exception {
-        SimulatedDisk disk = stored(Kind.LANDING_AFTER_A_STOP);
+    void aDamagedCopyOfStagedRowsIsMadeAgain() throws Exception {
+        SimulatedDisk disk = stored(Kind.STAGING_AFTER_A_STOP);
         SteppedStore process = new SteppedStore(disk, config, clocks, 2);
         process.bodies();
 

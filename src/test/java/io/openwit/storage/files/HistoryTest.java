@@ -16,12 +16,12 @@ import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.StorageSetup;
-import io.openwit.storage.files.LandingFile.Arrival;
+import io.openwit.storage.files.StagingFile.Arrival;
 import io.openwit.storage.parquet.FileTimes;
-import io.openwit.storage.receive.Lander;
-import io.openwit.storage.sql.NeededTimes;
-import io.openwit.storage.sql.Snapshot;
-import io.openwit.storage.sql.Visible;
+import io.openwit.storage.receive.StagingWriter;
+import io.openwit.storage.sql.QuerySnapshot;
+import io.openwit.storage.sql.QueryTimeRange;
+import io.openwit.storage.sql.VisibleTenants;
 import io.openwit.wire.flight.BatchMetadata;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -49,7 +49,7 @@ class HistoryTest {
         SimulatedDisk disk = new SimulatedDisk(1);
         SteppedStore process = new SteppedStore(disk, config, clocks, 1);
         for (int day = YEAR - days; day < YEAR; day++) {
-            process.land(ofDay(day));
+            process.stage(ofDay(day));
             SteppedStore.drain(process.converter);
         }
         SimulatedDisk left = disk.afterKill();
@@ -73,16 +73,16 @@ class HistoryTest {
         SteppedStore process = new SteppedStore(year, config, clocks, 1);
 
         assertThat(year.operations()).isEqualTo(day.operations());
-        assertThat(process.land(new Rows(YEAR, "acme", clocks.wallNanos(), 1)))
-                .isEqualTo(new Lander.Stored(KnownBatches.Copy.FIRST));
+        assertThat(process.stage(new Rows(YEAR, "acme", clocks.wallNanos(), 1)))
+                .isEqualTo(new StagingWriter.Stored(StoredBatchIndex.Copy.FIRST));
         assertThat(opened).isEmpty();
-        assertThat(process.land(ofDay(7))).isEqualTo(new Lander.Stored(KnownBatches.Copy.AGAIN));
+        assertThat(process.stage(ofDay(7))).isEqualTo(new StagingWriter.Stored(StoredBatchIndex.Copy.AGAIN));
         assertThat(opened).allMatch(file -> file.toString().contains("day=2026-01-08"));
 
         opened.clear();
-        NeededTimes recent =
-                new NeededTimes(Map.of("event_time", NeededTimes.Period.ALWAYS.from(ofDay(YEAR - 1).time())));
-        try (Snapshot snapshot = process.snapshot(recent, Visible.ALL)) {
+        QueryTimeRange recent =
+                new QueryTimeRange(Map.of("event_time", QueryTimeRange.Period.ALWAYS.from(ofDay(YEAR - 1).time())));
+        try (QuerySnapshot snapshot = process.snapshot(recent, VisibleTenants.ALL)) {
             assertThat(process.bodies(snapshot)).containsExactly("364-0", "364-1", "365-0");
         }
         assertThat(opened).allMatch(file -> file.toString().contains("day=2026-12-31"));
@@ -98,17 +98,17 @@ class HistoryTest {
     @Test
     void withoutItsIndexStorageStartsAtOnceAndStillKnowsEveryBatch() throws Exception {
         SimulatedDisk disk = history(30);
-        Layout layout = new Layout(disk, SteppedStore.ROOT);
+        StorageLayout layout = new StorageLayout(disk, SteppedStore.ROOT);
         layout.disk().deleteBelow(layout.known());
 
         SteppedStore process = new SteppedStore(disk, config, clocks, 1);
 
         assertThat(opened).isEmpty();
-        assertThat(process.land(ofDay(YEAR - 30))).isEqualTo(new Lander.Stored(KnownBatches.Copy.AGAIN));
+        assertThat(process.stage(ofDay(YEAR - 30))).isEqualTo(new StagingWriter.Stored(StoredBatchIndex.Copy.AGAIN));
         process.scrubAll(clocks);
         assertThat(process.store.filter.isComplete()).isTrue();
         for (int day = YEAR - 30; day < YEAR; day++) {
-            assertThat(process.land(ofDay(day))).isEqualTo(new Lander.Stored(KnownBatches.Copy.AGAIN));
+            assertThat(process.stage(ofDay(day))).isEqualTo(new StagingWriter.Stored(StoredBatchIndex.Copy.AGAIN));
         }
         assertThat(process.alarms()).isEmpty();
     }
@@ -146,12 +146,12 @@ class HistoryTest {
         SteppedStore process = new SteppedStore(history(1), config, clocks, 1);
         Arrival shorter = new Rows(YEAR - 1, "acme", ofDay(YEAR - 2).time(), 1).from("n2");
         byte[] json = new String(shorter.json(), UTF_8).replace("}", ",\"duplicates\":1}").getBytes(UTF_8);
-        List<Lander.Verdict> verdicts = new ArrayList<>();
+        List<StagingWriter.Verdict> verdicts = new ArrayList<>();
 
-        process.lander.offer(
+        process.stagingWriter.offer(
                 new Arrival(BatchMetadata.parse(json), json, shorter.sealed(), shorter.newestNanos()), verdicts::add);
-        process.lander.step();
+        process.stagingWriter.step();
 
-        assertThat(verdicts).containsExactly(new Lander.Stored(KnownBatches.Copy.OTHER_NODE));
+        assertThat(verdicts).containsExactly(new StagingWriter.Stored(StoredBatchIndex.Copy.OTHER_NODE));
     }
 }

@@ -49,7 +49,7 @@ class OldAndNewFilesTest {
                 StoredIncident.storeRecords(storage, 100 + file, records(random, file));
                 storage.convertAll();
             }
-            // Half of these rows stay in landing files.
+            // Half of these rows stay in staging files.
             StoredIncident.store(storage);
         }
         copyTree(first, dir.resolve("zoned"));
@@ -233,7 +233,7 @@ class OldAndNewFilesTest {
 
         try (RunningStorage storage = RunningStorage.start(RunningStorage.eager(node))) {
             assertThatThrownBy(() -> storage.number("select count(*) from logs")).hasMessageContaining("is damaged");
-            Files.delete(RunningStorage.files(node, Gaps.SUFFIX).getFirst());
+            Files.delete(RunningStorage.files(node, MissingRowGaps.SUFFIX).getFirst());
             assertThat(storage.number("select count(*) from logs")).isPositive();
         }
     }

@@ -9,9 +9,9 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
-import io.openwit.follower.handoff.KeptBatch;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.WholeAnswers;
@@ -150,7 +150,7 @@ class RetentionTest {
             HandoffConfig config = UsualWays.flight(new FlightEndpoint("127.0.0.1", storage.node.port(), false));
             try (Resender restore = new FlightResender(config, RunningStorage.CLOCKS)) {
                 for (int day = 4; day <= 7; day++) {
-                    KeptBatch kept = new KeptBatch(
+                    BatchToResend kept = new BatchToResend(
                             BatchId.parse(id(day)), Optional.empty(), new TenantId("acme"), Signal.LOGS, 2,
                             SealedLogs.of("acme", 2, "d" + day, SealedLogs.MIDNIGHT + (day - 1) * DAY));
                     restore.send(kept, new WholeAnswers(answered::add, refused::add));

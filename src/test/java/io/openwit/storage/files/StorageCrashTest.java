@@ -13,7 +13,7 @@ import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.sql.QueryFailedException;
-import io.openwit.storage.sql.Visible;
+import io.openwit.storage.sql.VisibleTenants;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -44,8 +44,8 @@ public class StorageCrashTest {
     @TempDir
     Path dir;
 
-    /// Stores batch 1 of one tenant and batch 2 of another in one landing file, without converting it.
-    private Path landTwo(Path home) throws Exception {
+    /// Stores batch 1 of one tenant and batch 2 of another in one staging file, without converting it.
+    private Path stageTwo(Path home) throws Exception {
         try (RunningStorage storage = RunningStorage.start(RunningStorage.config(home));
                 RawPut put = storage.put().schema(Signal.LOGS)) {
             put.batch(metadata("acme", id(1), 4), SealedLogs.of("acme", 4, "a"));
@@ -89,7 +89,7 @@ public class StorageCrashTest {
 
     @Test
     void aCrashAtAnyStepOfTheConversionLosesNothingAndDoublesNothing() throws Exception {
-        Path landed = landTwo(dir.resolve("0"));
+        Path staged = stageTwo(dir.resolve("0"));
         Path converted = dir.resolve("converted");
         copyTree(dir.resolve("0"), converted);
         try (RunningStorage storage = RunningStorage.start(RunningStorage.eager(converted))) {
@@ -100,7 +100,7 @@ public class StorageCrashTest {
         assertThat(parquet).hasSize(2);
 
         // Crash points. 0: before the first file; 1 and 2: after one and two renames; 3: with a draft in tmp/; 4: after
-        // the landing file was deleted.
+        // the staging file was deleted.
         for (int step = 0; step <= 4; step++) {
             Path home = dir.resolve("step" + step);
             copyTree(step == 4 ? converted : dir.resolve("0"), home);
@@ -123,18 +123,18 @@ public class StorageCrashTest {
             }
             assertBothOnce(home);
         }
-        assertThat(landed).exists();
+        assertThat(staged).exists();
     }
 
     @Test
-    void theTornEndOfALandingFileIsCutAtEveryLength() throws Exception {
+    void theTornEndOfAStagingFileIsCutAtEveryLength() throws Exception {
         Path home = dir.resolve("0");
-        byte[] whole = Files.readAllBytes(landTwo(home));
-        long first = LandingScan.of(new FileDisk(), RunningStorage.files(home, ".land").getFirst()).batches().get(1)
+        byte[] whole = Files.readAllBytes(stageTwo(home));
+        long first = StagingFileScanner.of(new FileDisk(), RunningStorage.files(home, ".land").getFirst()).batches().get(1)
                 .offset();
         // The header is that of a process which has forced the first batch, and ended while it wrote the second.
         long nonce = ByteBuffer.wrap(whole).order(ByteOrder.LITTLE_ENDIAN).getLong(8);
-        ByteBuffer.wrap(whole).put(LandingFile.header(nonce, first));
+        ByteBuffer.wrap(whole).put(StagingFile.header(nonce, first));
 
         int second = (int) (whole.length - first);
         for (int cut : Effort.sample(List.of(1, 7, 8, 100, second, second - 1), 3)) {
@@ -159,7 +159,7 @@ public class StorageCrashTest {
     @Test
     void aFileThatWasKilledWhileItWasMadeIsNothing() throws Exception {
         Path home = dir.resolve("0");
-        landTwo(home);
+        stageTwo(home);
         Files.write(home.resolve("landing/0000000002.land"), new byte[5]);
         Files.write(home.resolve("landing/0000000003.land.tmp"), new byte[50]);
 
@@ -168,10 +168,10 @@ public class StorageCrashTest {
     }
 
     @Test
-    void aBatchThatStandsInTwoLandingFilesCountsOnce() throws Exception {
+    void aBatchThatStandsInTwoStagingFilesCountsOnce() throws Exception {
         Path home = dir.resolve("0");
-        Path landed = landTwo(home);
-        Files.copy(landed, landed.resolveSibling("0000000007.land"));
+        Path staged = stageTwo(home);
+        Files.copy(staged, staged.resolveSibling("0000000007.land"));
 
         assertBothOnce(home);
         assertBothOnce(home);
@@ -180,11 +180,11 @@ public class StorageCrashTest {
     @Test
     void damageBelowAWholeBatchRaisesAnAlarmAndTheRestIsKept() throws Exception {
         Path home = dir.resolve("0");
-        Path landed = landTwo(home);
-        LandedBatch first = LandingScan.of(new FileDisk(), landed).batches().getFirst();
-        byte[] bytes = Files.readAllBytes(landed);
+        Path staged = stageTwo(home);
+        StagedBatch first = StagingFileScanner.of(new FileDisk(), staged).batches().getFirst();
+        byte[] bytes = Files.readAllBytes(staged);
         bytes[(int) first.end() - 200] ^= 1;
-        Files.write(landed, bytes, StandardOpenOption.TRUNCATE_EXISTING);
+        Files.write(staged, bytes, StandardOpenOption.TRUNCATE_EXISTING);
 
         try (RunningStorage storage = RunningStorage.start(RunningStorage.config(home))) {
             assertThat(storage.telemetry.alarms().standing()).containsKey("storage-landing-damaged");
@@ -198,7 +198,7 @@ public class StorageCrashTest {
         }
     }
 
-    /// Damages an open landing file: flips a byte in the first batch, or cuts off both batches.
+    /// Damages an open staging file: flips a byte in the first batch, or cuts off both batches.
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aBatchThatRotsWhileItWaitsForParquetStopsNoOtherAndCanBeRestored(boolean cut) throws Exception {
@@ -207,16 +207,16 @@ public class StorageCrashTest {
             put.batch(metadata("acme", id(1), 4), SealedLogs.of("acme", 4, "a"));
             put.batch(metadata("other", id(2), 3), SealedLogs.of("other", 3, "b"));
             assertThat(put.finish().isOk()).isTrue();
-            Path landed = RunningStorage.files(dir, ".land").getFirst();
-            LandedBatch first = LandingScan.of(new FileDisk(), landed).batches().getFirst();
+            Path staged = RunningStorage.files(dir, ".land").getFirst();
+            StagedBatch first = StagingFileScanner.of(new FileDisk(), staged).batches().getFirst();
             if (cut) {
-                try (FileChannel file = FileChannel.open(landed, StandardOpenOption.WRITE)) {
+                try (FileChannel file = FileChannel.open(staged, StandardOpenOption.WRITE)) {
                     file.truncate(first.offset() + 200);
                 }
             } else {
-                byte[] bytes = Files.readAllBytes(landed);
+                byte[] bytes = Files.readAllBytes(staged);
                 bytes[(int) first.offset() + 200] ^= 1;
-                Files.write(landed, bytes, StandardOpenOption.TRUNCATE_EXISTING);
+                Files.write(staged, bytes, StandardOpenOption.TRUNCATE_EXISTING);
             }
             assertThatThrownBy(() -> storage.json(COUNTS)).hasMessageContaining("alarm storage-batch-damaged");
 
@@ -228,7 +228,7 @@ public class StorageCrashTest {
             }
             assertThat(storage.telemetry.alarms().standing()).hasEntrySatisfying(
                     "storage-batch-damaged",
-                    detail -> assertThat(detail).contains(landed.toString(), id(1), " at " + first.offset()));
+                    detail -> assertThat(detail).contains(staged.toString(), id(1), " at " + first.offset()));
             assertThat(RunningStorage.files(dir.resolve("quarantine"), ".land")).hasSize(1);
             try (RawPut again = storage.put().schema(Signal.LOGS)) {
                 again.batch(metadata("acme", id(1), 4), SealedLogs.of("acme", 4, "a"));
@@ -242,24 +242,24 @@ public class StorageCrashTest {
 
     @Test
     void anyFlippedByteIsNoticed() throws Exception {
-        Path landed = landTwo(dir.resolve("0"));
-        byte[] whole = Files.readAllBytes(landed);
+        Path staged = stageTwo(dir.resolve("0"));
+        byte[] whole = Files.readAllBytes(staged);
         Path flipped = dir.resolve("0000000009.land");
         long seed = 11;
         Random random = new Random(seed);
         for (int i = 0; i < 300; i++) {
             byte[] bytes = whole.clone();
-            int at = LandingFile.FILE_HEAD_BYTES + random.nextInt(whole.length - LandingFile.FILE_HEAD_BYTES);
+            int at = StagingFile.FILE_HEAD_BYTES + random.nextInt(whole.length - StagingFile.FILE_HEAD_BYTES);
             bytes[at] ^= (byte) (1 << random.nextInt(8));
             Files.write(flipped, bytes);
-            LandingScan.Contents contents = LandingScan.of(new FileDisk(), flipped);
-            boolean inPadding = LandingScan.of(new FileDisk(), landed).batches().stream()
+            StagingFileScanner.Contents contents = StagingFileScanner.of(new FileDisk(), flipped);
+            boolean inPadding = StagingFileScanner.of(new FileDisk(), staged).batches().stream()
                     .noneMatch(batch -> at >= batch.offset()
-                            && at < batch.offset() + LandingFile.ENTRY_HEAD_BYTES + batch.metadataBytes()
+                            && at < batch.offset() + StagingFile.ENTRY_HEAD_BYTES + batch.metadataBytes()
                                     + batch.sealedBytes());
             assertThat(contents.batches()).as("seed %s, byte %s", seed, at).hasSize(inPadding ? 2 : 1);
             if (inPadding) {
-                assertThat(contents.batches()).isEqualTo(LandingScan.of(new FileDisk(), landed).batches());
+                assertThat(contents.batches()).isEqualTo(StagingFileScanner.of(new FileDisk(), staged).batches());
             }
         }
     }
@@ -267,7 +267,7 @@ public class StorageCrashTest {
     @Test
     void aParquetFileThatCannotBeReadIsAnAlarmAndTheRestIsServed() throws Exception {
         Path home = dir.resolve("0");
-        landTwo(home);
+        stageTwo(home);
         try (RunningStorage storage = RunningStorage.start(RunningStorage.eager(home))) {
             storage.convertAll();
         }
@@ -277,7 +277,7 @@ public class StorageCrashTest {
 
         try (RunningStorage storage = RunningStorage.start(RunningStorage.eager(home))) {
             assertOnlyOtherIsServed(storage);
-            Path note = RunningStorage.files(home, Gaps.SUFFIX).getFirst();
+            Path note = RunningStorage.files(home, MissingRowGaps.SUFFIX).getFirst();
             assertThat(storage.telemetry.alarms().standing().get("storage-parquet-damaged"))
                     .contains(acme.toString(), "archive restore", "and then delete " + note);
             try (RawPut put = storage.put().schema(Signal.LOGS)) {
@@ -296,7 +296,7 @@ public class StorageCrashTest {
         assertThatThrownBy(() -> storage.json(COUNTS))
                 .isInstanceOf(QueryFailedException.class)
                 .hasMessageContaining("the answer would lack rows");
-        assertThat(storage.number("select count(*) from logs", Visible.only(new TenantId("other")))).isEqualTo(3);
+        assertThat(storage.number("select count(*) from logs", VisibleTenants.only(new TenantId("other")))).isEqualTo(3);
     }
 
     @Test

@@ -42,7 +42,7 @@ class StorageLimitsTest {
     Path dir;
 
     private StorageSetup tight() {
-        return tight(2 * (10 + LandedBatch.EXTRA_ROWS));
+        return tight(2 * (10 + StagedBatch.EXTRA_ROWS));
     }
 
     private StorageSetup tight(int maxPendingRows) {
@@ -98,10 +98,10 @@ class StorageLimitsTest {
         }
     }
 
-    /// More rows have landed than fit into the engine's memory. A query that cannot copy them fails, and the next one
+    /// More rows have staged than fit into the engine's memory. A query that cannot copy them fails, and the next one
     /// copies them.
     @Test
-    void queriesSeeMoreLandedRowsThanTheirMemoryHolds() throws Exception {
+    void queriesSeeMoreStagedRowsThanTheirMemoryHolds() throws Exception {
         // Only the nightly size exceeds the memory. In a build, ExtremeRowsTest does that with fewer, larger rows.
         int batches = Effort.of(50, 1_000);
         int rows = 300;
@@ -188,15 +188,15 @@ class StorageLimitsTest {
     @Test
     void aDirectoryThatCannotBeWrittenIsAnAlarmUntilItCan() throws Exception {
         try (RunningStorage storage = RunningStorage.start(tight())) {
-            Path landing = dir.resolve("landing");
-            Files.delete(landing);
+            Path staging = dir.resolve("landing");
+            Files.delete(staging);
             try (RawPut put = storage.put().schema(Signal.LOGS)) {
                 put.batch(metadata("acme", id(1), 1), SealedLogs.of("acme", 1, "b"));
                 assertThat(put.status().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
                 assertThat(put.status().getDescription()).contains(id(1)).contains("landing");
             }
             assertThat(storage.telemetry.alarms().standing()).containsKey("storage-write-failed");
-            Files.createDirectory(landing);
+            Files.createDirectory(staging);
             try (RawPut put = storage.put().schema(Signal.LOGS)) {
                 put.batch(metadata("acme", id(1), 1), SealedLogs.of("acme", 1, "b"));
                 assertThat(put.finish().isOk()).isTrue();

@@ -61,7 +61,7 @@ class AvroBlocksTest {
         byte[] whole = file(1);
         String location = ObjectUrl.of(Files.write(dir.resolve("list.avro"), Arrays.copyOf(whole, whole.length - 1)))
                 .toString();
-        ObjectFiles files = new ObjectFiles(TestLake.directories(dir));
+        IcebergFileIo files = new IcebergFileIo(TestLake.directories(dir));
 
         assertThatThrownBy(files.newInputFile(location)::newStream).hasMessageContaining(location + " is damaged");
     }

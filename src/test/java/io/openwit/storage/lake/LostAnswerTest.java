@@ -70,7 +70,7 @@ class LostAnswerTest {
     @Test
     void commitToTheCatalogLeavesTheTableReadableAndIsNotRepeated() throws Exception {
         SteppedPublisher publisher = new SteppedPublisher(lake.lake);
-        Committer committer = new Committer(node, RunningStorage.CLOCKS, new Random(), publisher.process.telemetry);
+        LakeCommitter committer = new LakeCommitter(node, RunningStorage.CLOCKS, new Random(), publisher.process.telemetry);
         publisher.publish(new SteppedStore.Rows(1, "acme", SealedLogs.MIDNIGHT, ROWS).from("n1"));
 
         Future<Boolean> commit = loseAnswer("iceberg_tables", () -> committer.commit(Signal.LOGS));
@@ -86,7 +86,7 @@ class LostAnswerTest {
     void publishKeepsItsFilesAndIsNotRepeated() throws Exception {
         lake.commit();
         SteppedPublisher publisher = new SteppedPublisher(node);
-        publisher.process.land(new SteppedStore.Rows(1, "acme", SealedLogs.MIDNIGHT, ROWS));
+        publisher.process.stage(new SteppedStore.Rows(1, "acme", SealedLogs.MIDNIGHT, ROWS));
 
         Future<Boolean> conversion = loseAnswer("openwit_lake_files", publisher::convert);
 

@@ -22,7 +22,7 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.StorageSetup;
-import io.openwit.storage.files.LandingFile.Arrival;
+import io.openwit.storage.files.StagingFile.Arrival;
 import io.openwit.storage.parquet.WrittenRows;
 import java.io.IOException;
 import java.net.URI;
@@ -142,7 +142,7 @@ class RestCatalogTest {
             await().atMost(LIMIT).untilAsserted(() -> assertThat(node.errors())
                     .contains("lake-publish-failed", "lake-commit-failed", "the catalog at " + address()));
 
-            proxy.mend();
+            proxy.correct();
 
             Lake lake = node("s2");
             await().atMost(LIMIT).until(() -> rows(lake, Expressions.alwaysTrue()) == ROWS);
@@ -210,8 +210,8 @@ class RestCatalogTest {
         return opened.getLast();
     }
 
-    private Committer committer(Lake lake) {
-        return new Committer(lake, RunningStorage.CLOCKS, new Random(), telemetry);
+    private LakeCommitter committer(Lake lake) {
+        return new LakeCommitter(lake, RunningStorage.CLOCKS, new Random(), telemetry);
     }
 
     private static Arrival batch(int number) {

@@ -7,10 +7,10 @@ import io.openwit.simulation.SimulatedDisk;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
-import io.openwit.storage.files.LandingFile.Arrival;
-import io.openwit.storage.maintenance.Converter;
+import io.openwit.storage.files.StagingFile.Arrival;
+import io.openwit.storage.maintenance.ParquetConverter;
 import io.openwit.storage.publish.LakeConversion;
-import io.openwit.storage.receive.Lander;
+import io.openwit.storage.receive.StagingWriter;
 import java.io.IOException;
 import java.security.SecureRandom;
 
@@ -19,21 +19,21 @@ public final class SteppedPublisher {
     public final SteppedStore process;
 
     private final TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
-    private final Converter converter;
+    private final ParquetConverter converter;
 
     public SteppedPublisher(Lake lake) throws IOException {
         process = new SteppedStore(new SimulatedDisk(0), RunningStorage.eager(SteppedStore.ROOT), clocks, 0);
-        converter = new Converter(
+        converter = new ParquetConverter(
                 process.store, new LakeConversion(process.store, lake, new SecureRandom(), Runnable::run), _ -> {});
     }
 
     /// Lands a batch and publishes it in a file of its own.
     public void publish(Arrival arrival) {
-        assertThat(process.land(arrival)).isInstanceOf(Lander.Stored.class);
+        assertThat(process.stage(arrival)).isInstanceOf(StagingWriter.Stored.class);
         assertThat(convert()).as(() -> "published, with the alarms " + process.alarms()).isTrue();
     }
 
-    /// Tries to publish the oldest landing file, without the pause after a failure.
+    /// Tries to publish the oldest staging file, without the pause after a failure.
     public boolean convert() {
         clocks.advanceMillis(60_000);
         return converter.step();

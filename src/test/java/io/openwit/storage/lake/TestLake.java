@@ -6,8 +6,8 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.BucketConfig;
 import io.openwit.base.objects.ObjectStore;
-import io.openwit.base.objects.ObjectStores;
 import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.objects.RoutingObjectStore;
 import io.openwit.base.objects.SharedS3;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.MetastoreConfigException;
@@ -35,7 +35,7 @@ public final class TestLake implements AutoCloseable {
     /// What the test itself reads and commits with.
     public final Lake lake;
 
-    public final Committer committer;
+    public final LakeCommitter committer;
 
     private final BucketConfig buckets;
 
@@ -45,7 +45,7 @@ public final class TestLake implements AutoCloseable {
 
     /// A store for `file:` URLs.
     static ObjectStore directories(Path dir) {
-        return new ObjectStores(noBuckets(dir), new Metrics());
+        return new RoutingObjectStore(noBuckets(dir), new Metrics());
     }
 
     private static BucketConfig noBuckets(Path dir) {
@@ -64,16 +64,16 @@ public final class TestLake implements AutoCloseable {
         database = new MetadataDatabase(postgres, 8);
         Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
         lake = open("test", telemetry);
-        committer = new Committer(lake, RunningStorage.CLOCKS, new SecureRandom(), telemetry);
+        committer = new LakeCommitter(lake, RunningStorage.CLOCKS, new SecureRandom(), telemetry);
     }
 
     public Lake open(String node, Telemetry telemetry) {
         return Lake.open(
-                new NodeId(node), config, new ObjectStores(buckets, telemetry.metrics()), database,
+                new NodeId(node), config, new RoutingObjectStore(buckets, telemetry.metrics()), database,
                 RunningStorage.CLOCKS);
     }
 
-    /// Starts a storage whose lander runs. The caller closes it.
+    /// Starts a storage whose staging writer runs. The caller closes it.
     public RunningStorage storage(String node, StorageSetup storage) throws IOException {
         return new RunningStorage(
                 new FileDisk(), storage, Optional.of(telemetry -> open(node, telemetry)), Optional.empty(),

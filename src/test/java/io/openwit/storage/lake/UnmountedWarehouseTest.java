@@ -20,13 +20,13 @@ class UnmountedWarehouseTest {
     Path dir;
 
     @Test
-    void rowsStayLandedUntilTheTablesAreBack() throws Exception {
+    void rowsStayStagedUntilTheTablesAreBack() throws Exception {
         Path warehouse = dir.resolve("warehouse");
         try (TestLake test = TestLake.inDirectory(warehouse)) {
             SteppedPublisher node = new SteppedPublisher(test.lake);
             node.publish(new SteppedStore.Rows(1, "acme", SealedLogs.MIDNIGHT, 10).from("n1"));
             Path away = Files.move(warehouse, dir.resolve("away"));
-            var _ = node.process.land(new SteppedStore.Rows(2, "acme", SealedLogs.MIDNIGHT, 10).from("n1"));
+            var _ = node.process.stage(new SteppedStore.Rows(2, "acme", SealedLogs.MIDNIGHT, 10).from("n1"));
 
             var _ = node.convert();
 

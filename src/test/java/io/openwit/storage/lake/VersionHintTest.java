@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.guards.Effort;
-import io.openwit.storage.lake.ledger.LakeSetBackException;
+import io.openwit.storage.lake.ledger.OutdatedLedgerException;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -43,7 +43,7 @@ class VersionHintTest {
             assertThatCode(lake::commit).doesNotThrowAnyException();
 
             lake.lake.tables().register(Signal.LOGS, older);
-            assertThatThrownBy(lake::commit).isInstanceOf(LakeSetBackException.class).hasMessageContaining(second);
+            assertThatThrownBy(lake::commit).isInstanceOf(OutdatedLedgerException.class).hasMessageContaining(second);
         }
     }
 

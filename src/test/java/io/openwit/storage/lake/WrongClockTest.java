@@ -70,7 +70,7 @@ class WrongClockTest {
         PostgresLedger ledger = lake.lake.postgres();
         PeerTable peers = lake.lake.ledger().peers();
         NodeTable own = new NodeTable(ledger, new NodeId("own"));
-        ledger.lease("killed", Committer.LEASE);
+        ledger.lease("killed", LakeCommitter.LEASE);
         peers.announce(new PeerTable.Peer(new NodeId("killed"), "127.0.0.1", 1, false, "secret"));
         new NodeTable(ledger, new NodeId("killed")).report(0, () -> Duration.ZERO);
         own.report(0, () -> Duration.ZERO);
@@ -86,7 +86,7 @@ class WrongClockTest {
         own.report(0, () -> Duration.ZERO);
         execute("update openwit_lake_nodes set heard_since = heard_since - interval '1 minute'");
 
-        assertThat(ledger.lease("next", Committer.LEASE)).isTrue();
+        assertThat(ledger.lease("next", LakeCommitter.LEASE)).isTrue();
         assertThat(ledger.above(Signal.LOGS, 0, 1).entries()).isEmpty();
         assertThat(peers.all()).isEmpty();
         assertThat(own.unpublishedElsewhere()).isEmpty();

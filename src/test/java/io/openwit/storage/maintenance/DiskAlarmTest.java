@@ -56,7 +56,7 @@ class DiskAlarmTest {
     private void look(long afterNanos) {
         now += afterNanos;
         boolean before = isRaised();
-        alarm.look(new DiskAlarm.Reading(stored, 0, volume - ofOthers - Amounts.sum(stored), false), () -> {
+        alarm.look(new DiskAlarm.Reading(stored, 0, volume - ofOthers - TenantByteTotals.sum(stored), false), () -> {
             Map<TenantId, Long> taken = growth;
             growth = new HashMap<>();
             return taken;

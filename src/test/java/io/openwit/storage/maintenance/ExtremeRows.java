@@ -15,10 +15,10 @@ import io.openwit.storage.StorageSetup;
 import io.openwit.storage.parquet.MergeChoice;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.RowSink;
-import io.openwit.storage.sql.Visible;
+import io.openwit.storage.sql.VisibleTenants;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.GivenRows;
-import io.openwit.wire.columnar.Sealer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -172,7 +172,7 @@ final class ExtremeRows {
 
     private static Batch seal(Columns columns) {
         columns.endPart();
-        return columns.seal(new Sealer());
+        return columns.seal(new BatchSealer());
     }
 
     private void put(RunningStorage storage, Batch batch) {
@@ -201,9 +201,9 @@ final class ExtremeRows {
                 count[0]++;
             }
         };
-        storage.node.sql().query("select * from logs limit 10", Visible.ALL, counting);
+        storage.node.sql().query("select * from logs limit 10", VisibleTenants.ALL, counting);
         try {
-            storage.node.sql().query("select * from logs", Visible.ALL, counting);
+            storage.node.sql().query("select * from logs", VisibleTenants.ALL, counting);
             assertThat(count[0]).isEqualTo(10 + rows);
         } catch (QueryFailedException e) {
             System.out.println("select *: " + e.getMessage());

@@ -5,15 +5,15 @@ import static io.openwit.storage.StorageNodeTest.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.guards.Effort;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.StorageSetup;
-import io.openwit.storage.sql.Visible;
+import io.openwit.storage.sql.VisibleTenants;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -48,7 +48,7 @@ class ManyTenantsTest {
         return new RunningStorage(disk, config, Optional.empty(), clocks);
     }
 
-    /// Sends a batch of each tenant. Together they fill a landing file.
+    /// Sends a batch of each tenant. Together they fill a staging file.
     private void send(RunningStorage storage, int round) {
         try (RawPut put = storage.put().schema(Signal.LOGS)) {
             for (int tenant = 0; tenant < TENANTS; tenant++) {
@@ -92,7 +92,7 @@ class ManyTenantsTest {
             for (int round = 0; round < 2; round++) {
                 send(storage, round);
             }
-            assertThat(storage.number("select count(*) from logs", Visible.only(new TenantId("t7"))))
+            assertThat(storage.number("select count(*) from logs", VisibleTenants.only(new TenantId("t7"))))
                     .isEqualTo(2 * ROWS);
 
             assertThat(mostOpenFiles(storage.node.converter())).isBetween(2L, 10L);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.base.disk.Attempts;
+import io.openwit.base.disk.CrashCounter;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.follower.handoff.TestClocks;
@@ -15,15 +15,15 @@ import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.StorageSetup;
-import io.openwit.storage.files.KnownBatches;
-import io.openwit.storage.files.LandingFile.Arrival;
+import io.openwit.storage.files.StagingFile.Arrival;
+import io.openwit.storage.files.StoredBatchIndex;
 import io.openwit.storage.parquet.MergeChoice;
-import io.openwit.storage.receive.Lander;
-import io.openwit.storage.sql.NeededTimes;
-import io.openwit.storage.sql.NeededTimes.Period;
+import io.openwit.storage.receive.StagingWriter;
 import io.openwit.storage.sql.QueryFailedException;
-import io.openwit.storage.sql.Snapshot;
-import io.openwit.storage.sql.Visible;
+import io.openwit.storage.sql.QuerySnapshot;
+import io.openwit.storage.sql.QueryTimeRange;
+import io.openwit.storage.sql.QueryTimeRange.Period;
+import io.openwit.storage.sql.VisibleTenants;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -70,8 +70,8 @@ class SetAsideTest {
     }
 
     private void dieTwiceDuringAConversion() throws IOException {
-        process.lander.offer(POISON.from("n1"), verdict -> {});
-        process.land(OTHER);
+        process.stagingWriter.offer(POISON.from("n1"), verdict -> {});
+        process.stage(OTHER);
         dieDuring(() -> process.converter.step());
         assertThat(process.alarms()).isEmpty();
         dieDuring(() -> process.converter.step());
@@ -84,7 +84,7 @@ class SetAsideTest {
     void afterTwoKillsFromOutsideTheConversionIsOnlyLate() throws Exception {
         dieTwiceDuringAConversion();
 
-        clocks.advanceMillis(Attempts.LAST_ATTEMPT_AFTER.toMillis());
+        clocks.advanceMillis(CrashCounter.LAST_ATTEMPT_AFTER.toMillis());
         SteppedStore.drain(process.converter);
 
         assertThat(process.store.catalogue.pendingRows()).isZero();
@@ -100,7 +100,7 @@ class SetAsideTest {
             dieDuring(() -> assertThatCode(process::bodies).doesNotThrowAnyException());
             assertThatThrownBy(process::bodies).hasMessageContaining("try again");
         } else {
-            clocks.advanceMillis(Attempts.LAST_ATTEMPT_AFTER.toMillis());
+            clocks.advanceMillis(CrashCounter.LAST_ATTEMPT_AFTER.toMillis());
             dieDuring(() -> process.converter.step());
         }
 
@@ -110,40 +110,40 @@ class SetAsideTest {
         assertThat(process.bodies()).containsExactly("2-0");
         assertThat(process.alarms()).containsOnlyKeys("storage-batch-quarantined");
         assertOnlyQueriesThatNeedThePoisonAreWarned();
-        assertThat(process.land(POISON)).isEqualTo(new Lander.Stored(KnownBatches.Copy.AGAIN));
+        assertThat(process.stage(POISON)).isEqualTo(new StagingWriter.Stored(StoredBatchIndex.Copy.AGAIN));
         disk = disk.afterKill();
         start();
         assertThat(process.alarms().get("storage-batch-quarantined")).contains(kept.toString(), "archive restore");
         assertOnlyQueriesThatNeedThePoisonAreWarned();
 
         disk.delete(kept);
-        process.land(POISON);
+        process.stage(POISON);
         process.keeper.step();
         assertThat(process.bodies()).containsExactlyInAnyOrder("1-0", "1-1", "2-0");
         assertThat(process.alarms()).isEmpty();
-        assertThat(isWarned(NeededTimes.ALL, "acme")).isFalse();
+        assertThat(isWarned(QueryTimeRange.ALL, "acme")).isFalse();
         assertThat(SteppedStore.files(disk, process.store.layout.quarantine())).isEmpty();
     }
 
     private void assertOnlyQueriesThatNeedThePoisonAreWarned() throws QueryFailedException {
         Period nextDay = Period.ALWAYS.from(SealedLogs.MIDNIGHT + Duration.ofDays(1).toNanos());
-        assertThat(isWarned(NeededTimes.ALL, "acme")).isTrue();
-        assertThat(isWarned(NeededTimes.ALL, "other")).isFalse();
-        assertThat(isWarned(new NeededTimes(Map.of("time", nextDay)), "acme")).isFalse();
+        assertThat(isWarned(QueryTimeRange.ALL, "acme")).isTrue();
+        assertThat(isWarned(QueryTimeRange.ALL, "other")).isFalse();
+        assertThat(isWarned(new QueryTimeRange(Map.of("time", nextDay)), "acme")).isFalse();
     }
 
-    private boolean isWarned(NeededTimes times, String tenant) throws QueryFailedException {
-        try (Snapshot snapshot = process.snapshot(times, Visible.only(new TenantId(tenant)))) {
+    private boolean isWarned(QueryTimeRange times, String tenant) throws QueryFailedException {
+        try (QuerySnapshot snapshot = process.snapshot(times, VisibleTenants.only(new TenantId(tenant)))) {
             return snapshot.warning().isPresent();
         }
     }
 
     @Test
-    void aQueryIsWarnedOfABatchThatCannotBeConvertedWhileItIsStillLanded() throws Exception {
+    void aQueryIsWarnedOfABatchThatCannotBeConvertedWhileItIsStillStaged() throws Exception {
         Arrival good = POISON.from("n1");
         ByteBuffer tooFewRows = SealedLogs.of("acme", POISON.count() - 1, "1");
-        process.lander.offer(new Arrival(good.metadata(), good.json(), tooFewRows, POISON.time()), verdict -> {});
-        process.land(OTHER);
+        process.stagingWriter.offer(new Arrival(good.metadata(), good.json(), tooFewRows, POISON.time()), verdict -> {});
+        process.stage(OTHER);
 
         assertOnlyQueriesThatNeedThePoisonAreWarned();
         SteppedStore.drain(process.converter);
@@ -154,11 +154,11 @@ class SetAsideTest {
     @Test
     void aMergeThatEndsEachProcessIsLeftOutAndItsRowsStay() throws Exception {
         for (int batch = 0; batch < MergeChoice.ENOUGH; batch++) {
-            process.land(new Rows(batch, "acme", SealedLogs.MIDNIGHT, 1));
+            process.stage(new Rows(batch, "acme", SealedLogs.MIDNIGHT, 1));
         }
         SteppedStore.drain(process.converter);
         for (int death = 0; death < 3; death++) {
-            clocks.advanceMillis(Attempts.LAST_ATTEMPT_AFTER.toMillis());
+            clocks.advanceMillis(CrashCounter.LAST_ATTEMPT_AFTER.toMillis());
             dieDuring(() -> SteppedStore.drain(process.keeper));
         }
 
@@ -172,8 +172,8 @@ class SetAsideTest {
     }
 
     @Test
-    void landingAndConversionGoOnWhileAQueryCopiesLandedRows() throws Exception {
-        process.land(POISON);
+    void stagingAndConversionGoOnWhileAQueryCopiesStagedRows() throws Exception {
+        process.stage(POISON);
         List<Long> pending = new ArrayList<>();
         disk.watch(new SimulatedDisk.Watcher() {
             private boolean hasRun;
@@ -184,7 +184,7 @@ class SetAsideTest {
                     hasRun = true;
                     // On another thread, which would wait for any lock that the query holds.
                     pending.add(CompletableFuture.supplyAsync(() -> {
-                        process.land(OTHER);
+                        process.stage(OTHER);
                         SteppedStore.drain(process.converter);
                         SteppedStore.drain(process.keeper);
                         return process.store.catalogue.pendingRows();

@@ -16,14 +16,14 @@ import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.config.RetentionConfig;
 import io.openwit.storage.files.DropReason;
-import io.openwit.storage.files.KnownBatches;
-import io.openwit.storage.files.LandedBatch;
-import io.openwit.storage.files.SizeCut;
+import io.openwit.storage.files.SizeLimitCutoff;
+import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.files.StoredBatchIndex;
 import io.openwit.storage.files.StoredTenant;
-import io.openwit.storage.receive.Lander;
-import io.openwit.storage.sql.NeededTimes;
-import io.openwit.storage.sql.Snapshot;
-import io.openwit.storage.sql.Visible;
+import io.openwit.storage.receive.StagingWriter;
+import io.openwit.storage.sql.QuerySnapshot;
+import io.openwit.storage.sql.QueryTimeRange;
+import io.openwit.storage.sql.VisibleTenants;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -67,20 +67,20 @@ class TenantRetentionTest {
     }
 
     /// @param age in days; negative for the future
-    private Lander.Verdict send(TenantId tenant, int age) {
+    private StagingWriter.Verdict send(TenantId tenant, int age) {
         return send(new Rows(1_000 + sent.size(), tenant.value(), clocks.wallNanos() - age * DAY, 1));
     }
 
-    private Lander.Verdict send(Rows rows) {
+    private StagingWriter.Verdict send(Rows rows) {
         sent.add(rows);
-        Lander.Verdict verdict = process.land(rows);
+        StagingWriter.Verdict verdict = process.stage(rows);
         SteppedStore.drain(process.converter);
         return verdict;
     }
 
     private void store(TenantId tenant, int... ages) {
         for (int age : ages) {
-            assertThat(send(tenant, age)).isInstanceOf(Lander.Stored.class);
+            assertThat(send(tenant, age)).isInstanceOf(StagingWriter.Stored.class);
         }
     }
 
@@ -133,9 +133,9 @@ class TenantRetentionTest {
         assertThat(process.alarms()).isEmpty();
 
         restart(days(5, Map.of(ACME, 1, GLOBEX, 10, forever, 0)));
-        assertThat(send(ACME, 1)).isInstanceOfSatisfying(Lander.Dropped.class,
+        assertThat(send(ACME, 1)).isInstanceOfSatisfying(StagingWriter.Dropped.class,
                 dropped -> assertThat(dropped.key()).isEqualTo("storage_node.retention.tenants.acme.days"));
-        assertThat(send(new TenantId("new"), 5)).isInstanceOf(Lander.Dropped.class);
+        assertThat(send(new TenantId("new"), 5)).isInstanceOf(StagingWriter.Dropped.class);
         store(GLOBEX, 8);
         store(forever, 1_000);
     }
@@ -150,7 +150,7 @@ class TenantRetentionTest {
         keepFor(15);
         process.scrubAll(clocks);
 
-        assertThat(process.land(sent.getFirst())).isEqualTo(new Lander.Stored(KnownBatches.Copy.AGAIN));
+        assertThat(process.stage(sent.getFirst())).isEqualTo(new StagingWriter.Stored(StoredBatchIndex.Copy.AGAIN));
         assertThat(process.alarms()).isEmpty();
     }
 
@@ -185,12 +185,12 @@ class TenantRetentionTest {
 
         restart(limit);
         Rows dropped = sent.getLast();
-        assertThat(process.land(dropped)).isInstanceOfSatisfying(Lander.Dropped.class,
+        assertThat(process.stage(dropped)).isInstanceOfSatisfying(StagingWriter.Dropped.class,
                 verdict -> assertThat(verdict.key()).isEqualTo("storage_node.retention.max_bytes"));
-        assertThat(process.store.retention.keeps(GLOBEX, LandedBatch.dayOf(dropped.time()))).isFalse();
+        assertThat(process.store.retention.keeps(GLOBEX, StagedBatch.dayOf(dropped.time()))).isFalse();
 
         restart(size(0, files(20), Map.of()));
-        assertThat(process.land(dropped)).isEqualTo(new Lander.Stored(KnownBatches.Copy.FIRST));
+        assertThat(process.stage(dropped)).isEqualTo(new StagingWriter.Stored(StoredBatchIndex.Copy.FIRST));
         assertThat(ages(GLOBEX)).containsExactly(0L, 3L, 5L, 9L);
     }
 
@@ -201,13 +201,13 @@ class TenantRetentionTest {
         keepFor(20);
         Rows late = new Rows(7, ACME.value(), clocks.wallNanos() - 4 * DAY, 1);
 
-        assertThat(process.land(late.handedOffBy("n1"))).isInstanceOf(Lander.Stored.class);
+        assertThat(process.stage(late.handedOffBy("n1"))).isInstanceOf(StagingWriter.Stored.class);
 
         assertThat(ages(ACME)).containsExactly(2L, 3L);
         assertThat(process.telemetry.metrics().storageBatches.labelValues("logs", "dropped").get()).isOne();
         assertThat(process.store.known.hasTaken(BatchId.parse(late.id("n1")))).isTrue();
         restart(size(0, files(20), Map.of()));
-        assertThat(process.land(late)).isEqualTo(new Lander.Stored(KnownBatches.Copy.FIRST));
+        assertThat(process.stage(late)).isEqualTo(new StagingWriter.Stored(StoredBatchIndex.Copy.FIRST));
     }
 
     @Test
@@ -312,7 +312,7 @@ class TenantRetentionTest {
 
     @Test
     void aJumpAheadIsFollowedOnlyAsFarAsItCorrectsAClockThatWasBehindAtTheStart() throws Exception {
-        LocalDate right = LandedBatch.dayOf(FakeClocks.START_NANOS + 40 * DAY);
+        LocalDate right = StagedBatch.dayOf(FakeClocks.START_NANOS + 40 * DAY);
         clocks = new TestClocks(FakeClocks.START_NANOS + 40 * DAY);
         restart(days(7, Map.of()));
         FakeClocks behind = new FakeClocks();
@@ -334,7 +334,7 @@ class TenantRetentionTest {
         store(ACME, 2, 3, 4);
         restart(size(0, files(2), Map.of()));
 
-        try (Snapshot query = process.snapshot(NeededTimes.ALL, Visible.ALL)) {
+        try (QuerySnapshot query = process.snapshot(QueryTimeRange.ALL, VisibleTenants.ALL)) {
             keepFor(40);
             assertThat(process.bodies(query)).hasSize(3);
         }
@@ -359,7 +359,7 @@ class TenantRetentionTest {
         keepFor(5);
         assertThat(process.alarms()).isEmpty();
         restart(limit);
-        assertThat(send(ACME, 4)).isInstanceOf(Lander.Dropped.class);
+        assertThat(send(ACME, 4)).isInstanceOf(StagingWriter.Dropped.class);
     }
 
     @Test
@@ -395,7 +395,7 @@ class TenantRetentionTest {
     @Test
     void aCutWhileTheClockWasAheadRefusesNoCurrentRowsLater() {
         LocalDate today = LocalDate.parse("2026-01-10");
-        SizeCut cut = new SizeCut(today.plusDays(5), DropReason.SIZE, today.plusYears(1), 1);
+        SizeLimitCutoff cut = new SizeLimitCutoff(today.plusDays(5), DropReason.SIZE, today.plusYears(1), 1);
 
         assertThat(cut.asOf(today).firstKept()).isEqualTo("2026-01-09");
     }

@@ -9,9 +9,9 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.ParquetBounds;
 import io.openwit.storage.ParquetJava;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.GivenRows;
-import io.openwit.wire.columnar.Sealer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -155,7 +155,7 @@ class LakeLayoutTest {
                 }
                 columns.endPart();
                 ParquetWriter.Batch batch =
-                        WrittenRows.measured(signal, BatchId.parse("n1-5e0f93aa-3-1"), columns.seal(new Sealer()));
+                        WrittenRows.measured(signal, BatchId.parse("n1-5e0f93aa-3-1"), columns.seal(new BatchSealer()));
                 batch = new ParquetWriter.Batch(batch.id(), DAY, batch.columns(), batch.size());
                 // Two slices, so that the second begins in the middle of the batch.
                 int half = (rows.size() + 1) / 2;

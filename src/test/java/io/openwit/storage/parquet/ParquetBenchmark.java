@@ -83,7 +83,7 @@ public class ParquetBenchmark {
     @OperationsPerInvocation(ROWS)
     public ParquetFooter write() throws Exception {
         try (ParquetWriter out = new ParquetWriter(new FileDisk(), written, ParquetSchema.of(signal), memory)) {
-            RowGroups groups = new RowGroups(out, () -> {});
+            RowGroupPlanner groups = new RowGroupPlanner(out, () -> {});
             for (int i = 0; i < sealed.size(); i++) {
                 ByteBuffer rows = sealed.get(i);
                 SealedColumns columns = SealedColumns.of(signal, rows);

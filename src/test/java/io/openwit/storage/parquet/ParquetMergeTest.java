@@ -133,7 +133,7 @@ class ParquetMergeTest {
         byte[] all = Files.readAllBytes(file);
         for (RowGroup group : groups(file)) {
             for (ColumnChunk column : group.getColumns()) {
-                OffsetIndex index = Structures.read(
+                OffsetIndex index = ThriftReader.read(
                         new ByteArrayInputStream(
                                 all, (int) column.getOffset_index_offset(), column.getOffset_index_length()),
                         new OffsetIndex());
@@ -141,7 +141,7 @@ class ParquetMergeTest {
                 for (PageLocation place : index.getPage_locations()) {
                     ByteArrayInputStream in =
                             new ByteArrayInputStream(all, (int) place.getOffset(), place.getCompressed_page_size());
-                    PageHeader header = Structures.read(in, new PageHeader());
+                    PageHeader header = ThriftReader.read(in, new PageHeader());
                     assertThat(header.getType()).isEqualTo(PageType.DATA_PAGE);
                     assertThat(in.available()).isEqualTo(header.getCompressed_page_size());
                     slots += header.getData_page_header().getNum_values();

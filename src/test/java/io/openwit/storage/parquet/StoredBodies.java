@@ -21,7 +21,7 @@ public final class StoredBodies {
 
     /// Reads a column that has a text in each row.
     public static List<String> read(Disk disk, Path file, Signal signal, String column) throws IOException {
-        Leaf body = ParquetSchema.of(signal).leaves().stream()
+        LeafColumn body = ParquetSchema.of(signal).leaves().stream()
                 .filter(leaf -> leaf.path().equals(List.of(column)))
                 .findFirst()
                 .orElseThrow();

@@ -6,9 +6,9 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.GivenRows;
-import io.openwit.wire.columnar.Sealer;
 import io.openwit.wire.columnar.read.IpcCheck;
 import io.openwit.wire.columnar.read.SealedColumns;
 import io.openwit.wire.otlp.DrawnOtlp;
@@ -57,7 +57,7 @@ public final class WrittenRows {
             GivenRows.append(columns, Map.of("time", time, "attributes", all), time);
         }
         columns.endPart();
-        return columns.seal(new Sealer());
+        return columns.seal(new BatchSealer());
     }
 
     /// Writes a file with a row group for each list of batches. Larger batches are written in parts.
@@ -113,7 +113,7 @@ public final class WrittenRows {
                 ChunkPages pages = new ChunkPages()) {
             ParquetFooter footer = ParquetFooter.read(in, file);
             ChunkReader reader = new ChunkReader(pages);
-            for (Leaf leaf : schema.leaves()) {
+            for (LeafColumn leaf : schema.leaves()) {
                 List<String> column = new ArrayList<>();
                 for (RowGroup group : footer.content().getRow_groups()) {
                     reader.read(in, file, group, leaf, values);
@@ -128,9 +128,9 @@ public final class WrittenRows {
     /// The columns of sealed rows, in the form of [#read]. The column `batch_id` is missing.
     static List<List<String>> columns(Signal signal, List<Batch> batches) throws Exception {
         List<List<String>> columns = new ArrayList<>();
-        SealedLeaves leaves = new SealedLeaves();
+        SealedColumnValues leaves = new SealedColumnValues();
         LeafValues values = new LeafValues();
-        for (Leaf leaf : ParquetSchema.of(signal).leaves()) {
+        for (LeafColumn leaf : ParquetSchema.of(signal).leaves()) {
             if (!leaf.fields().isEmpty()) {
                 List<String> column = new ArrayList<>();
                 for (Batch batch : batches) {
@@ -144,7 +144,7 @@ public final class WrittenRows {
         return columns;
     }
 
-    private static void addSlots(Leaf leaf, LeafValues values, List<String> into) {
+    private static void addSlots(LeafColumn leaf, LeafValues values, List<String> into) {
         int value = 0;
         for (int slot = 0; slot < values.slots; slot++) {
             int repetition = leaf.maxRepetition() > 0 ? values.repetitions[slot] : 0;
@@ -154,8 +154,8 @@ public final class WrittenRows {
         }
     }
 
-    private static String value(Leaf leaf, LeafValues values, int number) {
-        if (leaf.kind() != Leaf.Kind.TEXT) {
+    private static String value(LeafColumn leaf, LeafValues values, int number) {
+        if (leaf.kind() != LeafColumn.Kind.TEXT) {
             int at = number * leaf.width();
             return Arrays.toString(Arrays.copyOfRange(values.numbers, at, at + leaf.width()));
         }

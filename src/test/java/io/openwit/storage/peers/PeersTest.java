@@ -23,15 +23,15 @@ import io.openwit.storage.SteppedStore;
 import io.openwit.storage.StorageNodeTest;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.config.PeerConfig;
-import io.openwit.storage.files.Store;
+import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.lake.ledger.PeerTable;
 import io.openwit.storage.lake.ledger.PeerTable.Peer;
 import io.openwit.storage.sql.QueriedLake;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryScope;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.RandomRows;
-import io.openwit.wire.columnar.Sealer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -68,7 +68,7 @@ class PeersTest {
     }
 
     @Test
-    void stoppedNodeIsNamedOnlyWhileItMayHaveLandedRows() throws Exception {
+    void stoppedNodeIsNamedOnlyWhileItMayHaveStagedRows() throws Exception {
         RunningStorage s1 = nodes.start("s1");
         RunningStorage s2 = nodes.start("s2");
         put(s2, "n1", 1);
@@ -92,7 +92,7 @@ class PeersTest {
         try (ServerSocket hanging = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             table.announce(new Peer(new NodeId("s9"), "127.0.0.1", hanging.getLocalPort(), false, "secret"));
 
-            table.forget(Announcer.FORGET_AFTER);
+            table.forget(PeerAnnouncer.FORGET_AFTER);
             assertThat(countAndWarning(s1)).isEqualTo(0 + SILENT + "s9");
 
             table.forget(Duration.ZERO);
@@ -103,11 +103,11 @@ class PeersTest {
     @Test
     void goneNodeIsForgottenOnlyAfterAMinuteWithoutAStandstill() throws Exception {
         TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
-        Store store = new SteppedStore(new SimulatedDisk(1), RunningStorage.config(SteppedStore.ROOT), clocks, 1).store;
+        DiskStore store = new SteppedStore(new SimulatedDisk(1), RunningStorage.config(SteppedStore.ROOT), clocks, 1).store;
         table.announce(new Peer(new NodeId("s9"), "127.0.0.1", 0, false, "secret"));
         nodes.lake.database.change(
                 connection -> Sql.execute(connection, "update openwit_lake_peers set seen_at = '2000-01-01'"));
-        Announcer announcer = new Announcer(store, nodes.lake.lake, new Random(1), Runnable::run);
+        PeerAnnouncer announcer = new PeerAnnouncer(store, nodes.lake.lake, new Random(1), Runnable::run);
         announcer.open(0);
 
         for (int seconds : List.of(30, 40, 30, 30)) {
@@ -122,7 +122,7 @@ class PeersTest {
     @Test
     void interruptedWaitForOtherNodesDoesNotBlameTheLake() throws Exception {
         TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
-        Store store = new SteppedStore(new SimulatedDisk(1), RunningStorage.config(SteppedStore.ROOT), clocks, 1).store;
+        DiskStore store = new SteppedStore(new SimulatedDisk(1), RunningStorage.config(SteppedStore.ROOT), clocks, 1).store;
         QueryScope scope = PeerMessages.parseTicket("copies", clocks.monotonicNanos() + 10_000_000_000L);
         // The answers stay open, because closing waits for the reader, which never runs.
         PeerAnswers answers = new PeerAnswers(store, new Random(1), scope);
@@ -139,7 +139,7 @@ class PeersTest {
     }
 
     @Test
-    void onlyTheSecretOpensTheLandedRows() throws Exception {
+    void onlyTheSecretOpensTheStagedRows() throws Exception {
         StorageSetup config = nodes.config("s1");
         nodes.start("s1", config, Optional.of("token-of-a-sender"::equals));
         Peer announced = table.all().getFirst();
@@ -165,17 +165,17 @@ class PeersTest {
         RunningStorage plain = nodes.start("s2");
         Columns rows = RandomRows.of(Signal.LOGS, 20_000, 1);
         put(plain, Signal.LOGS, StorageNodeTest.metadata("t1", "n1-5e0f93aa-3-1", rows.rows()),
-                rows.seal(new Sealer()).rows());
+                rows.seal(new BatchSealer()).rows());
         nodes.stop(plain);
         Authority authority = new Authority(Files.createDirectory(dir.resolve("tls")), "ca");
         TlsFiles files = authority.sign("s2").trusting(authority);
-        ServerTls door =
+        ServerTls listener =
                 new Certificates(RunningStorage.CLOCKS, plain.telemetry).server(files, ClientCertificates.ASKED);
-        RunningStorage distrusting = nodes.start("s2", nodes.config("s2").withTls(Optional.of(door)), Optional.empty());
+        RunningStorage distrusting = nodes.start("s2", nodes.config("s2").withTls(Optional.of(listener)), Optional.empty());
         PeerConfig trust = new PeerConfig("127.0.0.1", 0, Optional.of(ClientTls.of(files)), Duration.ofMinutes(1));
 
         RunningStorage s1 = nodes.start(
-                "s1", nodes.config("s1").withTls(Optional.of(door)).withPeers(trust), Optional.empty());
+                "s1", nodes.config("s1").withTls(Optional.of(listener)).withPeers(trust), Optional.empty());
 
         assertThat(countAndWarning(s1)).isEqualTo("20000");
         assertThat(s1.telemetry.metrics().lake.peerBytes.get()).isGreaterThan(PeerMessages.MAX_MESSAGE_BYTES);
@@ -183,13 +183,13 @@ class PeersTest {
     }
 
     @Test
-    void damagedLandingFileOfAnotherNodeFailsTheQuery() throws Exception {
+    void damagedStagingFileOfAnotherNodeFailsTheQuery() throws Exception {
         RunningStorage s1 = nodes.start("s1");
         put(nodes.start("s2"), "n1", 1);
-        Path landing = RunningStorage.files(dir.resolve("s2/landing"), ".land").getFirst();
-        byte[] bytes = Files.readAllBytes(landing);
+        Path staging = RunningStorage.files(dir.resolve("s2/landing"), ".land").getFirst();
+        byte[] bytes = Files.readAllBytes(staging);
         bytes[new String(bytes, StandardCharsets.ISO_8859_1).indexOf("acme")] ^= 1;
-        Files.write(landing, bytes);
+        Files.write(staging, bytes);
 
         assertThatThrownBy(() -> countAndWarning(s1))
                 .hasMessageStartingWith("storage node s2: the answer would lack rows");

@@ -10,8 +10,8 @@ import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
-import io.openwit.storage.files.LandedBatch;
-import io.openwit.storage.files.LandingFile.Arrival;
+import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.files.StagingFile.Arrival;
 import io.openwit.storage.lake.TestLake;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -107,7 +107,7 @@ class MissingBatchesTest {
     }
 
     @Test
-    void withoutPostgresBatchesLandAndNoneIsCalledMissing() throws Exception {
+    void withoutPostgresBatchesStageAndNoneIsCalledMissing() throws Exception {
         lake.database.close();
 
         put(first, 3, ONE);
@@ -117,7 +117,7 @@ class MissingBatchesTest {
     }
 
     @Test
-    void theGapOfALostLandingFileClosesWhenAnotherNodePublishesItsBatch() throws Exception {
+    void theGapOfALostStagingFileClosesWhenAnotherNodePublishesItsBatch() throws Exception {
         put(first, 1, "");
         for (Path file : RunningStorage.files(dir.resolve("s1/landing"), ".land")) {
             Files.delete(file);
@@ -142,7 +142,7 @@ class MissingBatchesTest {
     }
 
     private static Set<String> missing(RunningStorage storage, String... ids) throws IOException {
-        return storage.missing(LandedBatch.dayOf(SealedLogs.MIDNIGHT), ids);
+        return storage.missing(StagedBatch.dayOf(SealedLogs.MIDNIGHT), ids);
     }
 
     /// @param settled the batch that the sender names as acknowledged; may be empty

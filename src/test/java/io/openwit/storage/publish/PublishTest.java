@@ -11,7 +11,7 @@ import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
-import io.openwit.storage.files.LandingFile.Arrival;
+import io.openwit.storage.files.StagingFile.Arrival;
 import io.openwit.storage.lake.TestLake;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -10,9 +10,9 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.StorageNodeTest;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.GivenRows;
-import io.openwit.wire.columnar.Sealer;
 import io.openwit.wire.flight.BatchMetadata;
 import io.openwit.wire.otlp.OtlpRequests;
 import io.openwit.wire.otlp.Reading;
@@ -106,7 +106,7 @@ class BatchCheckTest {
         BatchMetadata metadata =
                 BatchMetadata.parse(StorageNodeTest.metadata("acme", StorageNodeTest.id(1), rows).getBytes(UTF_8));
         try (RootAllocator allocator = new RootAllocator()) {
-            return new BatchCheck(allocator, 64 << 20).newestNanos(metadata, columns.seal(new Sealer()).rows());
+            return new BatchCheck(allocator, 64 << 20).newestNanos(metadata, columns.seal(new BatchSealer()).rows());
         }
     }
 }

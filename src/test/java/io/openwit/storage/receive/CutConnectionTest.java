@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
@@ -15,7 +15,7 @@ import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.UsualWays;
-import io.openwit.follower.handoff.flight.FlightWire;
+import io.openwit.follower.handoff.flight.FlightHandoff;
 import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
 import java.nio.file.Path;
@@ -44,11 +44,11 @@ class CutConnectionTest {
         try (RunningStorage storage = RunningStorage.start(RunningStorage.eager(dir.resolve("storage"))).convert();
                 CutProxy proxy = new CutProxy(storage.node.port());
                 FollowedWal wal = new FollowedWal(dir.resolve("data"), RunningStorage.CLOCKS)) {
-            Handoff handoff = FlightWire.handoff(
+            Handoff handoff = FlightHandoff.handoff(
                     UsualWays.flight(new FlightEndpoint("127.0.0.1", proxy.port())),
                     wal.follower("handoff", true),
                     batch -> true,
-                    new BatchLetters(new FileDisk(), dir.resolve("deadletter"), 1 << 20, telemetry),
+                    new BatchDeadLetterStore(new FileDisk(), dir.resolve("deadletter"), 1 << 20, telemetry),
                     Runnable::run,
                     FollowedWal.NODE,
                     wal.epoch(),

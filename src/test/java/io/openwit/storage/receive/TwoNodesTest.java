@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
@@ -13,18 +13,18 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.handoff.BatchToResend;
+import io.openwit.follower.handoff.DuplicateRowFilter;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
-import io.openwit.follower.handoff.KeptBatch;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
-import io.openwit.follower.handoff.UniqueRows;
 import io.openwit.follower.handoff.UsualWays;
+import io.openwit.follower.handoff.flight.FlightHandoff;
 import io.openwit.follower.handoff.flight.FlightResender;
-import io.openwit.follower.handoff.flight.FlightWire;
 import io.openwit.guards.Effort;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
@@ -32,7 +32,7 @@ import io.openwit.storage.SealedLogs;
 import io.openwit.storage.StorageNodeTest;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.sql.QueryFailedException;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -296,12 +296,12 @@ class TwoNodesTest {
                 handoff.close();
             }
             Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
-            Follower follower = wal.follower("handoff", true);
-            handoff = FlightWire.handoff(
+            FollowerCursor follower = wal.follower("handoff", true);
+            handoff = FlightHandoff.handoff(
                     UsualWays.flight(new FlightEndpoint("127.0.0.1", storage.node.port())),
                     follower,
                     batch -> true,
-                    new BatchLetters(new FileDisk(), home.resolve(name + "-deadletter"), 1 << 20, telemetry),
+                    new BatchDeadLetterStore(new FileDisk(), home.resolve(name + "-deadletter"), 1 << 20, telemetry),
                     Runnable::run,
                     new NodeId(name),
                     wal.epoch(),
@@ -330,13 +330,13 @@ class TwoNodesTest {
         void restore(RunningStorage storage, Random random) throws Exception {
             HandoffConfig config = UsualWays.flight(new FlightEndpoint("127.0.0.1", storage.node.port()));
             try (Resender delivery = new FlightResender(config, RunningStorage.CLOCKS)) {
-                UniqueRows unique = new UniqueRows();
-                Follower archive = wal.reader();
+                DuplicateRowFilter unique = new DuplicateRowFilter();
+                FollowerCursor archive = wal.reader();
                 for (Frame frame = archive.next(); frame != null; frame = archive.next()) {
                     int rows = frame.header().rows() - frame.duplicates();
                     if (rows > 0 && random.nextBoolean()) {
                         BatchHeader header = frame.header();
-                        KeptBatch kept = new KeptBatch(
+                        BatchToResend kept = new BatchToResend(
                                 frame.id(), frame.origin(), header.tenant(), header.signal(), rows, unique.of(frame));
                         delivery.send(kept, _ -> {});
                     }

@@ -13,7 +13,7 @@ import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.StoredFiles;
-import io.openwit.storage.files.Gaps;
+import io.openwit.storage.files.MissingRowGaps;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -64,7 +64,7 @@ class DamagedAnswersTest {
                 assertThat(alarm).contains(file.toString(), "archive restore DATA_DIR --tenant acme --signal logs");
                 put(storage, "acme", 1, 2000);
                 if (alarm.contains("and then delete")) {
-                    Files.delete(RunningStorage.files(dir, Gaps.SUFFIX).getFirst());
+                    Files.delete(RunningStorage.files(dir, MissingRowGaps.SUFFIX).getFirst());
                 }
                 assertThat(storage.json(SUMS)).as("seed %s", seed).isEqualTo(right);
                 assertThat(storage.telemetry.alarms().standing()).isEmpty();
@@ -134,7 +134,7 @@ class DamagedAnswersTest {
             put(storage, "acme", 1, 2);
             List<String> warnings = new ArrayList<>();
 
-            storage.node.sql().query("select body from logs except select 200", Visible.ALL, new RowSink() {
+            storage.node.sql().query("select body from logs except select 200", VisibleTenants.ALL, new RowSink() {
                 @Override
                 public void warning(String text) {
                     warnings.add(text);
@@ -147,13 +147,13 @@ class DamagedAnswersTest {
                 public void row(List<Object> values) {}
             });
 
-            assertThat(warnings).singleElement().asString().contains(Snapshot.SET_ASIDE, SqlRewriter.MIXED_SETS);
+            assertThat(warnings).singleElement().asString().contains(QuerySnapshot.SET_ASIDE, SqlRewriter.MIXED_SETS);
         }
     }
 
     @Test
-    void aTenantsPlanIsTheSameWhateverOthersHaveLanded() throws Exception {
-        Visible acme = Visible.only(new TenantId("acme"));
+    void aTenantsPlanIsTheSameWhateverOthersHaveStaged() throws Exception {
+        VisibleTenants acme = VisibleTenants.only(new TenantId("acme"));
         try (RunningStorage storage = RunningStorage.start(RunningStorage.config(dir))) {
             put(storage, "acme", 1, 1);
             String alone = storage.json("explain select body from logs", acme);

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.Origin;
+import io.openwit.base.model.BatchOrigin;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.ObjectUrl;
@@ -17,16 +17,16 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.StorageNodeTest;
-import io.openwit.storage.lake.TableShape;
+import io.openwit.storage.lake.TableSchema;
 import io.openwit.storage.parquet.FileTimes;
 import io.openwit.storage.parquet.RowTime;
 import io.openwit.storage.peers.LakeSnapshot;
 import io.openwit.storage.sql.QueriedLake.Point;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.GivenRows;
 import io.openwit.wire.columnar.RandomRows;
 import io.openwit.wire.columnar.Schemas;
-import io.openwit.wire.columnar.Sealer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -58,7 +58,7 @@ import org.junit.jupiter.api.io.TempDir;
 class LakeQueryTest {
     private static final String EXPLAIN = "explain select severity + 1 from logs where severity > 5";
     private static final long DAY = 86_400_000_000_000L;
-    private static final Visible ACME = Visible.only(new TenantId("acme"));
+    private static final VisibleTenants ACME = VisibleTenants.only(new TenantId("acme"));
 
     @TempDir
     Path dir;
@@ -85,7 +85,7 @@ class LakeQueryTest {
                 for (Columns rows : List.of(extremeRows(signal), RandomRows.of(signal, 60, 1))) {
                     String metadata = StorageNodeTest.metadata("t1", signal.label() + "-5e0f93aa-3-" + rows.rows(),
                             rows.rows()).replace("\"logs\"", '"' + signal.label() + '"');
-                    ByteBuffer sealed = rows.seal(new Sealer()).rows();
+                    ByteBuffer sealed = rows.seal(new BatchSealer()).rows();
                     put(local, signal, metadata, sealed);
                     put(s2, signal, metadata, sealed);
                 }
@@ -199,21 +199,21 @@ class LakeQueryTest {
     @Test
     void wholeCopyGoesBeforeOneWithoutItsDuplicates() {
         BatchId origin = BatchId.parse("gateway-5e0f93aa-3-1");
-        LandedPart reduced = partOf("n1", new Origin(origin, 3));
-        LandedPart whole = partOf("n2", new Origin(origin, 0));
+        StagedPart reduced = partOf("n1", new BatchOrigin(origin, 3));
+        StagedPart whole = partOf("n2", new BatchOrigin(origin, 0));
 
-        assertThat(LandedPart.choose(List.of(reduced, whole), Set.of())).containsOnlyKeys(whole.file());
+        assertThat(StagedPart.choose(List.of(reduced, whole), Set.of())).containsOnlyKeys(whole.file());
     }
 
-    private static LandedPart partOf(String node, Origin origin) {
-        return new LandedPart(Signal.LOGS, Path.of(node), new FileTimes(true, Map.of()),
-                List.of(new LandedPart.Named(BatchId.parse(node + "-5e0f93aa-3-1"), Optional.of(origin))));
+    private static StagedPart partOf(String node, BatchOrigin origin) {
+        return new StagedPart(Signal.LOGS, Path.of(node), new FileTimes(true, Map.of()),
+                List.of(new StagedPart.Named(BatchId.parse(node + "-5e0f93aa-3-1"), Optional.of(origin))));
     }
 
     @Test
     void tenantLearnsNothingOfAnotherInTheSameFile() throws Exception {
         String other = IntStream.range(0, 1000).mapToObj(number -> "other" + number)
-                .filter(name -> TableShape.bucketOf(new TenantId(name)) == TableShape.bucketOf(new TenantId("acme")))
+                .filter(name -> TableSchema.bucketOf(new TenantId(name)) == TableSchema.bucketOf(new TenantId("acme")))
                 .findFirst()
                 .orElseThrow();
         RunningStorage s2 = nodes.start("s2", nodes.config("s2").withFlush(Duration.ofHours(1), 787), Optional.empty());
@@ -227,7 +227,7 @@ class LakeQueryTest {
 
             assertThat(s1.number(COUNT)).isEqualTo(787);
             assertThat(s1.number(COUNT, ACME)).isEqualTo(ROWS);
-            assertThat(s1.number(COUNT, new Visible.Only(Set.of()))).isZero();
+            assertThat(s1.number(COUNT, new VisibleTenants.Only(Set.of()))).isZero();
             // The cast fails with the text of any row of the other tenant that it gets.
             assertThat(s1.number(COUNT + " where replace(service_name, 'service-acme', '1')::int = 1", ACME))
                     .isEqualTo(ROWS);
@@ -370,8 +370,8 @@ class LakeQueryTest {
         }
         RunningStorage s2 = nodes.start("s2");
 
-        assertThat(countAndWarning(s2)).isEqualTo("0: " + Snapshot.NOT_IMPORTED);
-        assertThat(countAndWarning(s1)).isEqualTo("0: on s2, " + Snapshot.NOT_IMPORTED);
+        assertThat(countAndWarning(s2)).isEqualTo("0: " + QuerySnapshot.NOT_IMPORTED);
+        assertThat(countAndWarning(s1)).isEqualTo("0: on s2, " + QuerySnapshot.NOT_IMPORTED);
     }
 
     private DataFile committedFile() throws IOException {

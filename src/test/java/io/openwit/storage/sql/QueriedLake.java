@@ -14,10 +14,10 @@ import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.config.PeerConfig;
-import io.openwit.storage.files.LandingFile.Arrival;
+import io.openwit.storage.files.StagingFile.Arrival;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.TestLake;
-import io.openwit.storage.lake.ledger.Ledger;
+import io.openwit.storage.lake.ledger.LakeLedger;
 import io.openwit.wire.columnar.Column;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -48,7 +48,7 @@ public final class QueriedLake implements AutoCloseable {
 
     /// The moments of a query, in their order.
     public enum Point {
-        BEFORE_LANDED,
+        BEFORE_STAGED,
         DURING_SNAPSHOT,
         BEFORE_LEDGER,
         AFTER_LEDGER,
@@ -124,9 +124,9 @@ public final class QueriedLake implements AutoCloseable {
             return call.call();
         });
         Lake plain = Lake.open(new NodeId(node), lake.config, objects, lake.database, RunningStorage.CLOCKS);
-        Ledger ledger = around(Ledger.class, plain.ledger(), (method, _, call) -> {
+        LakeLedger ledger = around(LakeLedger.class, plain.ledger(), (method, _, call) -> {
             if (method.equals("read") || method.equals("peers")) {
-                pass(method.equals("read") ? Point.BEFORE_LEDGER : Point.BEFORE_LANDED);
+                pass(method.equals("read") ? Point.BEFORE_LEDGER : Point.BEFORE_STAGED);
             }
             Object result = call.call();
             if (method.equals("read")) {
@@ -168,7 +168,7 @@ public final class QueriedLake implements AutoCloseable {
     /// The count of all logs, and after it the warning if there is one.
     public static String countAndWarning(RunningStorage storage) throws Exception {
         List<String> words = new ArrayList<>();
-        storage.node.sql().query(COUNT, Visible.ALL, new RowSink() {
+        storage.node.sql().query(COUNT, VisibleTenants.ALL, new RowSink() {
             @Override
             public void warning(String text) {
                 words.add(text);

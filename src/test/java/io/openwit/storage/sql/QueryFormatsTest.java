@@ -71,7 +71,7 @@ class QueryFormatsTest {
         StringBuilder out = new StringBuilder();
         storage.node.sql().query(
                 "select 'a,b' as \"x,y\", 'say \"hi\"' as q, '' as empty, null as none, 7 as n, map {'k': 'v'} as m",
-                Visible.ALL,
+                VisibleTenants.ALL,
                 new QueryCsv(out));
 
         assertThat(out).hasToString(
@@ -83,7 +83,7 @@ class QueryFormatsTest {
         StringBuilder out = new StringBuilder();
         QueryTable table = new QueryTable(out, true);
         storage.node.sql().query(
-                "select * from (values ('a', 5), ('long\nname', 12345)) t(service_name, n)", Visible.ALL, table);
+                "select * from (values ('a', 5), ('long\nname', 12345)) t(service_name, n)", VisibleTenants.ALL, table);
         table.finish();
 
         assertThat(out).hasToString("""
@@ -99,7 +99,7 @@ class QueryFormatsTest {
     void aTableOfManyRowsIsWrittenAsItComes() throws Exception {
         StringBuilder out = new StringBuilder();
         QueryTable table = new QueryTable(out, true);
-        storage.node.sql().query("select * from range(1000)", Visible.ALL, table);
+        storage.node.sql().query("select * from range(1000)", VisibleTenants.ALL, table);
         table.finish();
 
         assertThat(out.toString().lines()).hasSize(1003).endsWith("  999", "(1000 rows)");
@@ -146,7 +146,7 @@ class QueryFormatsTest {
     private String written(String sql, Function<Appendable, RowSink> format) throws Exception {
         StringBuilder out = new StringBuilder();
         RowSink rows = format.apply(out);
-        storage.node.sql().query(sql, Visible.ALL, rows);
+        storage.node.sql().query(sql, VisibleTenants.ALL, rows);
         rows.finish();
         return out.toString();
     }
@@ -154,7 +154,7 @@ class QueryFormatsTest {
     @Test
     void aReaderThatHasGoneStopsTheQuery() {
         assertThatThrownBy(() -> storage.node.sql().query(
-                "select * from range(5000)", Visible.ALL, new RowSink() {
+                "select * from range(5000)", VisibleTenants.ALL, new RowSink() {
                     @Override
                     public void columns(List<Column> columns) {}
 

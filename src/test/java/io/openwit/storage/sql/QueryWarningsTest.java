@@ -80,7 +80,7 @@ class QueryWarningsTest {
 
     private static Answer answer(String sql) throws Exception {
         Answer answer = new Answer();
-        storage.node.sql().query(sql, Visible.ALL, answer);
+        storage.node.sql().query(sql, VisibleTenants.ALL, answer);
         return answer;
     }
 

@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests what a tenant's SQL can access. `PARQUET` in a statement is replaced by the path of another tenant's file.
 class SqlGuardTest {
-    private static final Visible ACME = Visible.only(new TenantId("acme"));
+    private static final VisibleTenants ACME = VisibleTenants.only(new TenantId("acme"));
 
     @TempDir
     static Path dir;
@@ -448,7 +448,7 @@ class SqlGuardTest {
                 "select count(*) from range(1000000) a, range(1000000) b where a.range + b.range = -1",
                 "select * from range(1000000000)"
             }) {
-                assertThatThrownBy(() -> quick.node.sql().query(sql, Visible.ALL, nothing()))
+                assertThatThrownBy(() -> quick.node.sql().query(sql, VisibleTenants.ALL, nothing()))
                         .isInstanceOfSatisfying(
                                 QueryFailedException.class, e -> assertThat(e.reason()).isEqualTo(Reason.TOO_LARGE));
             }

@@ -34,7 +34,7 @@ class StreamedResultTest {
     }
 
     private static void query(RunningStorage storage, String sql) throws Exception {
-        storage.node.sql().query(sql, Visible.ALL, DISCARDING);
+        storage.node.sql().query(sql, VisibleTenants.ALL, DISCARDING);
     }
 
     @Test

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.postgres.Sql;
-import io.openwit.storage.sql.NeededTimes.Period;
+import io.openwit.storage.sql.QueryTimeRange.Period;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -136,8 +136,8 @@ class TimeFiltersTest {
                 .collect(Collectors.joining(", "));
     }
 
-    private static NeededTimes neededTimes(SqlStatement statement, Signal signal) throws SQLException {
-        return statement.needed(connection).getOrDefault(signal, NeededTimes.ALL);
+    private static QueryTimeRange neededTimes(SqlStatement statement, Signal signal) throws SQLException {
+        return statement.needed(connection).getOrDefault(signal, QueryTimeRange.ALL);
     }
 
     private static String day(long nanos) {

@@ -8,7 +8,7 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.wal.FaultDisk;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.ManualClocks;
 import io.openwit.wal.TestBatches;
 import io.openwit.wal.Wal;
@@ -35,8 +35,8 @@ class FollowerBacklogsTest {
     private final Random random = new Random(42);
     private Metrics metrics;
     private Wal wal;
-    private Follower handoff;
-    private Follower metastore;
+    private FollowerCursor handoff;
+    private FollowerCursor metastore;
     private FollowerBacklogs backlogs;
 
     private record Figures(long rows, long ageSeconds, long finishedRows) {}
@@ -131,14 +131,14 @@ class FollowerBacklogsTest {
         wal.force();
     }
 
-    private static void finish(Follower follower, int batches) throws IOException {
+    private static void finish(FollowerCursor follower, int batches) throws IOException {
         for (int i = 0; i < batches; i++) {
             follower.advance(follower.next().end());
         }
         follower.commit();
     }
 
-    private Figures figures(Follower follower) {
+    private Figures figures(FollowerCursor follower) {
         metrics.refresh();
         return new Figures(
                 (long) metrics.followerLagRows.labelValues(follower.name()).get(),

@@ -24,7 +24,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 5, time = 1)
 @Fork(1)
 public class DedupWindowBenchmark {
-    /// Rows that are loaded into the CPU cache together, as in [Judge].
+    /// Rows that are loaded into the CPU cache together, as in [Deduplicator].
     private static final int RUN = 64;
 
     private static final int ROWS = 8_192;

@@ -6,7 +6,7 @@ import io.openwit.base.model.Outcome;
 final class EarlyAnswer {
     private EarlyAnswer() {}
 
-    static void answer(Group group) {
+    static void answer(CommitGroup group) {
         for (PendingBatch pending : group.batches()) {
             pending.answer(new Outcome.Accepted(pending.batch().header().rows(), 0, 0, ""));
         }

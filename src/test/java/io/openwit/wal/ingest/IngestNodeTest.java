@@ -13,7 +13,7 @@ import io.openwit.base.model.Outcome;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.wal.FaultDisk;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.ManualClocks;
 import io.openwit.wal.TestBatches;
@@ -106,7 +106,7 @@ class IngestNodeTest {
     }
 
     private List<Frame> frames(String follower) throws IOException {
-        Follower all = node.wal().follower(follower, true);
+        FollowerCursor all = node.wal().follower(follower, true);
         List<Frame> frames = new ArrayList<>();
         for (Frame frame = all.next(); frame != null; frame = all.next()) {
             frames.add(frame);
@@ -447,7 +447,7 @@ class IngestNodeTest {
     @Test
     void headsKeepDuplicatesKnownAfterTheirSegmentIsRecycled() throws IOException {
         open();
-        Follower handoff = node.wal().follower("handoff", true);
+        FollowerCursor handoff = node.wal().follower("handoff", true);
         for (int i = 0; i < 12; i++) {
             consume(TestBatches.ofBytes("row " + i, 60_000));
         }
@@ -612,7 +612,7 @@ class IngestNodeTest {
         TenantId other = new TenantId("other");
         maxBytes = 16 * SEGMENT_BYTES;
         open();
-        Follower storage = node.wal().follower("storage", true);
+        FollowerCursor storage = node.wal().follower("storage", true);
         consume(TestBatches.ofBytes(other, "first", 1_000));
         int taken = 0;
         while (consume(TestBatches.ofBytes(flood, "flood " + taken, 60_000)) instanceof Outcome.Accepted) {
@@ -634,8 +634,8 @@ class IngestNodeTest {
     void aFollowerThatGivesWayCostsNoTenantItsShare() throws IOException {
         maxBytes = 16 * SEGMENT_BYTES;
         open();
-        Follower storage = node.wal().follower("storage", true);
-        Follower stalled = node.wal().follower("archive", true);
+        FollowerCursor storage = node.wal().follower("storage", true);
+        FollowerCursor stalled = node.wal().follower("archive", true);
         stalled.givesWay();
 
         for (int i = 0; stalled.lagBytes() < maxBytes * 3 / 4; i++) {
@@ -652,8 +652,8 @@ class IngestNodeTest {
     void aRefusalForRoomRaisesAnAlarmThatNamesTheFollowerAlthoughSmallBatchesFit() throws IOException {
         maxBytes = 4 * SEGMENT_BYTES;
         open();
-        Follower vendor = node.wal().follower("output:vendor", true);
-        Follower storage = node.wal().follower("storage", true);
+        FollowerCursor vendor = node.wal().follower("output:vendor", true);
+        FollowerCursor storage = node.wal().follower("storage", true);
         int bytes = (int) (SEGMENT_BYTES * 0.6);
         for (int i = 0; consume(TestBatches.ofBytes("large " + i, bytes)) instanceof Outcome.Accepted; i++) {
             catchUp(storage);
@@ -712,7 +712,7 @@ class IngestNodeTest {
         return telemetry.alarms().standing();
     }
 
-    private static void catchUp(Follower follower) throws IOException {
+    private static void catchUp(FollowerCursor follower) throws IOException {
         for (Frame frame = follower.next(); frame != null; frame = follower.next()) {
             follower.advance(frame.end());
         }
@@ -725,7 +725,7 @@ class IngestNodeTest {
         TenantId small = new TenantId("small");
         maxBytes = 1_000 * SEGMENT_BYTES;
         open();
-        Follower storage = node.wal().follower("storage", true);
+        FollowerCursor storage = node.wal().follower("storage", true);
         disk.usableBytes(SEGMENT_BYTES);
         for (int i = 0; i < 40; i++) {
             assertThat(consume(TestBatches.ofBytes(large, "large " + i, 60_000))).isEqualTo(accepted(1, 0));

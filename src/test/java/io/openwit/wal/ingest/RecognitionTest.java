@@ -147,7 +147,7 @@ class RecognitionTest {
     @Test
     void questionBeyondTheLimitGetsNoAnswerAtOnce() throws IOException {
         open();
-        for (int i = 0; i < Questions.MAX_WAITING; i++) {
+        for (int i = 0; i < PendingDuplicateLookups.MAX_WAITING; i++) {
             assertThat(node.recognise(SPAN.header())).isNotDone();
         }
 

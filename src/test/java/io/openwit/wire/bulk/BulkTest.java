@@ -13,11 +13,11 @@ import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.keys.HostPort;
-import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
@@ -25,9 +25,9 @@ import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
-import io.openwit.base.model.Recogniser;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.Backoff;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.wire.bulk.AppendResponse.Answer;
 import io.openwit.wire.bulk.AppendResponse.Hello;
@@ -466,7 +466,7 @@ class BulkTest {
                     awaitLatch(release);
                     return new Accepted(1, 0, 0, "");
                 },
-                _ -> Recogniser.NO_ANSWER,
+                _ -> DuplicateLookup.NO_ANSWER,
                 TOKEN::equals,
                 telemetry,
                 threads);
@@ -581,7 +581,7 @@ class BulkTest {
             throws Exception {
         BulkServer server = new BulkServer(
                 new HostPort("127.0.0.1", port), Optional.empty(), BulkServer.MAX_QUEUED_BYTES,
-                NODE, KEY, consumer, _ -> Recogniser.NO_ANSWER, token,
+                NODE, KEY, consumer, _ -> DuplicateLookup.NO_ANSWER, token,
                 telemetry, threads);
         open.add(server);
         return server.start();
@@ -601,7 +601,7 @@ class BulkTest {
                 maxBytesInFlight,
                 answerTimeout,
                 Duration.ofSeconds(5),
-                HangWatch.HELLO_TIMEOUT,
+                HungNodeDetector.HELLO_TIMEOUT,
                 new Backoff(Duration.ofMillis(10), Duration.ofMillis(50)), Optional.empty(), Optional.empty());
     }
 
@@ -617,7 +617,7 @@ class BulkTest {
                 BulkClientConfig.DEFAULT_MAX_BYTES_IN_FLIGHT,
                 BulkClientConfig.DEFAULT_ANSWER_TIMEOUT,
                 BulkClientConfig.DEFAULT_CONNECT_TIMEOUT,
-                HangWatch.HELLO_TIMEOUT,
+                HungNodeDetector.HELLO_TIMEOUT,
                 new Backoff(Duration.ofMillis(20), Duration.ofMillis(100)), Optional.empty(), Optional.empty()));
     }
 

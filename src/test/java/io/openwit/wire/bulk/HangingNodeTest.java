@@ -6,18 +6,18 @@ import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.keys.HostPort;
-import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Unavailable;
-import io.openwit.base.model.Recogniser;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.Backoff;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.CutProxy;
 import java.nio.ByteBuffer;
@@ -77,7 +77,7 @@ class HangingNodeTest {
                         Thread.currentThread().interrupt();
                     }
                     return new Accepted(1, 0, 0, "");
-                }, _ -> Recogniser.NO_ANSWER, _ -> true, telemetry, threads).start();
+                }, _ -> DuplicateLookup.NO_ANSWER, _ -> true, telemetry, threads).start();
         network = new CutProxy(server.port());
     }
 
@@ -150,7 +150,7 @@ class HangingNodeTest {
         network.lose(CutProxy.Direction.ANSWERS);
 
         // The wait for the hello passes in real time, and is shorter in this test.
-        assertThat(timeUntilFailing().plus(HangWatch.HELLO_TIMEOUT)).isEqualTo(Duration.ofSeconds(3));
+        assertThat(timeUntilFailing().plus(HungNodeDetector.HELLO_TIMEOUT)).isEqualTo(Duration.ofSeconds(3));
         assertThat(answer.get(LIMIT.toSeconds(), SECONDS)).isInstanceOf(Unavailable.class);
 
         network.endConnections();
@@ -170,7 +170,7 @@ class HangingNodeTest {
         var _ = client.recognise(header());
         client.step(); // sees the question for the first time
 
-        assertThat(timeUntilFailing().plus(HangWatch.HELLO_TIMEOUT)).isEqualTo(Duration.ofSeconds(3));
+        assertThat(timeUntilFailing().plus(HungNodeDetector.HELLO_TIMEOUT)).isEqualTo(Duration.ofSeconds(3));
     }
 
     @Test
@@ -213,7 +213,7 @@ class HangingNodeTest {
     }
 
     private void stepAfterPatience() {
-        passedNanos.addAndGet(HangWatch.PATIENCE.toNanos());
+        passedNanos.addAndGet(HungNodeDetector.PATIENCE.toNanos());
         client.step();
     }
 }

@@ -15,15 +15,15 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.keys.HostPort;
-import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome.Accepted;
-import io.openwit.base.model.Recogniser;
 import io.openwit.base.model.RowMask;
+import io.openwit.base.stepper.Backoff;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.wal.ManualClocks;
 import io.openwit.wal.TestBatches;
@@ -69,7 +69,7 @@ class QuestionsTest {
         CompletableFuture<Optional<RowMask>> first = new CompletableFuture<>();
         BulkClient client = connect(serve(header -> switch (header.rows()) {
             case 1 -> first;
-            case 2 -> Recogniser.NO_ANSWER;
+            case 2 -> DuplicateLookup.NO_ANSWER;
             case 3 -> answer(RowMask.NONE);
             default -> {
                 threads.execute(() -> first.complete(Optional.of(row(0))));
@@ -86,7 +86,7 @@ class QuestionsTest {
 
     @Test
     void maskTravelsWithItsBatch() throws Exception {
-        BulkClient client = connect(serve(_ -> Recogniser.NO_ANSWER).port());
+        BulkClient client = connect(serve(_ -> DuplicateLookup.NO_ANSWER).port());
         Batch batch = batch(70);
 
         client.consume(new Batch(batch.header(), batch.rows(), row(69)));
@@ -122,7 +122,7 @@ class QuestionsTest {
         ManagedChannel channel = NettyChannelBuilder.forAddress("127.0.0.1", server.port()).usePlaintext().build();
         closing.add(channel::shutdownNow);
 
-        QuestionStream stream = QuestionStream.start(channel, new Metadata(), "n1");
+        DuplicateLookupStream stream = DuplicateLookupStream.start(channel, new Metadata(), "n1");
 
         assertThat(get(stream.recognise(batch(1).header()))).isEmpty();
         assertThat(read).hasValue(0);
@@ -134,7 +134,7 @@ class QuestionsTest {
         BulkClient client = connect(server.port());
         BatchHeader header = batch(20_000).header();
         List<Future<Optional<RowMask>>> open = new ArrayList<>();
-        for (int i = 0; i < QuestionStream.MAX_OPEN_BYTES / header.encodedBytes(); i++) {
+        for (int i = 0; i < DuplicateLookupStream.MAX_OPEN_BYTES / header.encodedBytes(); i++) {
             open.add(client.recognise(header));
         }
 
@@ -180,19 +180,19 @@ class QuestionsTest {
         assertThat(streams).hasValue(2);
     }
 
-    private BulkServer serve(Recogniser recogniser) throws IOException {
+    private BulkServer serve(DuplicateLookup duplicateLookup) throws IOException {
         BulkServer server = new BulkServer(new HostPort("127.0.0.1", 0), Optional.empty(), BulkServer.MAX_QUEUED_BYTES,
                 NODE, KEY, batch -> {
                     lastMask = batch.storedElsewhere();
                     return new Accepted(batch.header().rows(), 0, 0, "");
-                }, recogniser, TOKEN::equals, telemetry, threads);
+                }, duplicateLookup, TOKEN::equals, telemetry, threads);
         closing.add(server::close);
         return server.start();
     }
 
     private BulkClient connect(int port) {
         BulkClientConfig config = new BulkClientConfig(
-                "127.0.0.1", port, () -> TOKEN, 1 << 20, LIMIT, LIMIT, HangWatch.HELLO_TIMEOUT,
+                "127.0.0.1", port, () -> TOKEN, 1 << 20, LIMIT, LIMIT, HungNodeDetector.HELLO_TIMEOUT,
                 new Backoff(Duration.ofMillis(10), Duration.ofMillis(50)),
                 Optional.empty(), Optional.of(NODE));
         BulkClient client = new BulkClient(config, clocks, telemetry, threads, new Random(1));

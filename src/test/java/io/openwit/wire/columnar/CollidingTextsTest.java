@@ -23,7 +23,7 @@ class CollidingTextsTest {
     /// twice.
     @Test
     void textsOfOneHashTakeABoundedNumberOfStepsEach() {
-        Dictionary dictionary = new Dictionary(new MendedTexts());
+        Dictionary dictionary = new Dictionary(new CorrectedTextCounter());
         byte[] texts = texts();
         for (int round = 0; round < 2; round++) {
             for (int i = 0; i < TEXTS; i++) {
@@ -41,7 +41,7 @@ class CollidingTextsTest {
             for (int changed = 0; changed < length; changed++) {
                 byte[] bytes = ("a".repeat(length + changed) + "b" + "a".repeat(length + Bytes.SLACK)).getBytes(UTF_8);
                 long[] slices = {Slice.of(0, length), Slice.of(length, length), Slice.of(0, length)};
-                TextKeys keys = new TextKeys(3);
+                DictionaryKeys keys = new DictionaryKeys(3);
                 new Fingerprint(new FingerprintKey(1, 2)).add(0, bytes, slices, 0, 0, 3, new long[3], new long[3],
                         keys);
                 Arrays.fill(keys.hashes, 7);

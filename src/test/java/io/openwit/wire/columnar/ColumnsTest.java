@@ -19,7 +19,7 @@ class ColumnsTest {
     private static final long SEED = 7;
 
     private static byte[] sealed(Columns columns) {
-        return BatchCopy.bytes(columns.seal(new Sealer()).rows());
+        return BatchCopy.bytes(columns.seal(new BatchSealer()).rows());
     }
 
     @ParameterizedTest
@@ -38,9 +38,9 @@ class ColumnsTest {
 
         RandomRows.append(columns, 100, SEED + 3);
         RandomRows.append(alone, 100, SEED + 3);
-        Batch batch = columns.seal(new Sealer());
-        assertThat(batch.rows()).isEqualTo(alone.seal(new Sealer()).rows());
-        assertThat(batch.header().encoded()).isEqualTo(alone.seal(new Sealer()).header().encoded());
+        Batch batch = columns.seal(new BatchSealer());
+        assertThat(batch.rows()).isEqualTo(alone.seal(new BatchSealer()).rows());
+        assertThat(batch.header().encoded()).isEqualTo(alone.seal(new BatchSealer()).header().encoded());
         assertThat(batch.header().parts()).isEqualTo(2);
     }
 
@@ -54,7 +54,7 @@ class ColumnsTest {
 
         Columns fresh = RandomRows.of(signal, 50, SEED + 1);
         assertThat(sealed(columns)).isEqualTo(sealed(fresh));
-        assertThat(OpenedRows.of(signal, columns.seal(new Sealer()).rows()))
+        assertThat(OpenedRows.of(signal, columns.seal(new BatchSealer()).rows()))
                 .hasSize(50)
                 .allSatisfy(row -> assertThat(row).containsEntry("tenant", "t1"));
     }
@@ -63,13 +63,13 @@ class ColumnsTest {
     void rowsAreTheSameInEveryCodec() throws Exception {
         Columns columns = RandomRows.of(Signal.LOGS, 5000, SEED);
 
-        List<Map<String, Object>> lz4 = OpenedRows.of(Signal.LOGS, columns.seal(new Sealer()).rows());
+        List<Map<String, Object>> lz4 = OpenedRows.of(Signal.LOGS, columns.seal(new BatchSealer()).rows());
         assertThat(lz4).hasSize(5000);
         assertThat(OpenedRows.of(
-                Signal.LOGS, columns.seal(new Sealer(Sealer.Codec.ZSTD)).rows()))
+                Signal.LOGS, columns.seal(new BatchSealer(BatchSealer.Codec.ZSTD)).rows()))
                 .isEqualTo(lz4);
         assertThat(OpenedRows.of(
-                Signal.LOGS, columns.seal(new Sealer(Sealer.Codec.NONE)).rows()))
+                Signal.LOGS, columns.seal(new BatchSealer(BatchSealer.Codec.NONE)).rows()))
                 .isEqualTo(lz4);
     }
 
@@ -97,7 +97,7 @@ class ColumnsTest {
             }
             columns.endPart();
         }
-        Batch batch = columns.seal(new Sealer());
+        Batch batch = columns.seal(new BatchSealer());
 
         assertThat(IntStream.range(0, 1000)
                 .mapToObj(row -> batch.header().fingerprintHigh(row) + "," + batch.header().fingerprintLow(row)))
@@ -112,7 +112,7 @@ class ColumnsTest {
 
     @Test
     void aDictionaryKeepsItsTextsThroughGrowthAndForgetsTheLastOnes() {
-        Dictionary dictionary = new Dictionary(new MendedTexts());
+        Dictionary dictionary = new Dictionary(new CorrectedTextCounter());
         for (int i = 0; i < 1000; i++) {
             assertThat(index(dictionary, "text" + i)).isEqualTo(i);
         }
@@ -131,7 +131,7 @@ class ColumnsTest {
 
     @Test
     void textsThatDifferInTheirLastBytesAloneDoNotCrowdTheTable() {
-        Dictionary dictionary = new Dictionary(new MendedTexts());
+        Dictionary dictionary = new Dictionary(new CorrectedTextCounter());
         int[] first = new int[3000];
         for (int i = 0; i < first.length; i++) {
             first[i] = index(dictionary, "a text of some length, number " + i);

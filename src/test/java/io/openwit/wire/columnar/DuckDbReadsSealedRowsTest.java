@@ -79,7 +79,7 @@ class DuckDbReadsSealedRowsTest {
 
         List<String> found = query(
                 Signal.LOGS,
-                columns.seal(new Sealer()).rows(),
+                columns.seal(new BatchSealer()).rows(),
                 "select tenant, event_name, attributes['http.status_code'], epoch_ns(time) from rows"
                         + " where attributes['http.status_code'] >= '501' order by 2");
 
@@ -90,7 +90,7 @@ class DuckDbReadsSealedRowsTest {
     @ParameterizedTest
     @EnumSource
     void everyColumnIsRead(Signal signal) throws Exception {
-        ByteBuffer rows = RandomRows.of(signal, 3000, 9).seal(new Sealer()).rows();
+        ByteBuffer rows = RandomRows.of(signal, 3000, 9).seal(new BatchSealer()).rows();
         long nulls = OpenedRows.of(signal, rows).stream()
                 .filter(row -> row.get("attributes") == null)
                 .count();
@@ -103,7 +103,7 @@ class DuckDbReadsSealedRowsTest {
 
     @Test
     void eventsAndTheirAttributesAreRead() throws Exception {
-        ByteBuffer rows = RandomRows.of(Signal.TRACES, 500, 9).seal(new Sealer()).rows();
+        ByteBuffer rows = RandomRows.of(Signal.TRACES, 500, 9).seal(new BatchSealer()).rows();
         long events = 0;
         long withKey = 0;
         for (Map<String, Object> row : OpenedRows.of(Signal.TRACES, rows)) {

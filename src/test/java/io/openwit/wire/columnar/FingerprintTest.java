@@ -120,7 +120,7 @@ class FingerprintTest {
             long[] sameLow = low.clone();
             long[] slices = new long[5];
             Arrays.fill(slices, Slice.of(3, Math.min(length, 61)));
-            TextKeys keys = new TextKeys(5);
+            DictionaryKeys keys = new DictionaryKeys(5);
 
             fingerprint.add(9, bytes, slices, 0, 0, 5, high, low, keys);
             int hash = fingerprint.add(9, bytes, 3, Math.min(length, 61), 5, sameHigh, sameLow);

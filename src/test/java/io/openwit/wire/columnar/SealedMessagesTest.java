@@ -25,7 +25,7 @@ class SealedMessagesTest {
     @ParameterizedTest
     @EnumSource
     void everyDictionaryOfTheSchemaComesOnceAndThenTheRows(Signal signal) throws Exception {
-        ByteBuffer rows = RandomRows.of(signal, 20, 1).seal(new Sealer()).rows();
+        ByteBuffer rows = RandomRows.of(signal, 20, 1).seal(new BatchSealer()).rows();
 
         int id = 0;
         int bytes = 0;
@@ -51,7 +51,7 @@ class SealedMessagesTest {
 
     @Test
     void bytesThatAreNotSealedRowsAreMalformed() {
-        byte[] rows = BatchCopy.bytes(RandomRows.of(Signal.LOGS, 20, 1).seal(new Sealer()).rows());
+        byte[] rows = BatchCopy.bytes(RandomRows.of(Signal.LOGS, 20, 1).seal(new BatchSealer()).rows());
 
         assertThatThrownBy(() -> SealedMessages.of(ByteBuffer.allocate(0))).isInstanceOf(MalformedBatchException.class);
         assertThatThrownBy(() -> SealedMessages.of(ByteBuffer.wrap(Schemas.schemaMessage(Signal.LOGS))))
@@ -73,7 +73,7 @@ class SealedMessagesTest {
         stream.writeBytes(Schemas.schemaMessage(Signal.METRICS));
         for (int batch = 0; batch < 5; batch++) {
             stream.writeBytes(
-                    BatchCopy.bytes(RandomRows.of(Signal.METRICS, 10 + batch, batch).seal(new Sealer()).rows()));
+                    BatchCopy.bytes(RandomRows.of(Signal.METRICS, 10 + batch, batch).seal(new BatchSealer()).rows()));
         }
         stream.writeBytes(new byte[] {-1, -1, -1, -1, 0, 0, 0, 0});
 
@@ -86,7 +86,7 @@ class SealedMessagesTest {
                 assertThat(reader.getVectorSchemaRoot().getRowCount()).isEqualTo(10 + batch);
                 List<Map<String, Object>> expected = OpenedRows.of(
                         Signal.METRICS,
-                        RandomRows.of(Signal.METRICS, 10 + batch, batch).seal(new Sealer()).rows());
+                        RandomRows.of(Signal.METRICS, 10 + batch, batch).seal(new BatchSealer()).rows());
                 assertThat(OpenedRows.loaded(Signal.METRICS, reader))
                         .isEqualTo(expected);
             }

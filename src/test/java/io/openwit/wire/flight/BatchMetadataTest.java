@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.BatchOrigin;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.Origin;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import java.util.Optional;
@@ -47,7 +47,7 @@ class BatchMetadataTest {
                 Optional.of(new NodeId("n2")),
                 4,
                 Optional.of(BatchId.parse("n1-5e0f93aa-3-8100")),
-                Optional.of(new Origin(ORIGIN, 3)),
+                Optional.of(new BatchOrigin(ORIGIN, 3)),
                 Optional.of(BatchId.parse("gateway-12ab34cd-77-15")));
         BatchMetadata replay = new BatchMetadata(
                 id,
@@ -57,7 +57,7 @@ class BatchMetadataTest {
                 Optional.empty(),
                 BatchMetadata.REPLAY,
                 Optional.empty(),
-                Optional.of(new Origin(ORIGIN, 0)),
+                Optional.of(new BatchOrigin(ORIGIN, 0)),
                 Optional.empty());
 
         assertThat(BatchMetadata.parse(full.json())).isEqualTo(full);
@@ -69,7 +69,7 @@ class BatchMetadataTest {
         String batch =
                 "{\"batch_id\":\"n1-5e0f93aa-3-1\",\"tenant\":\"acme\",\"signal\":\"logs\",\"rows\":1,\"origin\":";
 
-        assertThat(parse(batch + "\"" + ORIGIN + "\"}").origin()).contains(new Origin(ORIGIN, 0));
+        assertThat(parse(batch + "\"" + ORIGIN + "\"}").origin()).contains(new BatchOrigin(ORIGIN, 0));
         for (String foreign : new String[] {
             "7", "null", "\"eu-west\"", "{\"a\":[1]}", "\"" + ORIGIN + "\",\"duplicates\":\"x\"",
             "\"" + ORIGIN + "\",\"duplicates\":-1", "\"" + ORIGIN + "\",\"duplicates\":99999999999"

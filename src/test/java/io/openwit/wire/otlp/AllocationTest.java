@@ -7,12 +7,12 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.cli.load.OtlpGenerator;
 import io.openwit.guards.Effort;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.Columns;
-import io.openwit.wire.columnar.Sealer;
 import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.answer.ReadResult;
-import io.openwit.wire.otlp.rules.ReaderLimits;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.rules.ReaderLimits;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +33,7 @@ class AllocationTest {
 
     private final OtlpReader reader = new OtlpReader(ReaderLimits.DEFAULT, Reading.KEY);
     private final ReadResult result = new ReadResult();
-    private final Sealer sealer = new Sealer();
+    private final BatchSealer sealer = new BatchSealer();
 
     /// The reader relies on the escape analysis of C2, and the JVM of a build's tests has only C1. With `-Xbatch` a
     /// method is compiled after a number of calls, however busy the machine is.

@@ -51,7 +51,7 @@ public final class CanonicalOtlp {
         List<Message> rows = new ArrayList<>();
         for (Message row : split(signal, request)) {
             if (accepted(row)) {
-                rows.add(mended(row.toBuilder()).build());
+                rows.add(corrected(row.toBuilder()).build());
             }
         }
         return rows;
@@ -209,7 +209,7 @@ public final class CanonicalOtlp {
 
     // --- repaired and dropped content
 
-    private static <M extends Message.Builder> M mended(M message) {
+    private static <M extends Message.Builder> M corrected(M message) {
         for (Map.Entry<FieldDescriptor, Object> entry : message.getAllFields().entrySet()) {
             FieldDescriptor field = entry.getKey();
             if (field.getJavaType() != FieldDescriptor.JavaType.MESSAGE) {
@@ -218,19 +218,19 @@ public final class CanonicalOtlp {
             if (field.isRepeated()) {
                 for (int i = 0; i < message.getRepeatedFieldCount(field); i++) {
                     Message element = (Message) message.getRepeatedField(field, i);
-                    message.setRepeatedField(field, i, mended(element.toBuilder()).build());
+                    message.setRepeatedField(field, i, corrected(element.toBuilder()).build());
                 }
                 if (field.getMessageType().equals(KeyValue.getDescriptor())) {
                     inCanonicalOrder(message, field);
                 }
             } else {
-                message.setField(field, mended(((Message) entry.getValue()).toBuilder()).build());
+                message.setField(field, corrected(((Message) entry.getValue()).toBuilder()).build());
             }
         }
         switch (message) {
-            case KeyValue.Builder attribute -> mend(attribute);
-            case AnyValue.Builder value -> mend(value);
-            case LogRecord.Builder record -> mend(record);
+            case KeyValue.Builder attribute -> correct(attribute);
+            case AnyValue.Builder value -> correct(value);
+            case LogRecord.Builder record -> correct(record);
             case Span.Builder span -> {
                 clearUnless(isId(span.getParentSpanId(), 8), span, "parent_span_id");
                 clearUnless(inRange(span.getStartTimeUnixNano()), span, "start_time_unix_nano");
@@ -277,7 +277,7 @@ public final class CanonicalOtlp {
 
     /// An index into a string table is dropped, because receivers must treat it as absent. A key without a value equals
     /// a key with an empty value.
-    private static void mend(KeyValue.Builder attribute) {
+    private static void correct(KeyValue.Builder attribute) {
         attribute.clearKeyStrindex();
         if (!attribute.hasValue()) {
             attribute.setValue(AnyValue.getDefaultInstance());
@@ -285,14 +285,14 @@ public final class CanonicalOtlp {
     }
 
     /// As for keys, an index instead of a string is dropped, and the value is then empty.
-    private static void mend(AnyValue.Builder value) {
+    private static void correct(AnyValue.Builder value) {
         if (value.hasStringValueStrindex()) {
             value.clear();
         }
     }
 
     /// Times out of range and invalid ids are cleared. An observed time of 0 is replaced by the arrival time.
-    private static void mend(LogRecord.Builder record) {
+    private static void correct(LogRecord.Builder record) {
         clearUnless(inRange(record.getTimeUnixNano()), record, "time_unix_nano");
         clearUnless(inRange(record.getObservedTimeUnixNano()), record, "observed_time_unix_nano");
         if (record.getObservedTimeUnixNano() == 0) {

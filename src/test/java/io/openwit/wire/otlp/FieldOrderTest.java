@@ -25,9 +25,9 @@ import io.opentelemetry.proto.metrics.v1.Sum;
 import io.openwit.base.model.Signal;
 import io.openwit.guards.Effort;
 import io.openwit.wire.columnar.bytes.Bytes;
-import io.openwit.wire.otlp.rules.ReaderLimits;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.Wire;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.ProtobufReader;
+import io.openwit.wire.rules.ReaderLimits;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -40,8 +40,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class FieldOrderTest {
     private static final int SEEDS = Effort.of(2, 15);
 
-    /// Longer than the scopes in which [LastRows] searches nothing.
-    private static final int LONG_SCOPE_BYTES = Wire.PREFETCHED_BYTES * 3 / 2;
+    /// Longer than the scopes in which [ScopeTailFinder] searches nothing.
+    private static final int LONG_SCOPE_BYTES = ProtobufReader.PREFETCHED_BYTES * 3 / 2;
 
     private static final NumberDataPoint POINT = NumberDataPoint.newBuilder().setTimeUnixNano(TIME).setAsInt(1).build();
     private static final Sum DELTA = Sum.newBuilder()

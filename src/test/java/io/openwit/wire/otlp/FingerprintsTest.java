@@ -38,14 +38,14 @@ import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.RowOrdinals;
-import io.openwit.wire.columnar.Sealer;
 import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.answer.ReadResult;
 import io.openwit.wire.otlp.answer.RequestTimes.Precision;
-import io.openwit.wire.otlp.rules.ReaderLimits;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.rules.ReaderLimits;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -77,7 +77,7 @@ class FingerprintsTest {
         ordinals.open(columns.rows());
         columns.closePart(ordinals);
         columns.keepSection(columns.content(0, columns.rows()), 0, nameLow);
-        return columns.seal(new Sealer()).header();
+        return columns.seal(new BatchSealer()).header();
     }
 
     @Test

@@ -12,9 +12,9 @@ import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.Schemas;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.otlp.json.JsonTranscoder;
 import io.openwit.wire.otlp.json.OtlpJsonWriter;
-import io.openwit.wire.otlp.wire.ByteSink;
 import io.openwit.wire.otlp.write.ArrowTranscoder;
 import io.openwit.wire.otlp.write.OtlpWriter;
 import java.io.IOException;
@@ -115,7 +115,7 @@ class GoldenBatchTest {
     /// The current code may produce other bytes from the same JSON, but must produce the same rows.
     @ParameterizedTest
     @EnumSource
-    void theJsonComesBackThroughTheDoor(Signal signal) throws Exception {
+    void theJsonComesBackThroughTheSource(Signal signal) throws Exception {
         byte[] json = goldenJson(signal).getBytes(UTF_8);
         ByteSink otlp = new ByteSink(1 << 20);
         new JsonTranscoder().toProtobuf(signal, json, 0, json.length, otlp);

@@ -38,13 +38,13 @@ import io.opentelemetry.proto.trace.v1.Status;
 import io.openwit.base.model.BatchCopy;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.Columns;
-import io.openwit.wire.columnar.Sealer;
-import io.openwit.wire.otlp.answer.MendReason;
+import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.otlp.rules.ReaderLimits;
-import io.openwit.wire.otlp.wire.LargeRequestException;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.rules.ReaderLimits;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -123,7 +123,7 @@ class OtlpReaderBadInputTest {
     }
 
     private static byte[] uncompressed(Reading reading) {
-        return BatchCopy.bytes(reading.columns.seal(new Sealer(Sealer.Codec.NONE)).rows());
+        return BatchCopy.bytes(reading.columns.seal(new BatchSealer(BatchSealer.Codec.NONE)).rows());
     }
 
     @Test
@@ -131,7 +131,7 @@ class OtlpReaderBadInputTest {
         Reading reading = new Reading(Signal.LOGS)
                 .read(logs(log().setTraceId(zeros(16)).setSpanId(ByteString.copyFrom(new byte[] {1})).build()));
 
-        assertThat(reading.result.mended(MendReason.IDS)).isEqualTo(1);
+        assertThat(reading.result.corrected(CorrectionReason.IDS)).isEqualTo(1);
         assertThat(reading.row()).containsEntry("trace_id", null).containsEntry("span_id", null);
     }
 
@@ -140,7 +140,7 @@ class OtlpReaderBadInputTest {
         Reading reading = new Reading(Signal.TRACES)
                 .read(traces(span().setParentSpanId(ByteString.copyFrom(new byte[] {1, 2, 3, 4, 5, 6, 7})).build()));
 
-        assertThat(reading.result.mended(MendReason.PARENT_ID)).isEqualTo(1);
+        assertThat(reading.result.corrected(CorrectionReason.PARENT_ID)).isEqualTo(1);
         assertThat(reading.row()).containsEntry("parent_span_id", null);
     }
 
@@ -149,7 +149,7 @@ class OtlpReaderBadInputTest {
         Reading reading = new Reading(Signal.LOGS)
                 .read(logs(log().clearTimeUnixNano().clearObservedTimeUnixNano().build()));
 
-        assertThat(reading.result.mended(MendReason.OBSERVED_TIME)).isEqualTo(1);
+        assertThat(reading.result.corrected(CorrectionReason.OBSERVED_TIME)).isEqualTo(1);
         assertThat(reading.row()).containsEntry("time", null).containsEntry("observed_time", Reading.ARRIVAL);
     }
 
@@ -175,7 +175,7 @@ class OtlpReaderBadInputTest {
     void aSpanThatEndsBeforeItStartsIsKeptAndCounted() throws Exception {
         Reading reading = new Reading(Signal.TRACES).read(traces(span().setEndTimeUnixNano(TIME - 1).build()));
 
-        assertThat(reading.result.mended(MendReason.END_BEFORE_START)).isEqualTo(1);
+        assertThat(reading.result.corrected(CorrectionReason.END_BEFORE_START)).isEqualTo(1);
         assertThat(reading.row()).containsEntry("end_time", TIME - 1);
     }
 
@@ -285,7 +285,7 @@ class OtlpReaderBadInputTest {
         Map<String, Object> row = reading.row();
         assertThat((String) row.get("body")).hasSize(1 << 20);
         assertThat((String) ((Map<?, ?>) row.get("attributes")).get("a")).hasSize(1 << 20);
-        assertThat(reading.result.mended(MendReason.TRUNCATED)).isEqualTo(1);
+        assertThat(reading.result.corrected(CorrectionReason.TRUNCATED)).isEqualTo(1);
     }
 
     @Test
@@ -301,7 +301,7 @@ class OtlpReaderBadInputTest {
         Reading reading = new Reading(Signal.LOGS)
                 .read(logs(log().addAttributes(entry("", "x")).addAttributes(entry("a", "y")).build()));
 
-        assertThat(reading.result.mended(MendReason.EMPTY_KEY)).isEqualTo(1);
+        assertThat(reading.result.corrected(CorrectionReason.EMPTY_KEY)).isEqualTo(1);
         assertThat(reading.row()).containsEntry("attributes", Map.of("a", "y"));
     }
 
@@ -327,7 +327,7 @@ class OtlpReaderBadInputTest {
                 .containsEntry("body", "0123456789")
                 .containsEntry("attributes", Map.of("a", "123456789", "c", "1", "d", "2"))
                 .containsEntry("dropped_attributes", 3);
-        assertThat(reading.result.mended(MendReason.TRUNCATED)).isEqualTo(1);
+        assertThat(reading.result.corrected(CorrectionReason.TRUNCATED)).isEqualTo(1);
     }
 
     @Test
@@ -359,15 +359,15 @@ class OtlpReaderBadInputTest {
 
     /// If one row of a block has invalid UTF-8, all rows of the block are checked together.
     @Test
-    void aValueThatWasLeftOutIsNotCountedAsMended() throws Exception {
+    void aValueThatWasLeftOutIsNotCountedAsCorrected() throws Exception {
         byte[] noText = message(2, message(1, new byte[] {(byte) 0xff}));
         byte[] time = message(5, message(1, new byte[] {'b'}));
-        byte[] mended = message(2, concat(time, message(6, concat(message(1, new byte[] {'a'}), noText))));
+        byte[] corrected = message(2, concat(time, message(6, concat(message(1, new byte[] {'a'}), noText))));
         byte[] leftOut = message(2, concat(time, message(6, noText)));
 
-        Reading reading = new Reading(Signal.LOGS).read(message(1, message(2, concat(leftOut, mended, leftOut))));
+        Reading reading = new Reading(Signal.LOGS).read(message(1, message(2, concat(leftOut, corrected, leftOut))));
 
-        assertThat(reading.result.mended(MendReason.UTF8)).isEqualTo(1);
+        assertThat(reading.result.corrected(CorrectionReason.UTF8)).isEqualTo(1);
     }
 
     /// A row, or an event with its own keys, can take a hundred times as many bytes in memory as on the wire.
@@ -457,7 +457,7 @@ class OtlpReaderBadInputTest {
 
         Reading reading = new Reading(Signal.LOGS).read(request);
 
-        assertThat(reading.result.mended(MendReason.TRUNCATED)).isEqualTo(1);
+        assertThat(reading.result.corrected(CorrectionReason.TRUNCATED)).isEqualTo(1);
         assertThat(reading.columns.messageBytes()).isLessThan(Columns.MAX_MESSAGE_BYTES);
     }
 
@@ -475,7 +475,7 @@ class OtlpReaderBadInputTest {
         Reading reading = new Reading(Signal.LOGS, limits)
                 .read(message(1, message(2, concat(small, message(2, attributes.toByteArray())))));
 
-        assertThat(reading.result.mended(MendReason.TRUNCATED)).isEqualTo(1);
+        assertThat(reading.result.corrected(CorrectionReason.TRUNCATED)).isEqualTo(1);
     }
 
     @Test
@@ -486,7 +486,7 @@ class OtlpReaderBadInputTest {
         Reading reading = new Reading(Signal.LOGS).read(message(1, message(2, message(2, message(3, severity)))));
 
         assertThat(reading.result.rows()).isEqualTo(1);
-        assertThat(reading.result.mended(MendReason.UTF8)).isEqualTo(1);
+        assertThat(reading.result.corrected(CorrectionReason.UTF8)).isEqualTo(1);
         assertThat(reading.rows().getFirst().toString().length()).isBetween(1 << 20, (1 << 20) + 10_000);
     }
 
@@ -518,7 +518,7 @@ class OtlpReaderBadInputTest {
         assertThat(reading.result.rejected()).isZero();
         // The limit includes one copy of the request by the fixture.
         assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(request.length + (4 << 20));
-        assertThat(reading.result.mended(MendReason.TRUNCATED)).isEqualTo(1);
+        assertThat(reading.result.corrected(CorrectionReason.TRUNCATED)).isEqualTo(1);
         Map<String, @Nullable Object> row = reading.rows().getLast();
         assertThat((String) row.get("body")).startsWith("[\"\\u0001\\u0001").hasSize(1 << 16);
         assertThat(row.get("body_type")).as("a text").isNull();
@@ -551,7 +551,7 @@ class OtlpReaderBadInputTest {
         String json = "[\"0123456789\"]";
         assertThat(reading.row().get("body")).isEqualTo(json.substring(0, SMALL.maxValueBytes()));
         assertThat(reading.row().get("body_type")).isNull();
-        assertThat(reading.result.mended(MendReason.TRUNCATED)).isEqualTo(1);
+        assertThat(reading.result.corrected(CorrectionReason.TRUNCATED)).isEqualTo(1);
     }
 
     @Test

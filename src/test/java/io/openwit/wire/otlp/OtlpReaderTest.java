@@ -45,12 +45,12 @@ import io.opentelemetry.proto.trace.v1.Status;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.OpenedRows;
-import io.openwit.wire.columnar.Sealer;
-import io.openwit.wire.otlp.answer.MendReason;
+import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.ReadResult;
-import io.openwit.wire.otlp.rules.ReaderLimits;
+import io.openwit.wire.rules.ReaderLimits;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -430,7 +430,7 @@ class OtlpReaderTest {
         Map<String, Object> row = reading.row();
         assertThat(row.get("attributes")).isEqualTo(Map.of("k", "1", "k#2", "own", "k#3", "2", "k#4", "3"));
         assertThat(row).containsEntry("attributes_types", "sISs");
-        assertThat(reading.result.mended(MendReason.DUPLICATE_KEY)).isEqualTo(1);
+        assertThat(reading.result.corrected(CorrectionReason.DUPLICATE_KEY)).isEqualTo(1);
     }
 
     @Test
@@ -680,7 +680,7 @@ class OtlpReaderTest {
             columns.endPart();
             rows.add(columns.rows());
             List<Map<String, Object>> opened = OpenedRows.of(
-                    Signal.LOGS, columns.seal(new Sealer()).rows());
+                    Signal.LOGS, columns.seal(new BatchSealer()).rows());
             for (Map<String, Object> row : opened) {
                 assertThat(row).containsEntry("body", "row " + seen++).containsEntry("service_name", "shop");
             }
@@ -689,7 +689,7 @@ class OtlpReaderTest {
     }
 
     @Test
-    void invalidUtf8IsMendedWhereverItStands() throws Exception {
+    void invalidUtf8IsCorrectedWhereverItStands() throws Exception {
         byte[] bad = {'a', (byte) 0xff, 'b'};
         ByteString broken = ByteString.copyFrom(bad);
         byte[] marker = "@@@".getBytes(UTF_8);
@@ -710,6 +710,6 @@ class OtlpReaderTest {
                 .containsEntry("severity_text", "a\ufffdb")
                 .containsEntry("attributes", Map.of("a\ufffdb", "a\ufffdb", "j", "[\"a\ufffdb\"]"));
         assertThat(rows.get(1)).containsEntry("body", "hello");
-        assertThat(reading.result.mended(MendReason.UTF8)).isEqualTo(1);
+        assertThat(reading.result.corrected(CorrectionReason.UTF8)).isEqualTo(1);
     }
 }

@@ -9,15 +9,15 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.OpenedRows;
-import io.openwit.wire.otlp.rules.Normalisation;
-import io.openwit.wire.otlp.rules.Normalisation.KeyCase;
-import io.openwit.wire.otlp.rules.RowRules;
-import io.openwit.wire.otlp.rules.RowSchema;
-import io.openwit.wire.otlp.rules.RowSchema.Declared;
-import io.openwit.wire.otlp.rules.RowSchema.Type;
-import io.openwit.wire.otlp.rules.RowSchema.Unknown;
-import io.openwit.wire.otlp.rules.SeenKeys;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.rules.Normalisation;
+import io.openwit.wire.rules.Normalisation.KeyCase;
+import io.openwit.wire.rules.RowRules;
+import io.openwit.wire.rules.RowSchema;
+import io.openwit.wire.rules.RowSchema.Declared;
+import io.openwit.wire.rules.RowSchema.Type;
+import io.openwit.wire.rules.RowSchema.Unknown;
+import io.openwit.wire.rules.SeenKeys;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -86,7 +86,7 @@ public final class ProtobufTarget {
         assertThat(OpenedRows.of(signal, batch.rows())).hasSize(batch.header().rows());
     }
 
-    /// Whether protobuf-java accepts the bytes; text that is not UTF-8 is let pass, as we mend it.
+    /// Whether protobuf-java accepts the bytes; text that is not UTF-8 is let pass, as we correct it.
     public static boolean protobufAccepts(Signal signal, byte[] bytes) throws IOException {
         CodedInputStream in = CodedInputStream.newInstance(bytes);
         in.setRecursionLimit(1000);

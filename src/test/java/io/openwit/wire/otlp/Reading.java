@@ -5,13 +5,13 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.OpenedRows;
-import io.openwit.wire.columnar.Sealer;
 import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.answer.ReadResult;
-import io.openwit.wire.otlp.rules.ReaderLimits;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.rules.ReaderLimits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -64,7 +64,7 @@ public final class Reading {
     }
 
     public Batch seal() {
-        return columns.seal(new Sealer());
+        return columns.seal(new BatchSealer());
     }
 
     public List<Map<String, @Nullable Object>> rows() throws IOException {

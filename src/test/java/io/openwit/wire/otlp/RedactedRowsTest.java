@@ -7,26 +7,26 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import io.openwit.base.model.Signal;
-import io.openwit.guards.Effort;
-import io.openwit.wire.columnar.bytes.Bytes;
-import io.openwit.wire.otlp.answer.ReadResult;
-import io.openwit.wire.otlp.find.Sensitive;
-import io.openwit.wire.otlp.loglines.NdjsonTranscoder;
-import io.openwit.wire.otlp.rules.Normalisation;
-import io.openwit.wire.otlp.rules.ReaderLimits;
-import io.openwit.wire.otlp.rules.Redaction;
-import io.openwit.wire.otlp.rules.RowRules;
-import io.openwit.wire.otlp.rules.RowSchema;
-import io.openwit.wire.otlp.rules.RowSchema.Declared;
-import io.openwit.wire.otlp.rules.SeenKeys;
-import io.openwit.wire.otlp.wire.ByteSink;
-import io.openwit.wire.otlp.wire.LargeRequestException;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.logs.v1.LogsData;
 import io.opentelemetry.proto.logs.v1.ResourceLogs;
+import io.openwit.base.model.Signal;
+import io.openwit.guards.Effort;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.loglines.NdjsonTranscoder;
+import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.redact.SensitiveKind;
+import io.openwit.wire.rules.Normalisation;
+import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.Redaction;
+import io.openwit.wire.rules.RowRules;
+import io.openwit.wire.rules.RowSchema;
+import io.openwit.wire.rules.RowSchema.Declared;
+import io.openwit.wire.rules.SeenKeys;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// `normalisation.redact` in the decoder and in dead letters.
 class RedactedRowsTest {
-    private static final Redaction ALL = Redaction.of(Set.of(Sensitive.values()));
+    private static final Redaction ALL = Redaction.of(Set.of(SensitiveKind.values()));
 
     @ParameterizedTest
     @EnumSource

@@ -22,9 +22,9 @@ import io.opentelemetry.proto.metrics.v1.HistogramDataPoint;
 import io.opentelemetry.proto.metrics.v1.Metric;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.openwit.base.model.Signal;
+import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.otlp.rules.ReaderLimits;
-import io.openwit.wire.otlp.wire.ByteSink;
+import io.openwit.wire.rules.ReaderLimits;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.SplittableRandom;
@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Rows are decoded and stored in blocks. A rejected row must leave nothing behind, whatever its position in a block.
 class RejectedRowsTest {
-    private static final int ROWS = 4 * OpenRows.ROWS + 3;
+    private static final int ROWS = 4 * RowCollector.ROWS + 3;
     private static final long TIME = OtlpRequests.TIME;
 
     /// Rejects rows beyond its limits: 4 attributes, and values of 200 bytes.

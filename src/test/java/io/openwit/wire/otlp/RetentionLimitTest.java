@@ -14,18 +14,18 @@ import io.opentelemetry.proto.metrics.v1.Metric;
 import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
 import io.openwit.base.model.RetentionDays;
 import io.openwit.base.model.Signal;
-import io.openwit.wire.otlp.answer.MendReason;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.ReadResult;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.otlp.rules.ReaderLimits;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.rules.ReaderLimits;
 import java.time.Instant;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// Rows at a door whose storage keeps seven days.
+/// Rows at a port whose storage keeps seven days.
 class RetentionLimitTest {
     private static final long DAY = 86_400_000_000_000L;
     private static final long OLD = TIME - 40 * DAY;
@@ -83,7 +83,7 @@ class RetentionLimitTest {
     @EnumSource(names = {"LOGS", "TRACES"})
     void theOtherTimeReplacesOneThatIsAbsurdAndIsJudgedInItsPlace(Signal signal) throws Exception {
         for (long absurd : new long[] {ABSURD, TIME + 30 * DAY, -1}) {
-            assertThat(read(signal, absurd, TIME).result.mended(MendReason.TIME_OUT_OF_RANGE)).isEqualTo(1);
+            assertThat(read(signal, absurd, TIME).result.corrected(CorrectionReason.TIME_OUT_OF_RANGE)).isEqualTo(1);
             assertThat(read(signal, absurd, OLD).result.rejected(RejectReason.OLDER_THAN_RETENTION)).isEqualTo(1);
             assertThat(read(signal, absurd, 0).result.rejected(RejectReason.TIME_OUT_OF_RANGE)).isEqualTo(1);
         }

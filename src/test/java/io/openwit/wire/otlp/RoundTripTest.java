@@ -12,7 +12,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.guards.Effort;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.read.SealedRows;
-import io.openwit.wire.otlp.wire.ByteSink;
+import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.otlp.write.OtlpWriter;
 import java.util.EnumMap;
 import java.util.HashSet;

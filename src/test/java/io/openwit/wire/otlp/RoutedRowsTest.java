@@ -6,12 +6,12 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.guards.Effort;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.OpenedRows;
-import io.openwit.wire.columnar.Sealer;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.otlp.answer.ReadResult;
-import io.openwit.wire.otlp.rules.ReaderLimits;
+import io.openwit.wire.rules.ReaderLimits;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -89,7 +89,7 @@ class RoutedRowsTest {
             for (Columns batch : batches) {
                 batch.endPart();
                 if (batch.rows() > 0) {
-                    addRows(batch.seal(new Sealer()), rows);
+                    addRows(batch.seal(new BatchSealer()), rows);
                 }
             }
             Collections.sort(rows);

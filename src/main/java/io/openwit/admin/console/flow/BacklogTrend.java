@@ -17,7 +17,7 @@ final class BacklogTrend {
 
     /// Adds a sample, and returns the growth in bytes a second; 0 until the follower has been behind for some samples.
     double growth(long nanos, long lagBytes, double ageSeconds) {
-        if (ageSeconds < FlowWatch.BEHIND_SECONDS) {
+        if (ageSeconds < FlowSampler.BEHIND_SECONDS) {
             samples.clear();
         } else if (samples.size() == MAX_SAMPLES) {
             samples.removeFirst();

@@ -1,7 +1,7 @@
 package io.openwit.admin.console.flow;
 
-import io.openwit.base.telemetry.Balance;
 import io.openwit.base.telemetry.Metrics;
+import io.openwit.base.telemetry.RowBalance;
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
@@ -18,7 +18,7 @@ import java.util.TreeMap;
 /// @param counts by counter, then by the first of the [#labelsOf] that counter, then by the second; a missing label
 ///     is the empty text
 record CounterReading(
-        long nanos, Map<String, Balance> balances, Map<Counter, Map<String, Map<String, Double>>> counts) {
+        long nanos, Map<String, RowBalance> balances, Map<Counter, Map<String, Map<String, Double>>> counts) {
     static final String NO_LABEL = "";
 
     static CounterReading of(Metrics metrics, long nanos) {

@@ -2,7 +2,7 @@ package io.openwit.admin.console.flow;
 
 import io.openwit.admin.console.flow.FlowFigures.Load;
 import io.openwit.admin.console.flow.FlowFigures.RowRates;
-import io.openwit.base.telemetry.Balance;
+import io.openwit.base.telemetry.RowBalance;
 import io.prometheus.metrics.core.metrics.Counter;
 import java.util.HashMap;
 import java.util.Map;
@@ -28,8 +28,8 @@ record CounterWindow(CounterReading first, CounterReading last) {
 
     RowRates ofTenant(String tenant) {
         return rates(
-                first.balances().getOrDefault(tenant, Balance.ZERO),
-                last.balances().getOrDefault(tenant, Balance.ZERO));
+                first.balances().getOrDefault(tenant, RowBalance.ZERO),
+                last.balances().getOrDefault(tenant, RowBalance.ZERO));
     }
 
     RowRates ofAllTenants() {
@@ -38,12 +38,12 @@ record CounterWindow(CounterReading first, CounterReading last) {
 
     /// At least this many rows were in flight during the whole window: all but those that were received in it.
     long rowsInFlightThroughout() {
-        Balance after = total(last);
+        RowBalance after = total(last);
         return Math.max(0, after.inFlight() - (after.received() - total(first).received()));
     }
 
-    static Balance total(CounterReading reading) {
-        return reading.balances().values().stream().reduce(Balance.ZERO, Balance::plus);
+    static RowBalance total(CounterReading reading) {
+        return reading.balances().values().stream().reduce(RowBalance.ZERO, RowBalance::plus);
     }
 
     /// The load of the loops with these names together.
@@ -60,7 +60,7 @@ record CounterWindow(CounterReading first, CounterReading last) {
                 : new Load(share.applyAsDouble("busy"), share.applyAsDouble("idle"), share.applyAsDouble("blocked"));
     }
 
-    private RowRates rates(Balance before, Balance after) {
+    private RowRates rates(RowBalance before, RowBalance after) {
         return new RowRates(
                 rate((double) before.received(), (double) after.received()),
                 rate((double) before.accepted(), (double) after.accepted()),

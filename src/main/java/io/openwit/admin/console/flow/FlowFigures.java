@@ -2,8 +2,8 @@ package io.openwit.admin.console.flow;
 
 import io.openwit.base.model.MemberState;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.base.telemetry.Balance;
-import io.openwit.follower.FollowerPart;
+import io.openwit.base.telemetry.RowBalance;
+import io.openwit.follower.FollowerDescription;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,27 +41,27 @@ public record FlowFigures(
         static final Load UNKNOWN = new Load(0, 0, 0);
     }
 
-    /// The changes of a [Balance], in rows.
+    /// The changes of a [RowBalance], in rows.
     public record RowRates(double received, double accepted, double duplicate, double rejected, double refused) {
         static final RowRates ZERO = new RowRates(0, 0, 0, 0, 0);
     }
 
     /// @param memoryShare of the memory for requests, 0 to 1
     /// @param overdueRows at least this many rows have been in flight for [FlowMeter#WINDOW] seconds
-    /// @param doors those that were used since the start, by the value of the label `source`
+    /// @param sources those that were used since the start, by the value of the label `source`
     /// @param refusals requests that are refused as a whole, by reason
     record GatewayFlow(
             Load load,
             double memoryShare,
-            Balance balance,
+            RowBalance balance,
             long overdueRows,
             RowRates rates,
-            Map<String, DoorFlow> doors,
+            Map<String, SourceFlow> sources,
             Map<String, Double> refusals,
             Map<String, TenantFlow> tenants) {}
 
-    /// @param lagRecords of all Kafka partitions of this node; empty for other doors, or if a lag is unknown
-    record DoorFlow(double rowsPerSecond, double bytesPerSecond, OptionalDouble lagRecords) {}
+    /// @param lagRecords of all Kafka partitions of this node; empty for other sources, or if a lag is unknown
+    record SourceFlow(double rowsPerSecond, double bytesPerSecond, OptionalDouble lagRecords) {}
 
     /// @param rejectedRows since the start, by reason
     /// @param refusedRequests since the start, by reason
@@ -70,7 +70,7 @@ public record FlowFigures(
     /// @param quotaRefusals the rates of the requests that a quota refuses, by its name
     record TenantFlow(
             String name,
-            Balance balance,
+            RowBalance balance,
             RowRates rates,
             double bytesPerSecond,
             Map<String, Double> rejectedRows,
@@ -106,7 +106,7 @@ public record FlowFigures(
     /// @param ageSeconds of the oldest row in the backlog
     /// @param growth of the backlog, in bytes; negative while it shrinks, and 0 while it is too young to tell
     record FollowerFlow(
-            FollowerPart part,
+            FollowerDescription part,
             Load load,
             Optional<Alarm> failure,
             long lagBytes,
@@ -120,15 +120,15 @@ public record FlowFigures(
         }
     }
 
-    /// @param landing the load of the thread that forces batches to landing files
+    /// @param staging the load of the thread that forces batches to staging files
     /// @param parquet the load of the thread that converts them
     /// @param rows since the start
     record StorageFlow(
-            Load landing, Load parquet, long rows, double rowsPerSecond, long pendingRows, long bytes, long freeBytes) {
+            Load staging, Load parquet, long rows, double rowsPerSecond, long pendingRows, long bytes, long freeBytes) {
 
         /// The load of the busier thread.
         Load load() {
-            return parquet.busy() > landing.busy() ? parquet : landing;
+            return parquet.busy() > staging.busy() ? parquet : staging;
         }
     }
 }

@@ -2,19 +2,19 @@ package io.openwit.admin.console.flow;
 
 import static io.openwit.admin.console.flow.CounterReading.NO_LABEL;
 
-import io.openwit.admin.console.flow.FlowFigures.DoorFlow;
 import io.openwit.admin.console.flow.FlowFigures.FollowerFlow;
 import io.openwit.admin.console.flow.FlowFigures.GatewayFlow;
+import io.openwit.admin.console.flow.FlowFigures.SourceFlow;
 import io.openwit.admin.console.flow.FlowFigures.StorageFlow;
 import io.openwit.admin.console.flow.FlowFigures.TenantFlow;
 import io.openwit.admin.console.flow.FlowFigures.WalFlow;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
-import io.openwit.base.telemetry.Balance;
 import io.openwit.base.telemetry.Metrics;
+import io.openwit.base.telemetry.RowBalance;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.FollowerPart;
+import io.openwit.follower.FollowerDescription;
 import io.openwit.wal.Wal;
 import io.prometheus.metrics.core.metrics.Gauge;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
@@ -33,13 +33,13 @@ final class FlowMeter {
     /// Rates are averages over this many intervals between readings.
     static final int WINDOW = 5;
 
-    private final FlowParts parts;
+    private final PipelineStages parts;
     private final Metrics metrics;
     private final Alarms alarms;
     private final Deque<CounterReading> readings = new ArrayDeque<>();
     private final Map<String, BacklogTrend> trends = new HashMap<>();
 
-    FlowMeter(FlowParts parts, Telemetry telemetry) {
+    FlowMeter(PipelineStages parts, Telemetry telemetry) {
         this.parts = parts;
         metrics = telemetry.metrics();
         alarms = telemetry.alarms();
@@ -63,7 +63,7 @@ final class FlowMeter {
                 alarms.standing());
     }
 
-    private FollowerFlow follower(FollowerPart part, CounterWindow window) {
+    private FollowerFlow follower(FollowerDescription part, CounterWindow window) {
         String name = part.name();
         long lagBytes = (long) gauge(metrics.followerLagBytes, name);
         double age = gauge(metrics.followerOldestSeconds, name);
@@ -80,10 +80,10 @@ final class FlowMeter {
 
     private GatewayFlow gateway(CounterWindow window) {
         CounterReading last = window.last();
-        Map<String, DoorFlow> doors = new HashMap<>();
+        Map<String, SourceFlow> sources = new HashMap<>();
         last.names(metrics.bytesReceived)
-                .forEach(source -> doors.put(source, door(source, window, OptionalDouble.empty())));
-        kafkaLag().ifPresent(lag -> doors.put("kafka", door("kafka", window, OptionalDouble.of(lag))));
+                .forEach(source -> sources.put(source, server(source, window, OptionalDouble.empty())));
+        kafkaLag().ifPresent(lag -> sources.put("kafka", server("kafka", window, OptionalDouble.of(lag))));
         Map<String, Double> refusals = new TreeMap<>();
         last.names(metrics.requestsRefused)
                 .forEach(reason -> refusals.put(reason, window.rate(metrics.requestsRefused, reason)));
@@ -97,13 +97,13 @@ final class FlowMeter {
                 CounterWindow.total(last),
                 readings.size() > WINDOW ? window.rowsInFlightThroughout() : 0,
                 window.ofAllTenants(),
-                doors,
+                sources,
                 refusals,
                 tenants);
     }
 
-    private DoorFlow door(String source, CounterWindow window, OptionalDouble lagRecords) {
-        return new DoorFlow(
+    private SourceFlow server(String source, CounterWindow window, OptionalDouble lagRecords) {
+        return new SourceFlow(
                 window.rate(metrics.rowsReceived, source), window.rate(metrics.bytesReceived, source), lagRecords);
     }
 
@@ -119,7 +119,7 @@ final class FlowMeter {
         CounterReading last = window.last();
         return new TenantFlow(
                 name,
-                last.balances().getOrDefault(name, Balance.ZERO),
+                last.balances().getOrDefault(name, RowBalance.ZERO),
                 window.ofTenant(name),
                 window.rate(metrics.tenantBytesReceived, name),
                 last.parts(metrics.rowsRejected, name),

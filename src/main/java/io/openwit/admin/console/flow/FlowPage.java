@@ -1,26 +1,26 @@
 package io.openwit.admin.console.flow;
 
+import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminRoute;
 import io.openwit.admin.NodeStatus;
-import io.openwit.admin.Question;
-import io.openwit.admin.console.flow.FlowFigures.DoorFlow;
 import io.openwit.admin.console.flow.FlowFigures.FollowerFlow;
 import io.openwit.admin.console.flow.FlowFigures.GatewayFlow;
 import io.openwit.admin.console.flow.FlowFigures.Load;
 import io.openwit.admin.console.flow.FlowFigures.RowRates;
+import io.openwit.admin.console.flow.FlowFigures.SourceFlow;
 import io.openwit.admin.console.flow.FlowFigures.StorageFlow;
 import io.openwit.admin.console.flow.FlowFigures.TenantFlow;
 import io.openwit.admin.console.flow.FlowFigures.WalFlow;
-import io.openwit.admin.console.flow.FlowWatch.Sample;
+import io.openwit.admin.console.flow.FlowSampler.Sample;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.Release;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.base.telemetry.Balance;
-import io.openwit.door.DoorSettings;
-import io.openwit.door.kafka.KafkaSettings;
+import io.openwit.base.telemetry.RowBalance;
 import io.openwit.gateway.access.AccessSettings;
+import io.openwit.source.SourceSettings;
+import io.openwit.source.kafka.KafkaSettings;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -37,26 +37,26 @@ import org.jspecify.annotations.Nullable;
 
 /// `/api/flow`: the latest sample. A tenant's token gets only its own balance, rates and verdict.
 ///
-/// @param hasHttpTls whether the OTLP/HTTP door uses TLS
-public record FlowPage(FlowWatch watch, Config config, Instant started, boolean hasHttpTls, Supplier<NodeStatus> status)
+/// @param hasHttpTls whether the OTLP/HTTP source uses TLS
+public record FlowPage(FlowSampler watch, Config config, Instant started, boolean hasHttpTls, Supplier<NodeStatus> status)
         implements
             AdminRoute {
     private static final Set<String> ALL_INTERFACES = Set.of("0.0.0.0", "::");
 
     @Override
-    public FlowView answer(Question question) throws IOException {
+    public FlowView answer(AdminRequest question) throws IOException {
         Sample sample = watch.latest();
         NodeStatus node = status.get();
         String tenant = question.viewer().tenant().map(TenantId::value).orElse(null);
         FlowFigures flow = sample.figures();
         FlowVerdict verdict = sample.verdict();
-        Optional<Balance> balance = flow.gateway().map(GatewayFlow::balance);
+        Optional<RowBalance> balance = flow.gateway().map(GatewayFlow::balance);
         Optional<RowRates> rates = flow.gateway().map(GatewayFlow::rates);
         if (tenant != null) {
             TenantFlow own = flow.tenants().get(tenant);
             flow = flow.withoutStages();
             verdict = sample.tenants().getOrDefault(tenant, sample.unknownTenant());
-            balance = balance.map(_ -> own == null ? Balance.ZERO : own.balance());
+            balance = balance.map(_ -> own == null ? RowBalance.ZERO : own.balance());
             rates = rates.map(_ -> own == null ? RowRates.ZERO : own.rates());
         }
         long walEnd = flow.wal().map(WalFlow::end).orElse(0L);
@@ -70,7 +70,7 @@ public record FlowPage(FlowWatch watch, Config config, Instant started, boolean 
                 new FlowView.Judgement(verdict.level().label(), verdict.sentence(), verdict.stage()),
                 balance.orElse(null),
                 rates.orElse(null),
-                flow.gateway().map(gateway -> doors(gateway, node)).orElse(List.of()),
+                flow.gateway().map(gateway -> sources(gateway, node)).orElse(List.of()),
                 flow.gateway().map(its -> new FlowView.GatewayStage(known(its.load()), its.memoryShare())).orElse(null),
                 flow.wal().map(FlowPage::wal).orElse(null),
                 flow.followers().stream().map(follower -> follower(follower, walEnd)).toList(),
@@ -81,7 +81,7 @@ public record FlowPage(FlowWatch watch, Config config, Instant started, boolean 
                         .toList());
     }
 
-    private FlowView.Has has(FlowParts parts) {
+    private FlowView.Has has(PipelineStages parts) {
         boolean hasWal = parts.wal().isPresent();
         return new FlowView.Has(parts.hasGateway(), hasWal, parts.hasStorage(), hasWal, kafkaBrokers().isPresent(),
                 parts.hasGateway() || hasWal);
@@ -89,35 +89,35 @@ public record FlowPage(FlowWatch watch, Config config, Instant started, boolean 
 
     private Optional<String> kafkaBrokers() {
         return config.get(KafkaSettings.KAFKA_BROKERS)
-                .filter(_ -> watch.parts.hasGateway() && config.get(DoorSettings.KAFKA_ENABLED));
+                .filter(_ -> watch.parts.hasGateway() && config.get(SourceSettings.KAFKA_ENABLED));
     }
 
-    /// A door on all interfaces gets the name by which the viewer has reached the admin port.
+    /// A source on all interfaces gets the name by which the viewer has reached the admin port.
     private @Nullable String httpUrl(NodeStatus node, String viewersHost) {
-        String door = node.doors().get("http");
-        if (door == null) {
+        String address = node.doors().get("http");
+        if (address == null) {
             return null;
         }
-        HostPort bound = HostPort.parse(door);
+        HostPort bound = HostPort.parse(address);
         String host = ALL_INTERFACES.contains(bound.host()) ? viewersHost.replaceAll("^\\[|]$", "") : bound.host();
         return (hasHttpTls ? "https://" : "http://") + new HostPort(host, bound.port());
     }
 
-    private List<FlowView.DoorStage> doors(GatewayFlow gateway, NodeStatus node) {
+    private List<FlowView.SourceStage> sources(GatewayFlow gateway, NodeStatus node) {
         Map<String, @Nullable String> addresses = new LinkedHashMap<>();
         addresses.put("grpc", node.doors().get("grpc"));
         addresses.put("http", node.doors().get("http"));
-        // Exporters send Arrow to the gRPC door. The door `bulk` of the ready line is that for gateways.
-        addresses.put("bulk", gateway.doors().containsKey("bulk") ? node.doors().get("grpc") : null);
+        // Exporters send Arrow to the gRPC source. The source `bulk` of the ready line is that for gateways.
+        addresses.put("bulk", gateway.sources().containsKey("bulk") ? node.doors().get("grpc") : null);
         addresses.put("kafka", kafkaBrokers().orElse(null));
         addresses.values().removeIf(Objects::isNull);
-        List<FlowView.DoorStage> doors = new ArrayList<>();
+        List<FlowView.SourceStage> sources = new ArrayList<>();
         addresses.forEach((name, address) -> {
-            DoorFlow door = gateway.doors().getOrDefault(name, new DoorFlow(0, 0, OptionalDouble.empty()));
-            doors.add(new FlowView.DoorStage(
-                    name, address, door.rowsPerSecond(), door.bytesPerSecond(), known(door.lagRecords())));
+            SourceFlow source = gateway.sources().getOrDefault(name, new SourceFlow(0, 0, OptionalDouble.empty()));
+            sources.add(new FlowView.SourceStage(
+                    name, address, source.rowsPerSecond(), source.bytesPerSecond(), known(source.lagRecords())));
         });
-        return doors;
+        return sources;
     }
 
     private static FlowView.WalStage wal(WalFlow wal) {

@@ -2,7 +2,7 @@ package io.openwit.admin.console.flow;
 
 import io.openwit.admin.console.flow.FlowFigures.Load;
 import io.openwit.admin.console.flow.FlowFigures.RowRates;
-import io.openwit.base.telemetry.Balance;
+import io.openwit.base.telemetry.RowBalance;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /// a tenant, and its load is null before it has run.
 public record FlowView(
         String node, String role, String version, String state, boolean ready, String time, String started,
-        Asker viewer, Has has, @Nullable String httpUrl, Judgement verdict, @Nullable Balance balance,
-        @Nullable RowRates rates, List<DoorStage> doors, @Nullable GatewayStage gateway, @Nullable WalStage wal,
+        Asker viewer, Has has, @Nullable String httpUrl, Judgement verdict, @Nullable RowBalance balance,
+        @Nullable RowRates rates, List<SourceStage> doors, @Nullable GatewayStage gateway, @Nullable WalStage wal,
         List<FollowerStage> followers, @Nullable StorageStage storage, List<Standing> alarms) {
     record Asker(@Nullable String tenant, boolean operator, boolean authenticated) {}
 
@@ -19,7 +19,7 @@ public record FlowView(
 
     public record Judgement(String level, String sentence, @Nullable String stage) {}
 
-    public record DoorStage(String name, String address, double rowsPerSecond, double bytesPerSecond,
+    public record SourceStage(String name, String address, double rowsPerSecond, double bytesPerSecond,
             @Nullable Double lagRecords) {}
 
     public record GatewayStage(@Nullable Load load, double memoryShare) {}

@@ -1,10 +1,10 @@
 package io.openwit.admin.console.flow;
 
+import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminRoute;
-import io.openwit.admin.Question;
 import io.openwit.admin.console.flow.FlowHistory.Excerpt;
 import io.openwit.admin.console.flow.FlowHistory.SeriesId;
-import io.openwit.admin.console.flow.FlowWatch.Sample;
+import io.openwit.admin.console.flow.FlowSampler.Sample;
 import io.openwit.base.model.TenantId;
 import java.io.IOException;
 import java.util.HashMap;
@@ -18,21 +18,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// `/api/flow/history`: the last hour. A tenant's token gets its own rates and no backlog.
-public record HistoryPage(FlowWatch watch) implements AdminRoute {
+public record HistoryPage(FlowSampler watch) implements AdminRoute {
     /// The rates are null without a gateway.
     private record Hour(
             List<Long> time, @Nullable List<Double> accepted, @Nullable List<Double> duplicate,
             @Nullable List<Double> rejected, @Nullable List<Double> refused, Map<String, List<Long>> backlogRows) {}
 
     @Override
-    public Record answer(Question question) throws IOException {
+    public Record answer(AdminRequest question) throws IOException {
         Sample now = watch.latest();
         Optional<String> tenant = question.viewer().tenant().map(TenantId::value);
         List<SeriesId> rates = watch.parts.hasGateway()
-                ? FlowWatch.RATES.stream().map(name -> new SeriesId(tenant.orElse(FlowWatch.NODE), name)).toList()
+                ? FlowSampler.RATES.stream().map(name -> new SeriesId(tenant.orElse(FlowSampler.NODE), name)).toList()
                 : List.of();
         List<SeriesId> backlogs = tenant.isEmpty()
-                ? watch.parts.followers().stream().map(part -> new SeriesId(FlowWatch.BACKLOG, part.name())).toList()
+                ? watch.parts.followers().stream().map(part -> new SeriesId(FlowSampler.BACKLOG, part.name())).toList()
                 : List.of();
         Excerpt hour = (tenant.isEmpty() ? watch.history : watch.tenantHistory)
                 .read(Stream.concat(rates.stream(), backlogs.stream()).toList());

@@ -1,7 +1,7 @@
 package io.openwit.admin.console.flow;
 
+import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminRoute;
-import io.openwit.admin.Question;
 import io.openwit.base.model.Clocks;
 import io.openwit.follower.metastore.NodeBacklogs.NodeBacklog;
 import java.io.IOException;
@@ -44,7 +44,7 @@ public final class NodesPage implements AdminRoute {
     }
 
     @Override
-    public synchronized Nodes answer(Question question) throws IOException {
+    public synchronized Nodes answer(AdminRequest question) throws IOException {
         if (clocks.monotonicNanos() - staleNanos >= 0) {
             try {
                 nodes = source.read();

@@ -7,7 +7,7 @@ import io.openwit.base.telemetry.ThrottleAlarm;
 import java.util.concurrent.TimeUnit;
 
 /// Raises the alarms that need a look once a second, and whose parts have no thread for that. Owned by the thread of
-/// [FlowWatch].
+/// [FlowSampler].
 final class SampledAlarms {
     private final Clocks clocks;
     private final Alarms alarms;

@@ -1,7 +1,7 @@
 package io.openwit.admin.console.flow;
 
-import static io.openwit.admin.console.flow.Quantities.about;
-import static io.openwit.admin.console.flow.Quantities.percent;
+import static io.openwit.admin.console.flow.UnitFormat.about;
+import static io.openwit.admin.console.flow.UnitFormat.percent;
 
 import io.openwit.admin.console.flow.FlowFigures.RowRates;
 import io.openwit.admin.console.flow.FlowFigures.TenantFlow;
@@ -81,7 +81,7 @@ final class TenantVerdicts {
         boolean isStorageBehind = flow.followers().stream()
                 .filter(follower -> follower.part().isToStorage())
                 .anyMatch(follower -> follower.failure().isPresent()
-                        || follower.ageSeconds() >= Bottleneck.SLOW_SECONDS);
+                        || follower.ageSeconds() >= BottleneckFinder.SLOW_SECONDS);
         if (isStorageBehind) {
             return Optional.of("Storage is behind, so queries may lack the latest accepted rows.");
         }

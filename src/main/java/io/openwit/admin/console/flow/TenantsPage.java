@@ -1,12 +1,12 @@
 package io.openwit.admin.console.flow;
 
 import com.google.common.collect.Maps;
+import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminRoute;
-import io.openwit.admin.Question;
 import io.openwit.admin.console.flow.FlowFigures.TenantFlow;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.telemetry.Balance;
 import io.openwit.base.telemetry.Metrics;
+import io.openwit.base.telemetry.RowBalance;
 import io.openwit.gateway.limits.Quota;
 import java.io.IOException;
 import java.util.List;
@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /// `/api/tenants`: what each tenant has sent to this gateway. A tenant's token gets only its own entry.
-public record TenantsPage(FlowWatch watch) implements AdminRoute {
+public record TenantsPage(FlowSampler watch) implements AdminRoute {
     public record Tenants(List<Sent> tenants) {}
 
     public record Sent(
@@ -26,7 +26,7 @@ public record TenantsPage(FlowWatch watch) implements AdminRoute {
     record Use(String name, long limit, double used) {}
 
     @Override
-    public Tenants answer(Question question) throws IOException {
+    public Tenants answer(AdminRequest question) throws IOException {
         Optional<String> own = question.viewer().tenant().map(TenantId::value);
         Map<TenantId, Quota> quotas = watch.parts.quotas().get();
         return new Tenants(watch.latest().figures().tenants().values().stream()
@@ -36,7 +36,7 @@ public record TenantsPage(FlowWatch watch) implements AdminRoute {
     }
 
     private Sent sent(TenantFlow tenant, Map<TenantId, Quota> quotas) {
-        Balance rows = tenant.balance();
+        RowBalance rows = tenant.balance();
         return new Sent(
                 tenant.name(), tenant.rates().received(), tenant.bytesPerSecond(),
                 rows.received(), rows.accepted(), rows.duplicate(), rows.rejected(), rows.refused(),

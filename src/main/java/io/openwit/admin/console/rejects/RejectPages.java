@@ -1,12 +1,12 @@
 package io.openwit.admin.console.rejects;
 
 import io.openwit.admin.AdminPath;
+import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminServer;
-import io.openwit.admin.Question;
 import io.openwit.admin.RouteException;
-import io.openwit.admin.api.KeptLetters;
-import io.openwit.admin.api.LetterContent;
-import io.openwit.admin.api.LetterGroups;
+import io.openwit.admin.api.DeadLetterCollection;
+import io.openwit.admin.api.DeadLetterContent;
+import io.openwit.admin.api.DeadLetterGroups;
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
 import io.openwit.config.RuleYaml;
@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 
 /// The paths behind the console's view of rejects. Thread-safe.
 public final class RejectPages {
-    private final List<KeptLetters> kinds;
+    private final List<DeadLetterCollection> kinds;
 
     /// Held while a letter is in memory, because it may be as large as a request.
     private final Semaphore looking = new Semaphore(1, true);
@@ -34,11 +34,11 @@ public final class RejectPages {
 
     @FunctionalInterface
     private interface LetterPage {
-        Record of(LetterContent letter) throws IOException;
+        Record of(DeadLetterContent letter) throws IOException;
     }
 
     /// @param config its `drop` and `hash` apply to examples for as long as the node has no gateway
-    public RejectPages(List<KeptLetters> kinds, Config config, Clocks clocks) {
+    public RejectPages(List<DeadLetterCollection> kinds, Config config, Clocks clocks) {
         this.kinds = List.copyOf(kinds);
         DryRun own = new DryRun(GatewayLimits.of(config), clocks, () -> false, TenantRules.NONE, new SeenSchemas());
         rules = new Rules(own, () -> config, false);
@@ -46,16 +46,16 @@ public final class RejectPages {
 
     public void addTo(AdminServer routes) {
         routes.add(AdminPath.LETTER_GROUPS, question -> {
-            LetterGroups groups = new LetterGroups();
-            for (KeptLetters kind : kinds) {
+            DeadLetterGroups groups = new DeadLetterGroups();
+            for (DeadLetterCollection kind : kinds) {
                 kind.count(question.viewer(), groups);
             }
             return groups.page();
         });
         routes.add(AdminPath.LETTER_EXAMPLE, question -> withLetter(question, letter -> {
             Rules present = rules;
-            boolean canTry = present.areOfGateway() && LetterTrial.obstacle(letter).isEmpty();
-            return LetterExample.of(letter, canTry, present.config().get(), present.dryRun());
+            boolean canTry = present.areOfGateway() && DeadLetterDryRun.obstacle(letter).isEmpty();
+            return DeadLetterPreview.of(letter, canTry, present.config().get(), present.dryRun());
         }));
     }
 
@@ -67,16 +67,16 @@ public final class RejectPages {
         rules = new Rules(dryRun, config, true);
         routes.add(AdminPath.RULES, _ -> new InForce(RuleYaml.of(config.get())));
         routes.add(AdminPath.TRY_RULES, question -> withLetter(
-                question, letter -> LetterTrial.of(letter, question.body(), config.get(), dryRun)));
+                question, letter -> DeadLetterDryRun.of(letter, question.body(), config.get(), dryRun)));
     }
 
-    private Record withLetter(Question question, LetterPage page) throws IOException, RouteException {
+    private Record withLetter(AdminRequest question, LetterPage page) throws IOException, RouteException {
         String id = question.parameter("letter")
                 .orElseThrow(() -> new IllegalArgumentException("name the dead letter: ?letter=ID"));
         looking.acquireUninterruptibly();
         try {
-            for (KeptLetters kind : kinds) {
-                Optional<LetterContent> letter = kind.content(id, question.viewer());
+            for (DeadLetterCollection kind : kinds) {
+                Optional<DeadLetterContent> letter = kind.content(id, question.viewer());
                 if (letter.isPresent()) {
                     return page.of(letter.get());
                 }

@@ -1,13 +1,13 @@
 package io.openwit.admin.console.tail;
 
+import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminRoute;
-import io.openwit.admin.Question;
-import io.openwit.admin.console.ShownRow;
+import io.openwit.admin.console.ConsoleRow;
 import io.openwit.admin.console.tail.TailCursors.Place;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.wal.Wal;
-import io.openwit.wal.WalLook;
+import io.openwit.wal.WalTailReader;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -18,31 +18,31 @@ import java.util.concurrent.locks.ReentrantLock;
 /// Answers `/api/tail`: the rows that the WAL has forced since a viewer's cursor. Thread-safe.
 ///
 /// The node keeps nothing for a viewer. Calls take turns in the order of their arrival, so one batch is open at a time,
-/// and [TailBudget] limits the work of a turn and of all turns together.
+/// and [TailCpuBudget] limits the work of a turn and of all turns together.
 public final class TailPage implements AdminRoute {
     private static final long MAX_WAIT_SECONDS = 10;
 
     /// Held for a turn. Guards the other fields.
     private final Lock turn = new ReentrantLock(true);
-    private final WalLook wal;
+    private final WalTailReader wal;
     private final TailCursors cursors;
-    private final TailBudget budget;
+    private final TailCpuBudget budget;
 
     /// @param skippedUncounted whether a part of the WAL was passed over whose rows are not in `skippedRows`
     /// @param more whether rows may wait for the next call
-    /// @param rows the oldest first; each has at least the [ShownRow.Fields]
+    /// @param rows the oldest first; each has at least the [ConsoleRow.Fields]
     public record Rows(String cursor, long skippedRows, boolean skippedUncounted, boolean more, List<Object> rows) {}
 
     /// @param secret that the node keeps over restarts
     public TailPage(Wal wal, FingerprintKey secret, Clocks clocks, int processors) {
-        this.wal = new WalLook(wal);
+        this.wal = new WalTailReader(wal);
         cursors = new TailCursors(secret, wal.node());
-        budget = new TailBudget(clocks, this.wal::end, processors);
+        budget = new TailCpuBudget(clocks, this.wal::end, processors);
     }
 
     @Override
-    public Rows answer(Question question) throws IOException, InterruptedException {
-        TailQuestion asked = TailQuestion.of(question);
+    public Rows answer(AdminRequest question) throws IOException, InterruptedException {
+        TailRequest asked = TailRequest.of(question);
         if (!turn.tryLock(MAX_WAIT_SECONDS, TimeUnit.SECONDS)) {
             throw new IOException("too many viewers follow the tail of this node; try again later");
         }
@@ -55,10 +55,10 @@ public final class TailPage implements AdminRoute {
         }
     }
 
-    private Rows answer(TailQuestion asked) throws IOException {
+    private Rows answer(TailRequest asked) throws IOException {
         // A cursor can lie behind the end if the node was restored from a backup.
         Optional<Place> after = asked.after().flatMap(cursors::read).filter(place -> place.batch() <= wal.end());
-        TailTurn work = new TailTurn(wal, budget, asked);
+        TailScan work = new TailScan(wal, budget, asked);
         Place next = after.isPresent() ? work.continueAt(after.get()) : work.begin();
 
         return work.page(cursors.write(next));

@@ -1,6 +1,6 @@
 package io.openwit.admin.console.tail;
 
-import io.openwit.follower.handoff.select.TextVerdicts;
+import io.openwit.follower.handoff.select.TextMatchCache;
 import io.openwit.wire.columnar.read.OpenedColumn;
 import io.openwit.wire.columnar.read.SealedRows;
 import java.util.ArrayList;
@@ -12,9 +12,9 @@ final class TextSearch {
     private static final int FOUND = 1;
 
     private final String wanted;
-    private final TailBudget budget;
+    private final TailCpuBudget budget;
 
-    TextSearch(String wanted, TailBudget budget) {
+    TextSearch(String wanted, TailCpuBudget budget) {
         this.wanted = folded(wanted);
         this.budget = budget;
     }
@@ -45,7 +45,7 @@ final class TextSearch {
     }
 
     private IntPredicate inTexts(OpenedColumn texts) {
-        TextVerdicts verdicts = new TextVerdicts(texts, text -> {
+        TextMatchCache verdicts = new TextMatchCache(texts, text -> {
             budget.chargeSearch(0, text.length());
             return folded(text).contains(wanted) ? FOUND : 0;
         });

@@ -2,7 +2,7 @@ package io.openwit.base.postgres.address;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +25,7 @@ final class PassFile {
     /// The password of the first line that matches. As in libpq, a missing file has no lines.
     ///
     /// @throws AddressException the file exists and cannot be read
-    static Optional<String> password(Path file, Server server, String database, String user) throws AddressException {
+    static Optional<String> password(Path file, PostgresHost server, String database, String user) throws AddressException {
         if (!Files.exists(file)) {
             return Optional.empty();
         }
@@ -37,7 +37,7 @@ final class PassFile {
                     .filter(line -> line.lookingAt() && matches(line, wanted))
                     .map(line -> unescaped(line.group(wanted.size() + 1)))
                     .findFirst();
-        } catch (MistakenFileException e) {
+        } catch (InvalidFileException e) {
             throw AddressException.ofOption("passfile", "cannot be used: " + String.join("; ", e.mistakes()));
         }
     }

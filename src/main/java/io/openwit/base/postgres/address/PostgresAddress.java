@@ -2,7 +2,7 @@ package io.openwit.base.postgres.address;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import java.lang.reflect.InvocationTargetException;
 import java.nio.file.Path;
@@ -44,7 +44,7 @@ public final class PostgresAddress {
             "assumeMinServerVersion", "11");
 
     private final Properties properties;
-    private final List<Server> servers;
+    private final List<PostgresHost> servers;
     private final Map<String, String> settings;
     private final List<String> ignored;
     private final Optional<Path> passwordFile;
@@ -66,7 +66,7 @@ public final class PostgresAddress {
                 .map(Map.Entry::getKey)
                 .toList();
         properties = ConnectionOptions.translate(options);
-        servers = Server.allOf(properties);
+        servers = PostgresHost.allOf(properties);
         settings = ServerSettings.takeFrom(properties);
         DEFAULTS.forEach(properties::putIfAbsent);
         properties.putIfAbsent("ApplicationName", properties.getProperty("fallback_application_name", "openwit"));
@@ -103,7 +103,7 @@ public final class PostgresAddress {
                 throw new AddressException(PASSWORD_KEY + ": " + file + " is empty");
             }
             return password;
-        } catch (MistakenFileException e) {
+        } catch (InvalidFileException e) {
             throw new AddressException(PASSWORD_KEY + ": " + String.join("; ", e.mistakes()));
         }
     }
@@ -130,7 +130,7 @@ public final class PostgresAddress {
         throw failures.isEmpty() ? new SQLException("interrupted before the connection") : failures.getFirst();
     }
 
-    private Connection connect(Server server) throws SQLException {
+    private Connection connect(PostgresHost server) throws SQLException {
         Properties own = new Properties();
         own.putAll(properties);
         own.setProperty("hostaddr", server.address());
@@ -191,6 +191,6 @@ public final class PostgresAddress {
     /// Hosts, ports and database, without options and credentials, for messages and logs.
     @Override
     public String toString() {
-        return servers.stream().map(Server::toString).collect(Collectors.joining(",")) + "/" + database();
+        return servers.stream().map(PostgresHost::toString).collect(Collectors.joining(",")) + "/" + database();
     }
 }

@@ -4,7 +4,7 @@ import static io.openwit.base.postgres.address.AddressException.ofOption;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.openwit.base.model.FailureText;
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import io.openwit.base.reload.ReloadedFiles;
 import io.openwit.base.tls.TlsFiles;
 import java.io.ByteArrayInputStream;
@@ -83,7 +83,7 @@ final class PostgresCertificates {
             } else if (key.isPresent() && certificate.isPresent()) {
                 return new KeyManager[] {keys(certificate.get(), key.get())};
             }
-        } catch (MistakenFileException | PSQLException e) {
+        } catch (InvalidFileException | PSQLException e) {
             throw ofOption("sslcert or sslkey", "cannot be used: " + oneLine(e));
         }
         if (!options.getProperty("sslcert", "").isEmpty() || !options.getProperty("sslkey", "").isEmpty()) {
@@ -93,7 +93,7 @@ final class PostgresCertificates {
     }
 
     /// The key may be in PEM format as for libpq, or in DER format as for the driver.
-    private KeyManager keys(Path certificate, Path key) throws MistakenFileException, PSQLException {
+    private KeyManager keys(Path certificate, Path key) throws InvalidFileException, PSQLException {
         if (new String(ReloadedFiles.read(key), ISO_8859_1).contains("-----BEGIN")) {
             return TlsFiles.keyManager(certificate, key);
         }
@@ -189,8 +189,8 @@ final class PostgresCertificates {
                 throw new GeneralSecurityException("it has no " + what);
             }
             return found;
-        } catch (MistakenFileException | GeneralSecurityException e) {
-            String place = e instanceof MistakenFileException ? "" : file + ": ";
+        } catch (InvalidFileException | GeneralSecurityException e) {
+            String place = e instanceof InvalidFileException ? "" : file + ": ";
             throw ofOption(option, "cannot be used: " + place + oneLine(e));
         }
     }
@@ -204,7 +204,7 @@ final class PostgresCertificates {
     }
 
     private static String oneLine(Exception e) {
-        return e instanceof MistakenFileException file
+        return e instanceof InvalidFileException file
                 ? String.join("; ", file.mistakes())
                 : String.valueOf(e.getMessage());
     }

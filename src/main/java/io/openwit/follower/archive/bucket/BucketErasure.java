@@ -12,9 +12,9 @@ import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectStore.Listed;
 import io.openwit.base.objects.ObjectUrl;
-import io.openwit.follower.archive.BatchCutter;
 import io.openwit.follower.archive.CatalogueEntry.Archived;
-import io.openwit.follower.archive.bucket.Pack.Entry;
+import io.openwit.follower.archive.JoinedBatchSplitter;
+import io.openwit.follower.archive.bucket.ArchivePack.Entry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 public final class BucketErasure {
     private static final Duration RETRY = Duration.ofSeconds(5);
 
-    private final ShipperConfig config;
+    private final ArchiveUploadConfig config;
     private final ObjectStore store;
     private final Disk disk;
     final Job job;
@@ -74,7 +74,7 @@ public final class BucketErasure {
         }
     }
 
-    BucketErasure(ShipperConfig config, ObjectStore store, Disk disk, Clocks clocks, Order order) {
+    BucketErasure(ArchiveUploadConfig config, ObjectStore store, Disk disk, Clocks clocks, Order order) {
         this.config = config;
         this.store = store;
         this.disk = disk;
@@ -102,9 +102,9 @@ public final class BucketErasure {
     private void advance() throws IOException {
         if (days == null) {
             Set<ObjectUrl> found = new LinkedHashSet<>();
-            store.list(takesAbsentNodes() ? config.url() : config.folder(), object -> ShippedName.parse(object.url())
+            store.list(takesAbsentNodes() ? config.url() : config.folder(), object -> ArchiveObjectName.parse(object.url())
                     .filter(name -> isErasedHere(name.folder()))
-                    .ifPresent(name -> found.add(ShippedName.dayOf(name.folder(), name.day()))));
+                    .ifPresent(name -> found.add(ArchiveObjectName.dayOf(name.folder(), name.day()))));
             days = new ArrayDeque<>(found);
         } else if (!packs.isEmpty()) {
             try {
@@ -117,7 +117,7 @@ public final class BucketErasure {
                     + " of a day, and " + days.size() + " more days");
         } else if (!days.isEmpty()) {
             List<Listed> found = new ArrayList<>();
-            store.list(days.element(), object -> ShippedName.parse(object.url()).filter(ShippedName::isPack)
+            store.list(days.element(), object -> ArchiveObjectName.parse(object.url()).filter(ArchiveObjectName::isPack)
                     .ifPresent(_ -> found.add(object)));
             packs.addAll(found);
             days.remove();
@@ -154,7 +154,7 @@ public final class BucketErasure {
     private void rewrite(Listed object) throws IOException, MalformedBatchException {
         Path draft = config.scratch().resolve("erased.pack");
         boolean isOwn = config.folder().contains(object.url());
-        try (Pack pack = new Pack(store, object)) {
+        try (ArchivePack pack = new ArchivePack(store, object)) {
             List<Entry> all;
             try {
                 all = pack.readIndex();
@@ -174,21 +174,21 @@ public final class BucketErasure {
     }
 
     /// @param isCutOut whether a batch is joined to an erased one
-    private void copy(Pack pack, List<Entry> kept, Predicate<Entry> isCutOut, Path draft)
+    private void copy(ArchivePack pack, List<Entry> kept, Predicate<Entry> isCutOut, Path draft)
             throws IOException, MalformedBatchException {
         disk.createDirectories(config.scratch());
         try (DiskFile file = disk.create(draft)) {
             List<Entry> written = new ArrayList<>();
-            long at = Pack.head(kept).length;
+            long at = ArchivePack.head(kept).length;
             for (Entry entry : kept) {
-                BatchCutter.Single batch = isCutOut.test(entry)
+                JoinedBatchSplitter.Single batch = isCutOut.test(entry)
                         ? pack.single(entry)
-                        : new BatchCutter.Single(entry.batch(), pack.bytesOf(entry.batch()));
+                        : new JoinedBatchSplitter.Single(entry.batch(), pack.bytesOf(entry.batch()));
                 file.write(new ByteBuffer[] {batch.noted()}, 1, at);
                 at += batch.entry().length();
                 written.add(new Entry(entry.tenant(), entry.signal(), batch.entry()));
             }
-            file.write(new ByteBuffer[] {ByteBuffer.wrap(Pack.head(written))}, 1, 0);
+            file.write(new ByteBuffer[] {ByteBuffer.wrap(ArchivePack.head(written))}, 1, 0);
         }
     }
 }

@@ -7,8 +7,8 @@ import io.openwit.base.objects.ObjectStore.Listed;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.follower.archive.ArchiveDamage;
 import io.openwit.follower.archive.ArchiveSelection;
-import io.openwit.follower.archive.BatchCutter;
-import io.openwit.follower.archive.bucket.Pack.Entry;
+import io.openwit.follower.archive.JoinedBatchSplitter;
+import io.openwit.follower.archive.bucket.ArchivePack.Entry;
 import io.openwit.follower.handoff.BatchIds;
 import io.openwit.follower.handoff.EndpointHistory;
 import java.io.IOException;
@@ -48,8 +48,8 @@ public final class BucketReader {
     public record Damage(ObjectUrl object, long offset, long rows, String what) {}
 
     /// A selected batch.
-    record Found(ShippedName name, ObjectUrl url, Pack pack, Entry entry) {
-        BatchCutter.Single read() throws IOException, MalformedBatchException {
+    record Found(ArchiveObjectName name, ObjectUrl url, ArchivePack pack, Entry entry) {
+        JoinedBatchSplitter.Single read() throws IOException, MalformedBatchException {
             return pack.single(entry);
         }
 
@@ -71,7 +71,7 @@ public final class BucketReader {
     public BucketReader(ObjectStore store, ObjectUrl url) throws IOException {
         this.store = store;
         this.url = url;
-        store.list(url, object -> ShippedName.parse(object.url()).filter(this::isBelow).ifPresent(name -> {
+        store.list(url, object -> ArchiveObjectName.parse(object.url()).filter(this::isBelow).ifPresent(name -> {
             days.computeIfAbsent(name.day(), _ -> new HashSet<>()).add(name.folder());
             List<Listed> ofNode = summaries.computeIfAbsent(name.folder(), _ -> new ArrayList<>());
             if (!name.isPack()) {
@@ -82,7 +82,7 @@ public final class BucketReader {
     }
 
     /// The archives in deeper directories belong to other installations.
-    private boolean isBelow(ShippedName name) {
+    private boolean isBelow(ArchiveObjectName name) {
         return name.folder().equals(url) || name.folder().equals(url.resolve(name.folder().name()));
     }
 
@@ -100,7 +100,7 @@ public final class BucketReader {
         for (Map.Entry<ObjectUrl, List<Listed>> node : summaries.entrySet()) {
             EndpointHistory history = EndpointHistory.NONE;
             for (Listed object : node.getValue()) {
-                Optional<SeriesSummary> summary = summary(object.url(), _ -> {});
+                Optional<PackSeriesSummary> summary = summary(object.url(), _ -> {});
                 history = summary.isPresent() ? history.join(summary.get().endpoints()) : history;
             }
             histories.put(node.getKey(), history);
@@ -126,7 +126,7 @@ public final class BucketReader {
         }
     }
 
-    private record Shipped(ShippedName name, Listed object) {
+    private record Shipped(ArchiveObjectName name, Listed object) {
         String time() {
             return object.url().name().split("-", 2)[0];
         }
@@ -135,23 +135,23 @@ public final class BucketReader {
     /// Lists the packs of a node's day, and reports those that its series lack.
     private List<Shipped> packsOf(ObjectUrl folder, LocalDate day, Consumer<Damage> damages) throws IOException {
         // The summaries are read before the packs are listed, because a running node puts a pack before it counts it.
-        Map<ShippedName, Integer> counts = new HashMap<>();
+        Map<ArchiveObjectName, Integer> counts = new HashMap<>();
         for (Listed object : summaries.getOrDefault(folder, List.of())) {
-            ShippedName name = ShippedName.parse(object.url()).orElseThrow();
+            ArchiveObjectName name = ArchiveObjectName.parse(object.url()).orElseThrow();
             if (name.day().equals(day)) {
-                counts.put(name, summary(object.url(), damages).map(SeriesSummary::packs).orElse(0));
+                counts.put(name, summary(object.url(), damages).map(PackSeriesSummary::packs).orElse(0));
             }
         }
         List<Shipped> packs = new ArrayList<>();
-        Map<ShippedName, NavigableSet<Integer>> numbers = new HashMap<>();
+        Map<ArchiveObjectName, NavigableSet<Integer>> numbers = new HashMap<>();
         counts.keySet().forEach(series -> numbers.put(series, new TreeSet<>()));
-        store.list(ShippedName.dayOf(folder, day), object -> ShippedName.parse(object.url())
+        store.list(ArchiveObjectName.dayOf(folder, day), object -> ArchiveObjectName.parse(object.url())
                 .filter(name -> name.isPack() && name.folder().equals(folder))
                 .ifPresent(name -> {
                     packs.add(new Shipped(name, object));
                     numbers.computeIfAbsent(name.withNumber(0), _ -> new TreeSet<>()).add(name.number());
                 }));
-        for (Map.Entry<ShippedName, NavigableSet<Integer>> series : numbers.entrySet()) {
+        for (Map.Entry<ArchiveObjectName, NavigableSet<Integer>> series : numbers.entrySet()) {
             Integer count = counts.get(series.getKey());
             if (count == null) {
                 var _ = summary(series.getKey().summary(), damages);
@@ -162,7 +162,7 @@ public final class BucketReader {
     }
 
     private static void reportMissing(
-            ShippedName series, NavigableSet<Integer> numbers, int count, Consumer<Damage> damages) {
+            ArchiveObjectName series, NavigableSet<Integer> numbers, int count, Consumer<Damage> damages) {
         if (count > 0 && numbers.ceiling(count) == null) {
             numbers.add(count + 1);
         }
@@ -176,10 +176,10 @@ public final class BucketReader {
         }
     }
 
-    private Optional<SeriesSummary> summary(ObjectUrl object, Consumer<Damage> damages) throws IOException {
+    private Optional<PackSeriesSummary> summary(ObjectUrl object, Consumer<Damage> damages) throws IOException {
         String what = "the object is damaged";
         try {
-            Optional<SeriesSummary> summary = SeriesSummary.read(store, object);
+            Optional<PackSeriesSummary> summary = PackSeriesSummary.read(store, object);
             if (summary.isPresent()) {
                 return summary;
             }
@@ -194,7 +194,7 @@ public final class BucketReader {
             Shipped shipped, ArchiveSelection selection, BatchIds taken, Visitor visitor, Consumer<Damage> damages)
             throws IOException, InterruptedException {
         ObjectUrl object = shipped.object.url();
-        try (Pack pack = new Pack(store, shipped.object)) {
+        try (ArchivePack pack = new ArchivePack(store, shipped.object)) {
             List<Entry> entries;
             try {
                 entries = pack.readIndex();

@@ -8,7 +8,7 @@ import io.openwit.follower.archive.bucket.BucketReader.Damage;
 import io.openwit.follower.archive.bucket.BucketReader.Found;
 import io.openwit.follower.resend.BatchSource;
 import io.openwit.follower.resend.Resend;
-import io.openwit.follower.resend.Target;
+import io.openwit.follower.resend.ResendTarget;
 import java.io.IOException;
 import java.util.function.Function;
 
@@ -16,7 +16,7 @@ import java.util.function.Function;
 ///
 /// @param scopes decide for the batches below each directory `URL/NODE`
 public record BucketRestore(
-        BucketReader reader, ArchiveSelection selection, Function<ObjectUrl, ArchiveRestore.Scope> scopes, Target to)
+        BucketReader reader, ArchiveSelection selection, Function<ObjectUrl, ArchiveRestore.Scope> scopes, ResendTarget to)
         implements
             BatchSource {
     @Override
@@ -27,7 +27,7 @@ public record BucketRestore(
 
     /// @return false if this copy of the batch is damaged
     private boolean offer(Found found, Resend resend) throws IOException, InterruptedException {
-        Pack.Entry entry = found.entry();
+        ArchivePack.Entry entry = found.entry();
         resend.passed(entry.batch().rows());
         try {
             if (to.selection().takes(entry.tenant(), entry.signal())

@@ -1,10 +1,10 @@
 package io.openwit.follower.archive.bucket;
 
 import io.openwit.base.job.Job;
-import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.stepper.Backoff;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import java.io.IOException;
@@ -27,14 +27,14 @@ final class BucketRetention {
 
     private static final int DELETIONS_PER_STEP = 16;
 
-    private final ShipperConfig config;
+    private final ArchiveUploadConfig config;
     private final ObjectStore store;
-    private final Shipper.Followed wal;
+    private final ArchiveUploader.Followed wal;
     private final Job job;
     private final Queue<ObjectUrl> expired = new ArrayDeque<>();
     private boolean isListCut;
 
-    BucketRetention(ShipperConfig config, ObjectStore store, Shipper.Followed wal, Clocks clocks, Alarms alarms) {
+    BucketRetention(ArchiveUploadConfig config, ObjectStore store, ArchiveUploader.Followed wal, Clocks clocks, Alarms alarms) {
         this.config = config;
         this.store = store;
         this.wal = wal;
@@ -69,7 +69,7 @@ final class BucketRetention {
         Instant ofWal = Instant.ofEpochSecond(0, wal.nowNanos().getAsLong());
         LocalDate firstKept = firstKept(ofStore.isBefore(ofWal) ? ofStore : ofWal);
         store.list(config.folder(), object -> {
-            if (expired.size() < MAX_EXPIRED && ShippedName.parse(object.url())
+            if (expired.size() < MAX_EXPIRED && ArchiveObjectName.parse(object.url())
                     .filter(name -> name.folder().equals(config.folder()) && name.day().isBefore(firstKept))
                     .isPresent()) {
                 expired.add(object.url());

@@ -3,12 +3,12 @@ package io.openwit.follower.archive.run;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.erase.Eraser;
 import io.openwit.base.erase.Erasure;
-import io.openwit.base.erase.Place;
-import io.openwit.base.model.Errands;
+import io.openwit.base.erase.ErasurePlace;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.TaskMailbox;
 import io.openwit.follower.archive.ArchivedTenant;
+import io.openwit.follower.archive.bucket.ArchiveUploader;
 import io.openwit.follower.archive.bucket.BucketErasure;
-import io.openwit.follower.archive.bucket.Shipper;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -23,7 +23,7 @@ import java.util.Set;
 /// @param thread owns the files; empty if the node does not archive
 /// @param bucket empty without `archive.url`
 public record ArchiveEraser(
-        Disk disk, Path directory, Writer writer, Optional<Errands> thread, Optional<Shipper> bucket)
+        Disk disk, Path directory, Writer writer, Optional<TaskMailbox> thread, Optional<ArchiveUploader> bucket)
         implements
             Eraser {
     /// Calls [ArchivedTenant#erase].
@@ -32,8 +32,8 @@ public record ArchiveEraser(
     }
 
     @Override
-    public Place place() {
-        return Place.ARCHIVE;
+    public ErasurePlace place() {
+        return ErasurePlace.ARCHIVE;
     }
 
     @Override
@@ -48,11 +48,11 @@ public record ArchiveEraser(
         return eraseIn(bucket.orElseThrow(), erasure)::waitsFor;
     }
 
-    private <T> T onThread(Errands.Task<T> task) throws IOException {
+    private <T> T onThread(TaskMailbox.Task<T> task) throws IOException {
         return thread.isPresent() ? thread.get().call(task) : task.run();
     }
 
-    private static BucketErasure eraseIn(Shipper shipper, Erasure erasure) {
+    private static BucketErasure eraseIn(ArchiveUploader shipper, Erasure erasure) {
         return shipper.erase(
                 new BucketErasure.Order(erasure.tenant(), erasure.ordered(), erasure.takingPart(), erasure.cuts()));
     }

@@ -3,10 +3,10 @@ package io.openwit.follower.handoff.flight;
 import io.grpc.Metadata;
 import java.util.Queue;
 
-/// One open [PutStream] of a [Lane], with the times by which a silent endpoint is recognised. Owned by the handoff's
-/// thread.
+/// One open [PutStream] of a [SignalSendQueue], with the times by which a silent endpoint is recognised. Owned by the
+/// handoff's thread.
 final class BatchStream extends PutStream<FlightDelivery> {
-    final Lane lane;
+    final SignalSendQueue lane;
 
     /// When the endpoint last made progress, or when it began to owe some.
     private long progressAtNanos;
@@ -16,7 +16,7 @@ final class BatchStream extends PutStream<FlightDelivery> {
 
     /// @param nowNanos the monotonic clock
     BatchStream(
-            FlightConnection connection, Metadata headers, Lane lane, Queue<Event<FlightDelivery>> events,
+            FlightConnection connection, Metadata headers, SignalSendQueue lane, Queue<Event<FlightDelivery>> events,
             Runnable news, long nowNanos) {
         super(connection, headers, lane.signal, events, news);
         this.lane = lane;

@@ -3,8 +3,8 @@ package io.openwit.follower.handoff.flight;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// What has gone wrong with one [FlightDelivery] so far. [Refusals] decides from it. Times are those of the monotonic
-/// clock. Owned by the handoff's thread.
+/// What has gone wrong with one [FlightDelivery] so far. [RejectedBatchPolicy] decides from it. Times are those of the
+/// monotonic clock. Owned by the handoff's thread.
 final class FailureHistory {
     boolean wasSentAlone;
 

@@ -17,7 +17,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.net.GrpcChannels;
-import io.openwit.base.net.Proxies.Via;
+import io.openwit.base.net.ProxyChooser.Via;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.base.tls.TlsFailure;
 import io.openwit.follower.handoff.FlightEndpoint;

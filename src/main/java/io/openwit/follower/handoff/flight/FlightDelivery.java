@@ -15,16 +15,16 @@ public final class FlightDelivery extends Delivery {
 
     /// The batch waits in a lane. It may have been sent before.
     sealed interface Waiting extends State {
-        Lane lane();
+        SignalSendQueue lane();
     }
 
     /// The batch goes as soon as a stream takes it.
-    record Ready(Lane lane) implements Waiting {}
+    record Ready(SignalSendQueue lane) implements Waiting {}
 
     /// The batch waits for a time of the monotonic clock.
-    record Postponed(Lane lane, long retryAtNanos) implements Waiting {}
+    record Postponed(SignalSendQueue lane, long retryAtNanos) implements Waiting {}
 
-    /// The rows are read, and the [Outbox] holds them for the next stream that has room.
+    /// The rows are read, and the [NextBatchChooser] holds them for the next stream that has room.
     record Held() implements State {}
 
     /// The batch was sent, and has no answer yet.
@@ -62,7 +62,7 @@ public final class FlightDelivery extends Delivery {
         return state;
     }
 
-    /// Changes the state. A batch that leaves [Waiting] does so through [Lane#take].
+    /// Changes the state. A batch that leaves [Waiting] does so through [SignalSendQueue#take].
     ///
     /// @throws IllegalStateException there is no such transition
     void moveTo(State next) {

@@ -5,10 +5,10 @@ import io.grpc.Status;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.Wakeup;
+import io.openwit.base.stepper.Wakeup;
+import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
-import io.openwit.follower.handoff.KeptBatch;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.wire.flight.BatchMetadata;
 import java.io.IOException;
@@ -32,7 +32,7 @@ public final class FlightResender implements Resender {
     private static final long LOOK_NANOS = 50_000_000L;
 
     private final HandoffConfig config;
-    private final SentRows sentRows;
+    private final FlightMessageEncoder sentRows;
     private final Clocks clocks;
     private final String endpoint;
     private final FlightConnection connection;
@@ -48,13 +48,13 @@ public final class FlightResender implements Resender {
     private long inFlightBytes;
     private long heardAtNanos;
 
-    private record Sent(KeptBatch kept, Listener listener, OutgoingBatch messages, int bytes) {}
+    private record Sent(BatchToResend kept, Listener listener, OutgoingBatch messages, int bytes) {}
 
     /// @throws IOException the token file cannot be read
     public FlightResender(HandoffConfig config, Clocks clocks) throws IOException {
         this.config = config;
         this.clocks = clocks;
-        sentRows = new SentRows(config);
+        sentRows = new FlightMessageEncoder(config);
         endpoint = config.endpoint().toString();
         connection = new FlightConnection(config);
         headers = connection.headers();
@@ -67,7 +67,7 @@ public final class FlightResender implements Resender {
     }
 
     @Override
-    public void send(KeptBatch kept, Listener listener)
+    public void send(BatchToResend kept, Listener listener)
             throws IOException, MalformedBatchException, InterruptedException {
         BatchMetadata metadata = new BatchMetadata(
                 kept.id(), kept.tenant(), kept.signal(), kept.rows(), Optional.of(kept.id().node()),
@@ -199,7 +199,7 @@ public final class FlightResender implements Resender {
         if (status.isOk() && unanswered.isEmpty()) {
             return;
         }
-        if (!Refusals.isRefusal(status)) {
+        if (!RejectedBatchPolicy.isRefusal(status)) {
             throw new IOException(endpoint + " ended the stream with " + (inFlight() + unanswered.size())
                     + " batches unanswered: " + FlightConnection.words(status));
         }
@@ -208,7 +208,7 @@ public final class FlightResender implements Resender {
         }
         unanswered.forEach(batch -> inFlightBytes -= batch.bytes);
         if (unanswered.size() == 1) {
-            KeptBatch kept = unanswered.getFirst().kept;
+            BatchToResend kept = unanswered.getFirst().kept;
             String why = endpoint + " rejects batch " + kept.id() + ": " + FlightConnection.words(status);
             refusedRows += kept.rows();
             unanswered.getFirst().listener.answered(

@@ -2,7 +2,7 @@ package io.openwit.follower.handoff.flight;
 
 import io.openwit.wire.columnar.read.SealedMessages;
 import io.openwit.wire.flight.FlightWriter;
-import io.openwit.wire.flight.WholeBatch;
+import io.openwit.wire.flight.LocalBatchMessage;
 import java.nio.ByteBuffer;
 
 /// A batch in the form in which a [PutStream] sends it.
@@ -37,7 +37,7 @@ sealed interface OutgoingBatch {
     }
 
     /// For the storage of this process: one object with a copy of the rows.
-    record Whole(WholeBatch batch) implements OutgoingBatch {
+    record Whole(LocalBatchMessage batch) implements OutgoingBatch {
         @Override
         public int bytes() {
             return batch.bytes();

@@ -4,14 +4,14 @@ import io.grpc.Status;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.handoff.Backlog;
+import io.openwit.follower.handoff.DeliveryBacklog;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.follower.handoff.Recipient;
 import java.util.List;
 
 /// Decides what happens to the batches that had no answer when their stream ended, and whether their lane pauses. The
-/// table in [FlightWire] shows the cases. Owned by the handoff's thread.
+/// table in [FlightHandoff] shows the cases. Owned by the handoff's thread.
 final class StreamFailures {
     /// The pause between two tries of a batch that was sent alone, while the endpoint does not work for others either.
     private static final long PROBE_PAUSE_NANOS = 1_000_000_000L;
@@ -22,13 +22,13 @@ final class StreamFailures {
     private final Acknowledge acknowledge;
     private final String endpoint;
     private final Recipient recipient;
-    private final Lanes lanes;
-    private final Refusals refusals;
+    private final SignalSendQueues lanes;
+    private final RejectedBatchPolicy refusals;
     private final NodeId sender;
     private final Telemetry telemetry;
 
     /// @param sender this node
-    StreamFailures(HandoffConfig config, Backlog<?> backlog, Lanes lanes, Refusals refusals, NodeId sender) {
+    StreamFailures(HandoffConfig config, DeliveryBacklog<?> backlog, SignalSendQueues lanes, RejectedBatchPolicy refusals, NodeId sender) {
         acknowledge = config.acknowledge();
         endpoint = config.endpoint().toString();
         recipient = backlog.recipient;
@@ -42,7 +42,7 @@ final class StreamFailures {
     ///
     /// @param unanswered the batches that were in flight, the oldest first
     /// @param why the endpoint's words
-    void ended(Lane lane, List<FlightDelivery> unanswered, Status status, String why, long now) {
+    void ended(SignalSendQueue lane, List<FlightDelivery> unanswered, Status status, String why, long now) {
         if (status.getCode() == Status.Code.ABORTED) {
             unanswered.forEach(lane::await);
             lane.failed(now, why);
@@ -53,7 +53,7 @@ final class StreamFailures {
                 || status.getCode() == Status.Code.PERMISSION_DENIED) {
             unanswered.forEach(lane::await);
             unreachable(lane, now, why);
-        } else if (!unanswered.isEmpty() && (Refusals.isRefusal(status) || status.isOk() && lane.isAlone)) {
+        } else if (!unanswered.isEmpty() && (RejectedBatchPolicy.isRefusal(status) || status.isOk() && lane.isAlone)) {
             refused(lane, unanswered, why, now);
         } else {
             broken(lane, unanswered, why, now);
@@ -63,7 +63,7 @@ final class StreamFailures {
     /// The endpoint has refused a stream for the content of one of its batches, perhaps.
     ///
     /// @param unanswered the batches that were in flight, at least one
-    private void refused(Lane lane, List<FlightDelivery> unanswered, String why, long now) {
+    private void refused(SignalSendQueue lane, List<FlightDelivery> unanswered, String why, long now) {
         lanes.count("refused");
         if (lane.isAlone) {
             for (FlightDelivery delivery : unanswered) {
@@ -72,7 +72,7 @@ final class StreamFailures {
                     lane.await(delivery);
                 } else {
                     refusals.postpone(lane, delivery, why, "until the server has rejected it "
-                            + Refusals.MAX_REFUSALS + " times and has taken another batch", now);
+                            + RejectedBatchPolicy.MAX_REFUSALS + " times and has taken another batch", now);
                 }
             }
             lane.recovered();
@@ -87,7 +87,7 @@ final class StreamFailures {
         if (!refusesAll || mayBeAtFault(lane, unanswered.getFirst())) {
             // Most servers read a stream in order, so the refused batch is the first without an answer, or soon after
             // it.
-            int suspects = acknowledge == Acknowledge.PER_STREAM ? unanswered.size() : Lane.MAX_ALONE_STREAMS;
+            int suspects = acknowledge == Acknowledge.PER_STREAM ? unanswered.size() : SignalSendQueue.MAX_ALONE_STREAMS;
             unanswered.stream().limit(suspects).forEach(lanes.alone(lane.signal)::await);
             unanswered.stream().skip(suspects).forEach(lane::await);
         } else {
@@ -97,7 +97,7 @@ final class StreamFailures {
     }
 
     /// A stream has broken for a reason that says nothing about its batches, or was silent for too long.
-    void broken(Lane lane, List<FlightDelivery> unanswered, String why, long now) {
+    void broken(SignalSendQueue lane, List<FlightDelivery> unanswered, String why, long now) {
         if (lane.isAlone) {
             for (FlightDelivery delivery : unanswered) {
                 if (refusals.broke(lane.signal, delivery, now)) {
@@ -124,12 +124,12 @@ final class StreamFailures {
 
     /// Whether a batch may be the reason why streams of its lane break: several in a row have broken there. Then the
     /// batches in flight are sent alone.
-    private boolean mayBeAtFault(Lane lane, FlightDelivery oldest) {
+    private boolean mayBeAtFault(SignalSendQueue lane, FlightDelivery oldest) {
         return lane.brokeAgainAt(oldest) && lanes.alone(lane.signal).waiting() < MAX_PROBED;
     }
 
     /// The endpoint cannot be used at present. The lane pauses.
-    void unreachable(Lane lane, long now, String why) {
+    void unreachable(SignalSendQueue lane, long now, String why) {
         lane.failed(now, why);
         refusals.trouble();
         telemetry.alarms().raise(
@@ -144,7 +144,7 @@ final class StreamFailures {
     }
 
     private void clearUnreachable() {
-        for (Lane lane : lanes) {
+        for (SignalSendQueue lane : lanes) {
             if (!lane.trouble().isEmpty() && !lane.isIdle()) {
                 return;
             }

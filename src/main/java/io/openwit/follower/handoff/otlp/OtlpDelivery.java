@@ -12,7 +12,7 @@ public final class OtlpDelivery extends Delivery {
     /// The batch waits to be given to the sender.
     record Postponed() implements State {}
 
-    record Sending(Parcel parcel) implements State {}
+    record Sending(InFlightBatch parcel) implements State {}
 
     /// The rows that the backend has not taken wait for the dead letters, or are being written there.
     record Leaving() implements State {}
@@ -39,7 +39,7 @@ public final class OtlpDelivery extends Delivery {
 
     /// Changes the state, and ends the sending if there is one.
     void leave(State next) {
-        if (state instanceof Sending(Parcel parcel)) {
+        if (state instanceof Sending(InFlightBatch parcel)) {
             parcel.withdraw();
         }
         state = next;

@@ -1,7 +1,7 @@
 package io.openwit.follower.handoff.otlp;
 
 import io.openwit.base.model.Signal;
-import io.openwit.base.net.Hosts;
+import io.openwit.base.net.HostParser;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -70,7 +70,7 @@ public record OtlpEndpoint(
     /// The address without credentials and query, for logs and alarms.
     @Override
     public String toString() {
-        return url.getScheme() + "://" + Hosts.of(url) + (Hosts.portOf(url) < 0 ? "" : ":" + Hosts.portOf(url))
+        return url.getScheme() + "://" + HostParser.of(url) + (HostParser.portOf(url) < 0 ? "" : ":" + HostParser.portOf(url))
                 + url.getRawPath();
     }
 }

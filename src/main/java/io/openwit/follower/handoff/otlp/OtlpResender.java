@@ -3,8 +3,8 @@ package io.openwit.follower.handoff.otlp;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.Wakeup;
-import io.openwit.follower.handoff.KeptBatch;
+import io.openwit.base.stepper.Wakeup;
+import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.Recipient;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.wire.columnar.read.SealedRows;
@@ -86,12 +86,12 @@ public final class OtlpResender implements Resender {
         sender = new OtlpSender(endpoint, client, Integer.MAX_VALUE, observer, random, wakeup::wake, progressNanos);
     }
 
-    private void replied(Signal signal, int rows, Reply reply) {
+    private void replied(Signal signal, int rows, BackendReply reply) {
         long now = clocks.monotonicNanos();
-        hasLastRejected = reply instanceof Reply.Taken taken && taken.rejectedRows() > 0;
-        hasLastRejectedAll = reply instanceof Reply.Taken taken && taken.rejectedRows() >= rows;
+        hasLastRejected = reply instanceof BackendReply.Taken taken && taken.rejectedRows() > 0;
+        hasLastRejectedAll = reply instanceof BackendReply.Taken taken && taken.rejectedRows() >= rows;
         switch (reply) {
-            case Reply.Taken(long claimed, String message) -> {
+            case BackendReply.Taken(long claimed, String message) -> {
                 long rejected = Math.clamp(claimed, 0, rows);
                 takenRows += rows - rejected;
                 rejectedRows += rejected;
@@ -103,14 +103,14 @@ public final class OtlpResender implements Resender {
                 });
                 progressed(now);
             }
-            case Reply.Failed(String why, Optional<Duration> delay, _, boolean isThrottled) -> {
+            case BackendReply.Failed(String why, Optional<Duration> delay, _, boolean isThrottled) -> {
                 failure = why;
                 // The sender needs time to halve a throttled request down to one row.
                 if (delay.isPresent() || (isThrottled && rows > 1)) {
                     throttledNanos = now - progressNanos + delay.orElse(Duration.ZERO).toNanos();
                 }
             }
-            case Reply.Invalid _,Reply.TooLarge _ -> progressed(now);
+            case BackendReply.Invalid _,BackendReply.TooLarge _ -> progressed(now);
         }
     }
 
@@ -148,7 +148,7 @@ public final class OtlpResender implements Resender {
     }
 
     @Override
-    public void send(KeptBatch kept, Listener listener) throws IOException, InterruptedException {
+    public void send(BatchToResend kept, Listener listener) throws IOException, InterruptedException {
         await(() -> heldBytes == 0 || heldBytes + kept.sealed().remaining() <= MAX_HELD_BYTES);
         long now = clocks.monotonicNanos();
         if (heldBytes == 0) {
@@ -235,8 +235,8 @@ public final class OtlpResender implements Resender {
         }
     }
 
-    private final class HeldBatch extends Parcel {
-        private final KeptBatch kept;
+    private final class HeldBatch extends InFlightBatch {
+        private final BatchToResend kept;
         private final Listener listener;
         private final BitSet taken = new BitSet();
 
@@ -252,7 +252,7 @@ public final class OtlpResender implements Resender {
         private boolean isRejection;
         private boolean mayLackRows;
 
-        HeldBatch(KeptBatch kept, Listener listener) {
+        HeldBatch(BatchToResend kept, Listener listener) {
             super(kept.id(), Optional.empty(), kept.tenant(), kept.signal());
             this.kept = kept;
             this.listener = listener;

@@ -3,7 +3,7 @@ package io.openwit.follower.handoff.otlp;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.follower.handoff.otlp.RowGroup.Piece;
+import io.openwit.follower.handoff.otlp.RequestRows.Piece;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -27,12 +27,12 @@ import org.jspecify.annotations.Nullable;
 /// Sends the rows of batches to an OTLP backend until it has taken or refused each. A request holds rows of any number
 /// of batches, and a batch may need several requests.
 ///
-/// | the [Reply] | then the rows of the request |
+/// | the [BackendReply] | then the rows of the request |
 /// |---|---|
 /// | `Taken` | are done, also with a `partial_success` |
 /// | `Failed` | are sent again after a pause of their [RowQueue], before any younger rows |
-/// | `Failed` and throttled | the same, in requests that the queue's [Throttle] may make smaller |
-/// | `TooLarge` or `Invalid` | are sent again in two halves; a single row is refused, but see [SetUpCheck] |
+/// | `Failed` and throttled | the same, in requests that the queue's [RequestRowLimit] may make smaller |
+/// | `TooLarge` or `Invalid` | are sent again in two halves; a single row is refused, but see [MisconfigurationCheck] |
 ///
 /// Times are those of the monotonic clock. Owned by one thread.
 final class OtlpSender implements AutoCloseable {
@@ -67,7 +67,7 @@ final class OtlpSender implements AutoCloseable {
     private final Runnable news;
     private final boolean separatesTenants;
     private final RequestBuilder builder = new RequestBuilder();
-    private final RequestLimit limit;
+    private final RequestSizeLimit limit;
     private final BlockingQueue<Ended> ended = new LinkedBlockingQueue<>();
 
     /// The queues with rows, in the order of their turns.
@@ -90,7 +90,7 @@ final class OtlpSender implements AutoCloseable {
     /// Is told of each request, on the sender's thread.
     interface Observer {
         /// @return is told of the reply
-        Consumer<Reply> began(Signal signal, RowGroup rows, int bytes);
+        Consumer<BackendReply> began(Signal signal, RequestRows rows, int bytes);
     }
 
     /// Why a queue stands still.
@@ -99,10 +99,10 @@ final class OtlpSender implements AutoCloseable {
     record Trouble(RowQueue.Key queue, BatchId batch, String why) {}
 
     private record Request(
-            RowQueue queue, RowGroup rows, int bytes, boolean isProbe, long sentAtNanos, Consumer<Reply> observer) {}
+            RowQueue queue, RequestRows rows, int bytes, boolean isProbe, long sentAtNanos, Consumer<BackendReply> observer) {}
 
-    /// @param toEmptyRequest the reply in the [SetUpCheck] that `reply` has caused; null before that
-    private record Ended(Request request, Reply reply, @Nullable Reply toEmptyRequest) {}
+    /// @param toEmptyRequest the reply in the [MisconfigurationCheck] that `reply` has caused; null before that
+    private record Ended(Request request, BackendReply reply, @Nullable BackendReply toEmptyRequest) {}
 
     /// @param client owned by this from now on
     /// @param maxRefusedInARow as [#MAX_REFUSED_IN_A_ROW]
@@ -122,13 +122,13 @@ final class OtlpSender implements AutoCloseable {
         this.random = random;
         this.news = news;
         separatesTenants = endpoint.separatesTenants();
-        limit = new RequestLimit(endpoint.maxRequestBytes(), now);
+        limit = new RequestSizeLimit(endpoint.maxRequestBytes(), now);
         nextProbeNanos = now;
         lastNanos = now;
     }
 
     /// Adds a batch behind all others.
-    void add(Parcel batch, long now) {
+    void add(InFlightBatch batch, long now) {
         RowQueue.Key key = new RowQueue.Key(separatesTenants ? batch.tenant : TenantId.DEFAULT, batch.signal);
         RowQueue queue = active.computeIfAbsent(
                 key, _ -> Objects.requireNonNullElseGet(idle.remove(key), () -> new RowQueue(key, now)));
@@ -198,20 +198,20 @@ final class OtlpSender implements AutoCloseable {
 
     private void send(RowQueue queue, long now) throws IOException {
         boolean isProbe = queue.isFailing();
-        RowGroup rows = builder.fill(queue,
-                Math.min(limit.bytes(now), isProbe ? RequestLimit.FAILING_BYTES : Integer.MAX_VALUE));
+        RequestRows rows = builder.fill(queue,
+                Math.min(limit.bytes(now), isProbe ? RequestSizeLimit.FAILING_BYTES : Integer.MAX_VALUE));
         if (rows == null) {
             return;
         }
         ByteBuffer body = builder.request();
         int bytes = body.remaining();
-        Optional<Reply> known = rows.pieces().size() == 1 ? rows.first().knownReply(bytes) : Optional.empty();
+        Optional<BackendReply> known = rows.pieces().size() == 1 ? rows.first().knownReply(bytes) : Optional.empty();
         if (known.isPresent()) {
             act(new Request(queue, rows, bytes, isProbe, now, _ -> {}), known.get(), now);
             return;
         }
         rows.pieces().forEach(piece -> piece.parcel().sending(piece.rows()));
-        Consumer<Reply> told = observer.began(queue.key.signal(), rows, bytes);
+        Consumer<BackendReply> told = observer.began(queue.key.signal(), rows, bytes);
         Request request = new Request(queue, rows, bytes, isProbe, now, told);
         queue.requestBegan(rows.pieces().stream().anyMatch(piece -> piece.parcel().isOld()));
         inFlight.add(request);
@@ -223,7 +223,7 @@ final class OtlpSender implements AutoCloseable {
         transmit(queue, body, reply -> new Ended(request, reply, null));
     }
 
-    private void transmit(RowQueue queue, ByteBuffer body, Function<Reply, Ended> end) {
+    private void transmit(RowQueue queue, ByteBuffer body, Function<BackendReply, Ended> end) {
         client.send(queue.key.signal(), queue.key.tenant(), body, reply -> {
             ended.add(end.apply(reply));
             news.run();
@@ -264,45 +264,45 @@ final class OtlpSender implements AutoCloseable {
     /// A request whose only row is refused stays in flight during the check of the set-up.
     private void hear(Ended end, long now) {
         RowQueue queue = end.request.queue;
-        if (!(end.reply instanceof Reply.Invalid refusal) || end.request.rows.rows() > 1) {
+        if (!(end.reply instanceof BackendReply.Invalid refusal) || end.request.rows.rows() > 1) {
             finish(end.request, end.reply, now);
         } else if (end.toEmptyRequest != null) {
             finish(end.request, queue.setUp.judge(refusal, end.toEmptyRequest, now), now);
         } else if (queue.setUp.isDue(refusal, now)) {
-            transmit(queue, SetUpCheck.emptyRequest(), reply -> new Ended(end.request, refusal, reply));
+            transmit(queue, MisconfigurationCheck.emptyRequest(), reply -> new Ended(end.request, refusal, reply));
         } else {
             finish(end.request, refusal, now);
         }
     }
 
-    private void finish(Request request, Reply reply, long now) {
+    private void finish(Request request, BackendReply reply, long now) {
         request.queue.requestEnded();
         inFlight.removeIf(each -> each == request);
         inFlightBytes -= request.bytes;
         probes -= request.isProbe ? 1 : 0;
         request.observer.accept(reply);
-        boolean isUnanswered = reply instanceof Reply.Failed failed && failed.isUnanswered();
-        if (isUnanswered || (reply instanceof Reply.Invalid && request.rows.rows() > 1)) {
+        boolean isUnanswered = reply instanceof BackendReply.Failed failed && failed.isUnanswered();
+        if (isUnanswered || (reply instanceof BackendReply.Invalid && request.rows.rows() > 1)) {
             request.rows.pieces().forEach(piece -> piece.parcel().mayHaveArrived = true);
         }
         if (!isUnanswered) {
-            boolean isTaken = reply instanceof Reply.Taken;
+            boolean isTaken = reply instanceof BackendReply.Taken;
             request.rows.livePieces().forEach(piece -> piece.parcel().answered(piece.rows(), isTaken));
         }
         act(request, reply, now);
     }
 
-    private void act(Request request, Reply reply, long now) {
+    private void act(Request request, BackendReply reply, long now) {
         boolean isOneRow = request.rows.rows() == 1;
         switch (reply) {
-            case Reply.Taken _ -> taken(request, now);
-            case Reply.Failed failure -> failed(request, failure, now);
-            case Reply.Invalid(String why) -> refused(request, why, now);
-            case Reply.TooLarge large when isOneRow -> {
+            case BackendReply.Taken _ -> taken(request, now);
+            case BackendReply.Failed failure -> failed(request, failure, now);
+            case BackendReply.Invalid(String why) -> refused(request, why, now);
+            case BackendReply.TooLarge large when isOneRow -> {
                 request.rows.first().rowIsTooLarge(request.bytes, large);
                 refused(request, large.why(), now);
             }
-            case Reply.TooLarge _ -> {
+            case BackendReply.TooLarge _ -> {
                 limit.refused(request.bytes, now);
                 request.queue.retries.addAll(request.rows.halves());
             }
@@ -326,11 +326,11 @@ final class OtlpSender implements AutoCloseable {
         }
     }
 
-    private void failed(Request request, Reply.Failed reply, long now) {
+    private void failed(Request request, BackendReply.Failed reply, long now) {
         RowQueue queue = request.queue;
-        RowGroup rows = request.rows;
+        RequestRows rows = request.rows;
         queue.failed(request.sentAtNanos, rows.rows(), reply, now, random);
-        if (request.isProbe && !reply.isThrottled() && request.bytes > RequestLimit.FAILING_BYTES && rows.rows() > 1) {
+        if (request.isProbe && !reply.isThrottled() && request.bytes > RequestSizeLimit.FAILING_BYTES && rows.rows() > 1) {
             queue.retries.addAll(rows.halves());
         } else {
             queue.putBack(rows);
@@ -343,7 +343,7 @@ final class OtlpSender implements AutoCloseable {
 
     private void refused(Request request, String why, long now) {
         RowQueue queue = request.queue;
-        RowGroup rows = request.rows;
+        RequestRows rows = request.rows;
         recovered(queue, now);
         if (rows.rows() == 1) {
             queue.refusedInARow = Math.min(maxRefusedInARow, queue.refusedInARow + 1);
@@ -358,7 +358,7 @@ final class OtlpSender implements AutoCloseable {
         }
     }
 
-    private static void refuse(RowGroup rows, String why) {
+    private static void refuse(RequestRows rows, String why) {
         for (Piece piece : rows.livePieces()) {
             piece.parcel().refused(piece.rows(), why);
         }
@@ -381,7 +381,7 @@ final class OtlpSender implements AutoCloseable {
     }
 
     /// The oldest batch with rows that wait, of each queue.
-    Stream<Parcel> waiting() {
+    Stream<InFlightBatch> waiting() {
         return active.values().stream().map(RowQueue::oldest).filter(Objects::nonNull);
     }
 

@@ -1,7 +1,7 @@
 package io.openwit.follower.handoff.otlp;
 
 import io.openwit.base.model.MalformedBatchException;
-import io.openwit.follower.handoff.otlp.RowGroup.Piece;
+import io.openwit.follower.handoff.otlp.RequestRows.Piece;
 import io.openwit.wire.columnar.read.SealedRows;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,21 +20,21 @@ final class RequestBuilder implements AutoCloseable {
     /// The batch that was opened last. The search for refused rows sends the same batch many times.
     private @Nullable Opened opened;
 
-    private record Opened(Parcel parcel, SealedRows rows) {}
+    private record Opened(InFlightBatch parcel, SealedRows rows) {}
 
     /// Takes rows out of the queue and writes them into [#request]. Rows that are sent again stay together as they
-    /// were, whatever `maxBytes` says, unless the queue's [Throttle] allows fewer.
+    /// were, whatever `maxBytes` says, unless the queue's [RequestRowLimit] allows fewer.
     ///
     /// @return null if the batches that were looked at have no rows to send
     /// @throws IOException a batch cannot be read; the queue still has all rows
     @Nullable
-    RowGroup fill(RowQueue queue, int maxBytes) throws IOException {
+    RequestRows fill(RowQueue queue, int maxBytes) throws IOException {
         writer.begin();
         queue.cutOldestRetry();
         if (!queue.retries.isEmpty()) {
             return fillAgain(queue);
         }
-        RowGroup rows = fillFresh(queue, maxBytes);
+        RequestRows rows = fillFresh(queue, maxBytes);
         if (rows == null || rows.rows() <= queue.throttle.maxRows()) {
             return rows;
         }
@@ -47,8 +47,8 @@ final class RequestBuilder implements AutoCloseable {
         return writer.request();
     }
 
-    private @Nullable RowGroup fillAgain(RowQueue queue) throws IOException {
-        RowGroup group = queue.retries.getFirst();
+    private @Nullable RequestRows fillAgain(RowQueue queue) throws IOException {
+        RequestRows group = queue.retries.getFirst();
         for (Piece piece : group.livePieces()) {
             SealedRows rows = open(piece.parcel());
             if (rows != null) {
@@ -61,10 +61,10 @@ final class RequestBuilder implements AutoCloseable {
             queue.retries.addAll(group.represented());
             return null;
         }
-        return new RowGroup(written, group.represented());
+        return new RequestRows(written, group.represented());
     }
 
-    private @Nullable RowGroup fillFresh(RowQueue queue, int maxBytes) throws IOException {
+    private @Nullable RequestRows fillFresh(RowQueue queue, int maxBytes) throws IOException {
         List<Piece> pieces = new ArrayList<>();
         try {
             for (int i = 0; i < MAX_BATCHES && !queue.fresh.isEmpty(); i++) {
@@ -75,15 +75,15 @@ final class RequestBuilder implements AutoCloseable {
             }
         } catch (IOException e) {
             if (!pieces.isEmpty()) {
-                queue.retries.add(new RowGroup(pieces));
+                queue.retries.add(new RequestRows(pieces));
             }
             throw e;
         }
-        return pieces.isEmpty() ? null : new RowGroup(pieces);
+        return pieces.isEmpty() ? null : new RequestRows(pieces);
     }
 
     /// @return whether the batch has no unsent rows left
-    private boolean appendUnsent(Parcel parcel, int maxBytes, List<Piece> pieces) throws IOException {
+    private boolean appendUnsent(InFlightBatch parcel, int maxBytes, List<Piece> pieces) throws IOException {
         SealedRows rows = parcel.isWithdrawn() ? null : open(parcel);
         if (rows == null) {
             return true;
@@ -106,7 +106,7 @@ final class RequestBuilder implements AutoCloseable {
     }
 
     /// @return null if the rows are lost or damaged; the batch is withdrawn then
-    private @Nullable SealedRows open(Parcel parcel) throws IOException {
+    private @Nullable SealedRows open(InFlightBatch parcel) throws IOException {
         Opened last = opened;
         if (last != null && last.parcel.equals(parcel)) {
             return last.rows;
@@ -128,7 +128,7 @@ final class RequestBuilder implements AutoCloseable {
     }
 
     /// @return as [RequestWriter#append]; 0 if the rows are damaged, and the batch is withdrawn then
-    private int append(Parcel parcel, SealedRows rows, BitSet wanted, int maxBytes) {
+    private int append(InFlightBatch parcel, SealedRows rows, BitSet wanted, int maxBytes) {
         try {
             return writer.append(rows, wanted, maxBytes);
         } catch (MalformedBatchException e) {
@@ -137,7 +137,7 @@ final class RequestBuilder implements AutoCloseable {
         }
     }
 
-    private static void giveUp(Parcel parcel, MalformedBatchException cause) {
+    private static void giveUp(InFlightBatch parcel, MalformedBatchException cause) {
         parcel.withdraw();
         parcel.unreadable("its rows cannot be opened, and were not sent: " + cause.getMessage());
     }

@@ -4,7 +4,7 @@ import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.read.RowOpener;
 import io.openwit.wire.columnar.read.SealedRows;
-import io.openwit.wire.otlp.wire.ByteSink;
+import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.otlp.write.OtlpWriter;
 import java.nio.ByteBuffer;
 import java.util.BitSet;

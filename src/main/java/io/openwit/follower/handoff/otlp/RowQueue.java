@@ -1,8 +1,8 @@
 package io.openwit.follower.handoff.otlp;
 
-import io.openwit.base.model.Backoff;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.Backoff;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -22,21 +22,21 @@ final class RowQueue {
 
     record Key(TenantId tenant, Signal signal) {}
 
-    private record Cut(RowGroup whole, RowGroup rest) {}
+    private record Cut(RequestRows whole, RequestRows rest) {}
 
     final Key key;
 
     /// Batches with rows that were in no request yet, the oldest first.
-    final ArrayDeque<Parcel> fresh = new ArrayDeque<>();
+    final ArrayDeque<InFlightBatch> fresh = new ArrayDeque<>();
 
     /// Rows that have to be sent again. They are older than those of [#fresh].
-    final TreeSet<RowGroup> retries = new TreeSet<>(RowGroup.OLDEST_FIRST);
+    final TreeSet<RequestRows> retries = new TreeSet<>(RequestRows.OLDEST_FIRST);
 
     /// Single rows that the backend has refused since it last took a request.
     int refusedInARow;
 
-    final Throttle throttle = new Throttle();
-    final SetUpCheck setUp = new SetUpCheck();
+    final RequestRowLimit throttle = new RequestRowLimit();
+    final MisconfigurationCheck setUp = new MisconfigurationCheck();
 
     /// Null unless the [#throttle] has cut the last request out of a group. No other request is in flight beside it.
     private @Nullable Cut cut;
@@ -55,12 +55,12 @@ final class RowQueue {
 
     /// The oldest batch with rows that wait; null if there is none.
     @Nullable
-    Parcel oldest() {
+    InFlightBatch oldest() {
         while (!fresh.isEmpty() && fresh.getFirst().isWithdrawn()) {
             fresh.removeFirst();
         }
         while (!retries.isEmpty()) {
-            for (RowGroup.Piece piece : retries.getFirst().pieces()) {
+            for (RequestRows.Piece piece : retries.getFirst().pieces()) {
                 if (!piece.parcel().isWithdrawn()) {
                     return piece.parcel();
                 }
@@ -89,15 +89,15 @@ final class RowQueue {
     void cutOldestRetry() {
         cut = null;
         if (!retries.isEmpty() && retries.getFirst().rows() > throttle.maxRows()) {
-            RowGroup whole = retries.removeFirst();
-            List<RowGroup> parts = whole.cutAt(throttle.maxRows());
+            RequestRows whole = retries.removeFirst();
+            List<RequestRows> parts = whole.cutAt(throttle.maxRows());
             retries.addAll(parts);
             cut = new Cut(whole, parts.getLast());
         }
     }
 
     /// Takes the rows of a failed request back. They join the rest of their group, so that requests can grow again.
-    void putBack(RowGroup rows) {
+    void putBack(RequestRows rows) {
         if (cut != null) {
             retries.remove(cut.rest);
         }
@@ -116,7 +116,7 @@ final class RowQueue {
     /// Begins a pause, which is longer after each failure. Requests that were in flight together fail as one.
     ///
     /// @param reply its delay is the least pause
-    void failed(long sentAtNanos, int rows, Reply.Failed reply, long now, RandomGenerator random) {
+    void failed(long sentAtNanos, int rows, BackendReply.Failed reply, long now, RandomGenerator random) {
         if (failures == 0 || sentAtNanos - failedAtNanos >= 0) {
             failures++;
             failedAtNanos = now;

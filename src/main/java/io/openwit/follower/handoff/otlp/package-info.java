@@ -1,4 +1,4 @@
-/// The wire to a backend that takes OTLP. [OtlpWire] connects the WAL with the [OtlpSender], which decides what each
+/// The wire to a backend that takes OTLP. [OtlpHandoff] connects the WAL with the [OtlpSender], which decides what each
 /// answer means for the rows.
 @NullMarked
 package io.openwit.follower.handoff.otlp;

@@ -7,7 +7,10 @@ import java.util.function.IntPredicate;
 
 /// One key of `select`. Its verdict depends on the row alone, so every node and every retry comes to the same one.
 /// Immutable.
-public sealed interface RowCondition permits MinSeverity, ServiceNames, ExcludedValues, TraceSample {
+///
+/// The result of `toString` is hashed into the stored identity of an output, so that text must never change.
+public sealed interface RowCondition
+        permits MinSeverityCondition, ServiceNameCondition, ExcludedValueCondition, TraceSampler {
     /// The name of the key below `select`.
     String key();
 

@@ -1,15 +1,15 @@
 package io.openwit.storage.lake.erase;
 
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.Erased;
+import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.files.BatchRanges.Run;
-import io.openwit.storage.files.Catalogue;
-import io.openwit.storage.files.LandedBatch;
-import io.openwit.storage.files.Layout;
+import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.StagedBatch;
 import io.openwit.storage.files.StateFile;
-import io.openwit.storage.files.Store;
+import io.openwit.storage.files.StorageCatalogue;
+import io.openwit.storage.files.StorageLayout;
 import io.openwit.storage.lake.ledger.PostgresLedger;
 import io.openwit.storage.parquet.RowRemoval;
 import java.io.IOException;
@@ -35,7 +35,7 @@ public final class ErasedRows implements RowRemoval.Choice {
     private static final String KIND = "erasing";
 
     private final TenantId tenant;
-    private final Erased erased;
+    private final ErasedTenants erased;
     private final Map<NodeId, BatchId> freshCuts = new HashMap<>();
 
     /// Whether a batch goes that no cut decides.
@@ -77,14 +77,14 @@ public final class ErasedRows implements RowRemoval.Choice {
         }
     }
 
-    private ErasedRows(TenantId tenant, Erased erased, List<BatchId> cuts, Predicate<BatchId> isEarlier) {
+    private ErasedRows(TenantId tenant, ErasedTenants erased, List<BatchId> cuts, Predicate<BatchId> isEarlier) {
         this.tenant = tenant;
         this.erased = erased;
         this.isEarlier = isEarlier;
         cuts.forEach(cut -> freshCuts.put(cut.node(), cut));
     }
 
-    private static ErasedRows within(Limits limits, TenantId tenant, Erased erased) {
+    private static ErasedRows within(Limits limits, TenantId tenant, ErasedTenants erased) {
         Map<Run, Long> lastHad = new HashMap<>();
         limits.had.forEach(last -> lastHad.merge(Run.of(last), last.sequence(), Math::max));
         return new ErasedRows(
@@ -94,13 +94,13 @@ public final class ErasedRows implements RowRemoval.Choice {
     /// For an erasure that reaches the lake long after its order. A sender that was unknown then has only later rows.
     ///
     /// @param absent the senders that were known and have made no cut
-    public static ErasedRows late(Cuts order, Erased erased, Set<NodeId> absent) {
+    public static ErasedRows late(Cuts order, ErasedTenants erased, Set<NodeId> absent) {
         return new ErasedRows(order.tenant, erased, order.cuts, id -> absent.contains(id.node())
                 || order.cuts.stream().anyMatch(cut -> cut.node().equals(id.node())));
     }
 
-    /// Call this when the lander takes no more batches of the tenant.
-    static ErasedRows open(Cuts order, Erased erased, Store store, PostgresLedger ledger) throws IOException {
+    /// Call this when the staging writer takes no more batches of the tenant.
+    static ErasedRows open(Cuts order, ErasedTenants erased, DiskStore store, PostgresLedger ledger) throws IOException {
         StateFile file = new StateFile(store, KIND + "/" + order.tenant.value(), KIND);
         Optional<Limits> saved = file.read(Limits::parse, "the erasure takes all rows of senders without a cut");
         if (saved.isPresent() && saved.get().ordered.equals(order.ordered)) {
@@ -108,22 +108,22 @@ public final class ErasedRows implements RowRemoval.Choice {
         }
         List<BatchId> earlier = saved.map(Limits::cuts).orElse(List.of());
         // In the order in which batches move, so that none is missed.
-        List<BatchId> had = new ArrayList<>(lastLanded(store, order.tenant));
+        List<BatchId> had = new ArrayList<>(lastStaged(store, order.tenant));
         had.addAll(ledger.lastClaims());
         Limits limits = new Limits(
                 order.ordered, order.cuts, order.cuts.stream().filter(cut -> !earlier.contains(cut)).toList(), had);
-        store.layout.disk().createDirectories(Layout.directoryOf(file.path()));
+        store.layout.disk().createDirectories(StorageLayout.directoryOf(file.path()));
         file.write(limits.lines());
         return within(limits, order.tenant, erased);
     }
 
-    private static Collection<BatchId> lastLanded(Store store, TenantId tenant) throws IOException {
-        Catalogue.ViewWithLandings moment = store.catalogue.viewWithLandings(_ -> false);
-        try (Catalogue.View _ = moment.view()) {
+    private static Collection<BatchId> lastStaged(DiskStore store, TenantId tenant) throws IOException {
+        StorageCatalogue.ViewWithStagingFiles moment = store.catalogue.viewWithStagingFiles(_ -> false);
+        try (StorageCatalogue.View _ = moment.view()) {
             return moment.pending().stream()
-                    .flatMap(landing -> landing.batches().stream())
+                    .flatMap(staging -> staging.batches().stream())
                     .filter(batch -> batch.tenant().equals(tenant))
-                    .map(LandedBatch::id)
+                    .map(StagedBatch::id)
                     .collect(Collectors.toMap(Run::of, id -> id, BinaryOperator.maxBy(BatchId::compareTo)))
                     .values();
         }

@@ -1,10 +1,10 @@
 package io.openwit.storage.lake.erase;
 
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Erased;
+import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.storage.files.Store;
+import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.lake.LakeTables;
 import java.io.IOException;
 import java.time.Duration;
@@ -31,8 +31,8 @@ public final class LakeErasure {
     ///
     /// @param copiers all steppers of this node that upload rows of the tables again
     /// @param maxQueued see [#MAX_QUEUED]
-    public record Parts(Rewriter rewriter, Store store, List<WatchedSteps> copiers, int maxQueued) {
-        public Parts(Rewriter rewriter, Store store, List<WatchedSteps> copiers) {
+    public record Parts(DataFileRewriter rewriter, DiskStore store, List<ErasureAwareStepper> copiers, int maxQueued) {
+        public Parts(DataFileRewriter rewriter, DiskStore store, List<ErasureAwareStepper> copiers) {
             this(rewriter, store, copiers, MAX_QUEUED);
         }
 
@@ -56,8 +56,8 @@ public final class LakeErasure {
         }
     }
 
-    /// Fixes which rows go. Call this when the lander takes no more batches of the tenant, and without delay.
-    public LakeErasure(Parts parts, ErasedRows.Cuts order, Erased erased) throws IOException {
+    /// Fixes which rows go. Call this when the staging writer takes no more batches of the tenant, and without delay.
+    public LakeErasure(Parts parts, ErasedRows.Cuts order, ErasedTenants erased) throws IOException {
         // The WAL of this process has no later batch while the tenant is paused, but a lost one may have had higher
         // epochs than the cut.
         this(parts, ErasedRows.open(
@@ -69,7 +69,7 @@ public final class LakeErasure {
         tables = Stream.of(Signal.values()).map(signal -> new TableErasure(parts, signal, rows)).toList();
     }
 
-    /// Does what can be done at the moment. Call this when this node has published its landed rows of the tenant.
+    /// Does what can be done at the moment. Call this when this node has published its staged rows of the tenant.
     ///
     /// @return what the erasure waits for; empty when it is complete
     /// @throws IOException also if the operator must act. The other tables have had their turns

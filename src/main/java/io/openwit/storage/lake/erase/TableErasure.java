@@ -8,9 +8,9 @@ import io.openwit.base.objects.ObjectStore.Listed;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.LakeTables;
-import io.openwit.storage.lake.TableShape;
-import io.openwit.storage.lake.erase.Rewriter.Live;
-import io.openwit.storage.lake.erase.Rewriter.Result;
+import io.openwit.storage.lake.TableSchema;
+import io.openwit.storage.lake.erase.DataFileRewriter.Live;
+import io.openwit.storage.lake.erase.DataFileRewriter.Result;
 import io.openwit.storage.parquet.RowRemoval;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -39,7 +39,7 @@ import org.apache.iceberg.Snapshot;
 ///    merges, files of dropped days, and uploads. It bars an upload with erased rows from being published.
 /// 3. It repeats both steps until step 1 finds nothing. None of the objects with erased rows can then join the table:
 ///    an upload is barred, and the result of a merge lacks its sources.
-/// 4. The [Purge] expires the snapshots and deletes these objects.
+/// 4. The [ObjectPurge] expires the snapshots and deletes these objects.
 ///
 /// The names of the objects that it has seen are in temporary files. A plan or a listing takes at most
 /// [LakeErasure.Parts#maxQueued] objects into memory, and is made again when they have been read. Owned by one thread.
@@ -60,14 +60,14 @@ final class TableErasure {
         DONE
     }
 
-    private final Rewriter rewriter;
-    private final List<WatchedSteps> copiers;
+    private final DataFileRewriter rewriter;
+    private final List<ErasureAwareStepper> copiers;
     private final Signal signal;
     private final ErasedRows rows;
     private final int maxQueued;
 
-    private final UrlSet unaffected;
-    private final UrlSet affected;
+    private final DiskUrlSet unaffected;
+    private final DiskUrlSet affected;
     private final Queue<Live> planned = new ArrayDeque<>();
     private final Queue<Listed> listed = new ArrayDeque<>();
 
@@ -183,7 +183,7 @@ final class TableErasure {
             if (hasMore) {
                 return Step.PLAN;
             }
-            copying = copiers.stream().map(WatchedSteps::endOfStep).toList();
+            copying = copiers.stream().map(ErasureAwareStepper::endOfStep).toList();
             return isSearched ? Step.PURGE : Step.AWAIT;
         }
         boolean wasSearched = isSearched;
@@ -218,7 +218,7 @@ final class TableErasure {
         hasMore = false;
         ObjectUrl directory = rewriter.lake.tables().recent(signal).directory();
         ObjectUrl metadata = directory.resolve("metadata");
-        int bucket = TableShape.bucketOf(rows.tenant());
+        int bucket = TableSchema.bucketOf(rows.tenant());
         rewriter.lake.objects().list(directory, object -> {
             ObjectUrl url = object.url();
             Matcher ofBucket = BUCKET.matcher(url.key()).region(directory.key().length(), url.key().length());
@@ -284,7 +284,7 @@ final class TableErasure {
 
     private Step purge() throws IOException {
         if (!affected.isEmpty()) {
-            new Purge(rewriter, signal, affected).run();
+            new ObjectPurge(rewriter, signal, affected).run();
         }
         forget();
         return Step.DONE;

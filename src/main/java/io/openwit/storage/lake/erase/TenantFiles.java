@@ -2,7 +2,7 @@ package io.openwit.storage.lake.erase;
 
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.lake.LakeTable;
-import io.openwit.storage.lake.TableShape;
+import io.openwit.storage.lake.TableSchema;
 import io.openwit.storage.parquet.TableColumn;
 import java.io.IOException;
 import java.util.List;
@@ -27,8 +27,8 @@ final class TenantFiles {
                 table.iceberg().schema(), Expressions.equal(TableColumn.TENANT, tenant.value()));
         TableScan scan = table.iceberg().newScan()
                 .filter(Expressions.equal(
-                        Expressions.<Integer>bucket(TableColumn.TENANT, TableShape.BUCKETS),
-                        TableShape.bucketOf(tenant)))
+                        Expressions.<Integer>bucket(TableColumn.TENANT, TableSchema.BUCKETS),
+                        TableSchema.bucketOf(tenant)))
                 .includeColumnStats(List.of(TableColumn.TENANT));
         try (CloseableIterable<FileScanTask> tasks = scan.planFiles()) {
             for (FileScanTask task : tasks) {

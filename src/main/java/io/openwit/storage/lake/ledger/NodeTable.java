@@ -42,10 +42,10 @@ public final class NodeTable {
 
     /// Reports that this node runs, and checks that the ledger has its last publish.
     ///
-    /// @param previous as in [Ledger.Publication]
-    /// @param unpublished how long the node's oldest landed batch has waited, at most
+    /// @param previous as in [LakeLedger.Publication]
+    /// @param unpublished how long the node's oldest staged batch has waited, at most
     /// @return the number at which the last repair began; 0 if there was none
-    /// @throws LakeSetBackException the ledger lacks that publish, or is known to be set back
+    /// @throws OutdatedLedgerException the ledger lacks that publish, or is known to be set back
     public long report(long previous, Supplier<Duration> unpublished) throws IOException {
         return ledger.unlessSetBack(connection -> {
             Sql.of(connection, REPORT, node.toString(), unpublished.get().toMillis(), SILENCE.toMillis() / 2).update();

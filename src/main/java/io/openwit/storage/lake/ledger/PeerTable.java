@@ -6,13 +6,13 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/// The table `openwit_lake_peers`: the storage nodes that may have landed rows, and how a query reaches them.
+/// The table `openwit_lake_peers`: the storage nodes that may have staged rows, and how a query reaches them.
 /// Thread-safe.
 public record PeerTable(PostgresLedger ledger) {
     /// One start of a storage node.
     ///
     /// @param port 0 while the node has none
-    /// @param secret lets its holder read the node's landed rows
+    /// @param secret lets its holder read the node's staged rows
     public record Peer(NodeId node, String host, int port, boolean tls, String secret) {
         @Override
         public String toString() {

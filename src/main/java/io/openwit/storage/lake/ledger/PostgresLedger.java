@@ -1,8 +1,8 @@
 package io.openwit.storage.lake.ledger;
 
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.ClasspathText;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.ResourceText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.MetastoreConfigException;
@@ -19,9 +19,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/// The [Ledger] in the tables of `db/lake.sql`, which it creates at its first use.
-public final class PostgresLedger implements Ledger {
-    private static final String CREATE = ResourceText.read("/db/lake.sql");
+/// The [LakeLedger] in the tables of `db/lake.sql`, which it creates at its first use.
+public final class PostgresLedger implements LakeLedger {
+    private static final String CREATE = ClasspathText.read("/db/lake.sql");
 
     /// `clock_timestamp()` is the time after the wait for the row's lock, unlike `now()`. A lease that ends far
     /// later than a new one was given while the clock was ahead.
@@ -108,7 +108,7 @@ public final class PostgresLedger implements Ledger {
 
     /// @return why the ledger is set back
     private static Optional<String> lockAndCheck(Connection connection, Publication publication) throws SQLException {
-        // The node deletes its landing file after the answer, so the publish must be on the disk of Postgres by then.
+        // The node deletes its staging file after the answer, so the publish must be on the disk of Postgres by then.
         var _ = Sql.of(connection, """
                 select set_config('synchronous_commit', 'on', true)
                 where current_setting('synchronous_commit') = 'off'""").value(String.class);
@@ -161,7 +161,7 @@ public final class PostgresLedger implements Ledger {
 
     @Override
     public Moment read(List<Above> wanted, Collection<BatchId> names, int maxFiles) throws IOException {
-        return transaction(connection -> MomentQuery.read(connection, wanted, names, maxFiles));
+        return transaction(connection -> LedgerSnapshotQuery.read(connection, wanted, names, maxFiles));
     }
 
     @Override
@@ -176,7 +176,7 @@ public final class PostgresLedger implements Ledger {
 
     /// Claims a batch without storing it, unless it has a claim. No file with this batch can be published afterwards.
     ///
-    /// @throws LakeSetBackException the ledger is known to be set back
+    /// @throws OutdatedLedgerException the ledger is known to be set back
     public void bar(BatchId batch, LocalDate day) throws IOException {
         var _ = unlessSetBack(PostgresLedger::lockedSetBack, connection -> {
             ClaimTable claims = new ClaimTable(connection);
@@ -192,7 +192,7 @@ public final class PostgresLedger implements Ledger {
     ///
     /// @param marks of all tables, at a moment at which each had no rows of those days
     /// @return the number of deleted pages; 0 if none is left to delete
-    /// @throws LakeSetBackException the ledger is known to be set back
+    /// @throws OutdatedLedgerException the ledger is known to be set back
     public int deleteClaimsBefore(LocalDate firstKept, Map<Signal, Long> marks) throws IOException {
         return unlessSetBack(
                 PostgresLedger::lockedSetBack, connection -> new ClaimTable(connection).deleteBefore(firstKept, marks));
@@ -214,7 +214,7 @@ public final class PostgresLedger implements Ledger {
             Optional<String> setBack = check.run(connection);
             return new Checked<>(setBack, setBack.isEmpty() ? Optional.of(query.run(connection)) : Optional.empty());
         });
-        return checked.result.orElseThrow(() -> new LakeSetBackException(checked.setBack.orElseThrow(), true));
+        return checked.result.orElseThrow(() -> new OutdatedLedgerException(checked.setBack.orElseThrow(), true));
     }
 
     /// Runs one statement as a transaction, and returns the number of changed rows.

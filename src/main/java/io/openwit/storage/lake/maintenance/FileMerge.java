@@ -33,10 +33,10 @@ import org.apache.iceberg.DataFile;
 final class FileMerge implements Closeable {
     private static final Logger LOG = Logger.getLogger(FileMerge.class.getName());
 
-    private final Upkeep upkeep;
+    private final MaintenanceContext upkeep;
     private final LakeTable table;
     private final LakePartition partition;
-    private final FileNotes notes;
+    private final DataFileFindings notes;
     private final Disk disk;
     private final Path directory;
 
@@ -45,7 +45,7 @@ final class FileMerge implements Closeable {
 
     private record Source(BatchRanges batches, long weight) {}
 
-    FileMerge(Upkeep upkeep, LakeTable table, LakePartition partition, FileNotes notes) {
+    FileMerge(MaintenanceContext upkeep, LakeTable table, LakePartition partition, DataFileFindings notes) {
         this.upkeep = upkeep;
         this.table = table;
         this.partition = partition;
@@ -92,7 +92,7 @@ final class FileMerge implements Closeable {
 
     /// @return empty if the file is not merged
     private Optional<Source> fetch(DataFile file, Path copy) throws IOException {
-        Optional<ObjectUrl> url = References.urlOf(file.location()).filter(table.directory()::contains);
+        Optional<ObjectUrl> url = ReferencedObjects.urlOf(file.location()).filter(table.directory()::contains);
         try {
             Optional<Source> source = Optional.empty();
             if (url.isPresent()) {
@@ -104,7 +104,7 @@ final class FileMerge implements Closeable {
         } catch (DamagedFileException e) {
             String finding = OneLine.of(String.valueOf(e.getMessage()).replace(copy.toString(), file.location()));
             LOG.warning("a file of the lake is not merged: " + finding);
-            notes.noteDamage(file, new FileNotes.Damage(partition.day(), finding));
+            notes.noteDamage(file, new DataFileFindings.Damage(partition.day(), finding));
             return Optional.empty();
         }
     }

@@ -7,12 +7,12 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTables;
-import io.openwit.storage.lake.SoleWriter;
+import io.openwit.storage.lake.SoleWriterCheck;
 import io.openwit.storage.lake.TableRepair;
 import io.openwit.storage.lake.VersionHint;
-import io.openwit.storage.lake.ledger.LakeSetBackException;
 import io.openwit.storage.lake.ledger.LedgerRepair;
 import io.openwit.storage.lake.ledger.LedgerRepair.ListedFile;
+import io.openwit.storage.lake.ledger.OutdatedLedgerException;
 import io.openwit.storage.lake.ledger.PostgresLedger;
 import io.openwit.storage.sql.ForeignBatches;
 import java.io.IOException;
@@ -84,14 +84,14 @@ public final class LakeRepair {
             Optional<String> finding = findSetBack();
             Optional<Changes> changes = Optional.empty();
             if (finding.isPresent()) {
-                SoleWriter.await(lake, clocks);
+                SoleWriterCheck.await(lake, clocks);
                 changes = Optional.of(repair(finding.get(), new ArrayList<>()));
             }
             Optional<Instant> repaired = LedgerRepair.last(ledger);
             if (repaired.isEmpty()) {
                 return new Result(changes, 0, Optional.empty());
             }
-            LostPublishes lost = new LostPublishes(lake, repaired.get(), LostPublishes.MAX_KNOWN);
+            UncommittedUploads lost = new UncommittedUploads(lake, repaired.get(), UncommittedUploads.MAX_KNOWN);
             for (Signal signal : Signal.values()) {
                 lost.search(signal);
             }
@@ -109,7 +109,7 @@ public final class LakeRepair {
                 new TableRepair(lake, signal).check();
             }
             return Optional.empty();
-        } catch (LakeSetBackException e) {
+        } catch (OutdatedLedgerException e) {
             return Optional.of(String.valueOf(e.getMessage()));
         }
     }
@@ -162,7 +162,7 @@ public final class LakeRepair {
         Set<BatchId> names = new HashSet<>();
         try {
             if (size.isPresent()) {
-                FileBatches.read(lake.objects(), url, size.getAsLong())
+                FooterBatches.read(lake.objects(), url, size.getAsLong())
                         .ifPresent(batches -> batches.names().ids().forEach(names::add));
             }
         } catch (DamagedFileException e) {

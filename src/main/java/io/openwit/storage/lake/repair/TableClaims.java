@@ -40,7 +40,7 @@ final class TableClaims {
     private final ArrayDeque<Reading> inFlight = new ArrayDeque<>();
     private final Map<BatchId, LocalDate> names = new HashMap<>();
 
-    private record Reading(ObjectUrl url, FutureTask<Optional<FileBatches>> footer) {}
+    private record Reading(ObjectUrl url, FutureTask<Optional<FooterBatches>> footer) {}
 
     TableClaims(ObjectStore objects, LedgerRepair ledger, ForeignBatches column, Executor threads) {
         this.objects = objects;
@@ -73,7 +73,7 @@ final class TableClaims {
         }
         ObjectUrl url = ObjectUrl.parse(file.location());
         long size = file.fileSizeInBytes();
-        inFlight.add(new Reading(url, new FutureTask<>(() -> FileBatches.read(objects, url, size))));
+        inFlight.add(new Reading(url, new FutureTask<>(() -> FooterBatches.read(objects, url, size))));
         threads.execute(inFlight.getLast().footer);
         if (inFlight.size() >= MAX_IN_FLIGHT) {
             claimOldest();
@@ -82,7 +82,7 @@ final class TableClaims {
 
     private void claimOldest() throws IOException {
         Reading oldest = inFlight.remove();
-        Optional<FileBatches> listed = await(oldest);
+        Optional<FooterBatches> listed = await(oldest);
         if (listed.isPresent()) {
             for (BatchId name : listed.get().names().ids()) {
                 claim(name, listed.get().day());
@@ -94,7 +94,7 @@ final class TableClaims {
         }
     }
 
-    private static Optional<FileBatches> await(Reading reading) throws IOException {
+    private static Optional<FooterBatches> await(Reading reading) throws IOException {
         try {
             return reading.footer.get();
         } catch (InterruptedException _) {

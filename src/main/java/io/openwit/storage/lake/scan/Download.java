@@ -6,7 +6,7 @@ import io.openwit.base.disk.DiskFile;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.storage.parquet.FileChecksums;
 import io.openwit.storage.parquet.ParquetFooter;
-import io.openwit.storage.parquet.RowGroups.Guard;
+import io.openwit.storage.parquet.RowGroupPlanner.Guard;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

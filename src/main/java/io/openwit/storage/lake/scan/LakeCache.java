@@ -4,14 +4,14 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.LakeMetrics;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.storage.files.TaskResult;
 import io.openwit.storage.parquet.FileTimes;
-import io.openwit.storage.parquet.RowGroups.Guard;
+import io.openwit.storage.parquet.RowGroupPlanner.Guard;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryFailedException.Reason;
 import java.io.IOException;
@@ -59,7 +59,7 @@ public final class LakeCache implements Stepper {
     /// A query verifies this much of the copies that it finds, and of the others all but the large pages.
     private static final long WHOLE_CHECK_BYTES = 128L << 20;
 
-    /// Stays free on the disk beyond the reserve, for landing files.
+    /// Stays free on the disk beyond the reserve, for staging files.
     private static final long FREE_BYTES = 256L << 20;
 
     private static final Logger LOG = Logger.getLogger(LakeCache.class.getName());

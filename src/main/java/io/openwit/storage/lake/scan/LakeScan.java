@@ -10,20 +10,20 @@ import io.openwit.storage.files.TaskResult;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.LakeTables;
-import io.openwit.storage.lake.TableShape;
+import io.openwit.storage.lake.TableSchema;
 import io.openwit.storage.lake.ledger.LakeFile;
-import io.openwit.storage.lake.ledger.LakeSetBackException;
-import io.openwit.storage.lake.ledger.Ledger.Above;
-import io.openwit.storage.lake.ledger.Ledger.Moment;
+import io.openwit.storage.lake.ledger.LakeLedger.Above;
+import io.openwit.storage.lake.ledger.LakeLedger.Moment;
+import io.openwit.storage.lake.ledger.OutdatedLedgerException;
 import io.openwit.storage.lake.ledger.PeerTable;
 import io.openwit.storage.parquet.ColumnBounds;
 import io.openwit.storage.parquet.TableColumn;
-import io.openwit.storage.sql.NeededTimes;
-import io.openwit.storage.sql.ParquetRows;
+import io.openwit.storage.sql.ParquetViewQueries;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryFailedException.Reason;
 import io.openwit.storage.sql.QueryScope;
-import io.openwit.storage.sql.Visible;
+import io.openwit.storage.sql.QueryTimeRange;
+import io.openwit.storage.sql.VisibleTenants;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -58,7 +58,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// It reads the snapshot and the mark of each table first, and then the ledger's files above the mark together with the
 /// claims. In the other order, a file that is published and committed in between would have no claim, and the query
-/// would also count the landed copies of its batches.
+/// would also count the staged copies of its batches.
 public final class LakeScan {
     /// Each file takes a request, and about 1 KiB of heap.
     public static final int MAX_FILES = 20_000;
@@ -87,19 +87,19 @@ public final class LakeScan {
         this.clocks = clocks;
     }
 
-    /// The other storage nodes that may have landed rows.
+    /// The other storage nodes that may have staged rows.
     public List<PeerTable.Peer> otherNodes(long deadlineNanos) throws IOException, QueryFailedException {
         return call("Postgres", answerDeadline(deadlineNanos), lake.ledger().peers()::all).stream()
                 .filter(peer -> !peer.node().equals(lake.node()))
                 .toList();
     }
 
-    /// @param landed the names of landed batches, which the caller has collected before this call
+    /// @param staged the names of staged batches, which the caller has collected before this call
     /// @throws IOException Postgres, the catalog or the bucket fails or is silent
-    public Plan plan(QueryScope scope, Collection<BatchId> landed) throws IOException, QueryFailedException {
+    public Plan plan(QueryScope scope, Collection<BatchId> staged) throws IOException, QueryFailedException {
         for (int attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
             try {
-                Optional<Plan> plan = attempt(scope, landed);
+                Optional<Plan> plan = attempt(scope, staged);
                 if (plan.isPresent()) {
                     return plan.get();
                 }
@@ -109,7 +109,7 @@ public final class LakeScan {
                 }
             }
         }
-        throw new LakeSetBackException("a table lacks files that Postgres does not list any more; see alarm "
+        throw new OutdatedLedgerException("a table lacks files that Postgres does not list any more; see alarm "
                 + Alarm.LAKE_SET_BACK);
     }
 
@@ -119,24 +119,24 @@ public final class LakeScan {
     }
 
     /// @return empty if the ledger is pruned beyond a mark
-    private Optional<Plan> attempt(QueryScope scope, Collection<BatchId> landed)
+    private Optional<Plan> attempt(QueryScope scope, Collection<BatchId> staged)
             throws IOException, QueryFailedException {
         long deadlineNanos = scope.deadlineNanos();
-        Set<Integer> buckets = scope.visible() instanceof Visible.Only only
-                ? only.tenants().stream().map(TableShape::bucketOf).collect(Collectors.toSet())
-                : IntStream.range(0, TableShape.BUCKETS).boxed().collect(Collectors.toSet());
+        Set<Integer> buckets = scope.visible() instanceof VisibleTenants.Only only
+                ? only.tenants().stream().map(TableSchema::bucketOf).collect(Collectors.toSet())
+                : IntStream.range(0, TableSchema.BUCKETS).boxed().collect(Collectors.toSet());
         List<ScanFile> files = new ArrayList<>();
         List<Above> above = new ArrayList<>();
-        for (Map.Entry<Signal, NeededTimes> view : scope.needed().entrySet()) {
+        for (Map.Entry<Signal, QueryTimeRange> view : scope.needed().entrySet()) {
             Signal signal = view.getKey();
-            NeededTimes times = view.getValue();
+            QueryTimeRange times = view.getValue();
             LakeTable table = call("the catalog or the warehouse", answerDeadline(deadlineNanos),
                     () -> lake.tables().load(signal));
             above.add(new Above(signal, LakeTables.checked(table::mark), times.firstDay(signal), buckets));
             files.addAll(call("the warehouse", deadlineNanos, () -> committed(table, times, scope.visible())));
         }
         Moment ledger = call("Postgres", answerDeadline(deadlineNanos),
-                () -> lake.ledger().read(above, landed, MAX_FILES + 1));
+                () -> lake.ledger().read(above, staged, MAX_FILES + 1));
         if (ledger.isPruned()) {
             return Optional.empty();
         }
@@ -144,7 +144,7 @@ public final class LakeScan {
         scope.needed().forEach((signal, times) -> ledger.files().stream()
                 .filter(file -> file.partition().signal() == signal && mayHave(file, scope.visible()))
                 .map(file -> ScanFile.of(signal, file.url(), file.bytes(), file.rows(), file.bounds()))
-                .filter(file -> ParquetRows.isNeeded(file.times(), times))
+                .filter(file -> ParquetViewQueries.isNeeded(file.times(), times))
                 .forEach(files::add));
         checkCount(files);
         return Optional.of(new Plan(files, ledger.claimed(), ledger.isSetBack()));
@@ -157,24 +157,24 @@ public final class LakeScan {
         }
     }
 
-    private static boolean mayHave(LakeFile file, Visible visible) {
+    private static boolean mayHave(LakeFile file, VisibleTenants visible) {
         ColumnBounds bounds = file.bounds().get(TableColumn.TENANT);
         // The name of a tenant is ASCII, so signed bytes have the right order.
-        return bounds == null || !(visible instanceof Visible.Only only) || only.tenants().stream()
+        return bounds == null || !(visible instanceof VisibleTenants.Only only) || only.tenants().stream()
                 .map(tenant -> StandardCharsets.US_ASCII.encode(tenant.value()))
                 .anyMatch(name -> bounds.least().map(least -> least.compareTo(name) <= 0).orElse(true)
                         && bounds.most().map(most -> most.compareTo(name) >= 0).orElse(true));
     }
 
     /// The needed files of the table's snapshot.
-    private static List<ScanFile> committed(LakeTable table, NeededTimes needed, Visible visible)
+    private static List<ScanFile> committed(LakeTable table, QueryTimeRange needed, VisibleTenants visible)
             throws IOException, QueryFailedException {
         List<NestedField> times = table.iceberg().schema().columns().stream()
                 .filter(column -> column.name().endsWith(TableColumn.NANOS_SUFFIX))
                 .toList();
         Expression filter = Expressions.and(
                 Expressions.greaterThanOrEqual(TableColumn.BATCH_DAY, needed.firstDay(table.signal()).toString()),
-                visible instanceof Visible.Only only
+                visible instanceof VisibleTenants.Only only
                         ? Expressions.in(TableColumn.TENANT, only.tenants().stream().map(TenantId::value).toList())
                         : Expressions.alwaysTrue());
         List<ScanFile> files = new ArrayList<>();
@@ -186,7 +186,7 @@ public final class LakeScan {
                 DataFile entry = task.file();
                 ScanFile file = ScanFile.of(table.signal(), ObjectUrl.parse(entry.location()), entry.fileSizeInBytes(),
                         entry.recordCount(), boundsOf(entry, times));
-                if (ParquetRows.isNeeded(file.times(), needed)) {
+                if (ParquetViewQueries.isNeeded(file.times(), needed)) {
                     checkReadable(task, table.signal());
                     files.add(file);
                     checkCount(files);

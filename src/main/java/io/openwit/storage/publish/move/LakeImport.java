@@ -1,13 +1,13 @@
 package io.openwit.storage.publish.move;
 
-import io.openwit.base.model.Erased;
-import io.openwit.base.model.Stepper;
+import io.openwit.base.model.ErasedTenants;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.files.DayPartition;
+import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.OneLine;
 import io.openwit.storage.files.ParquetFile;
-import io.openwit.storage.files.Store;
-import io.openwit.storage.files.Usage;
+import io.openwit.storage.files.TenantDiskUsage;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.publish.LakeConversion;
 import java.io.IOException;
@@ -26,7 +26,7 @@ import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Moves the Parquet files of this disk into the lake when the operator orders it, one [ImportRound] in each step.
+/// Moves the Parquet files of this disk into the lake when the operator orders it, one [LakeImportRound] in each step.
 ///
 /// A local file is deleted only when all of its batches are claimed. The import keeps no state on the disk: after a
 /// crash, the next one finds claimed what was published. A restart ends an import, so no file can cause a crash loop.
@@ -40,7 +40,7 @@ public final class LakeImport implements Stepper {
     /// The import gives up when this many files cannot be copied.
     private static final int MAX_REFUSED = 100;
 
-    private final Store store;
+    private final DiskStore store;
     private final Lake lake;
     private final LakeConversion publisher;
     private final ImportLimits limits;
@@ -51,7 +51,7 @@ public final class LakeImport implements Stepper {
     private final Map<Path, String> refused = new LinkedHashMap<>();
     /// The partitions of the last round. The keeper deletes their files before the next one.
     private final List<DayPartition> visited = new ArrayList<>();
-    private volatile Erased erased = Erased.NOTHING;
+    private volatile ErasedTenants erased = ErasedTenants.NOTHING;
     /// Null unless an import runs.
     private @Nullable LocalPartitions walk;
     private long notBeforeNanos;
@@ -60,7 +60,7 @@ public final class LakeImport implements Stepper {
     /// @param publisher shares the number of this node's last publish
     /// @param keeper gets a step before each step of the import
     public LakeImport(
-            Store store, Lake lake, LakeConversion publisher, ImportLimits limits, RandomGenerator random,
+            DiskStore store, Lake lake, LakeConversion publisher, ImportLimits limits, RandomGenerator random,
             Stepper keeper) {
         this.store = store;
         this.lake = lake;
@@ -71,7 +71,7 @@ public final class LakeImport implements Stepper {
         notBeforeNanos = store.clocks.monotonicNanos();
     }
 
-    public void obey(Erased erasures) {
+    public void obey(ErasedTenants erasures) {
         erased = erasures;
     }
 
@@ -86,8 +86,8 @@ public final class LakeImport implements Stepper {
     }
 
     /// The local files, as far as the keeper has counted them. May be called by any thread.
-    public Usage.Held left() {
-        return store.catalogue.usage().ofTenants().values().stream().reduce(Usage.Held.NOTHING, Usage.Held::plus);
+    public TenantDiskUsage.Held left() {
+        return store.catalogue.usage().ofTenants().values().stream().reduce(TenantDiskUsage.Held.NOTHING, TenantDiskUsage.Held::plus);
     }
 
     @Override
@@ -162,7 +162,7 @@ public final class LakeImport implements Stepper {
     /// @param taken gets the partitions that the round visits
     /// @return false if the round must be repeated
     private boolean runRound(LocalPartitions partitions, List<DayPartition> taken) throws IOException {
-        ImportRound round = new ImportRound(store, lake, publisher, limits, refused);
+        LakeImportRound round = new LakeImportRound(store, lake, publisher, limits, refused);
         boolean hasRoom = true;
         while (hasRoom && taken.size() < limits.files() && refused.size() < MAX_REFUSED) {
             Optional<DayPartition> next = partitions.take();

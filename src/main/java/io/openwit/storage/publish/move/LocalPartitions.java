@@ -3,8 +3,8 @@ package io.openwit.storage.publish.move;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.files.DayPartition;
-import io.openwit.storage.files.Layout;
-import io.openwit.storage.lake.TableShape;
+import io.openwit.storage.files.StorageLayout;
+import io.openwit.storage.lake.TableSchema;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -21,17 +21,17 @@ final class LocalPartitions {
 
     private static final int TENANTS_AT_ONCE = 256;
 
-    private final Layout layout;
+    private final StorageLayout layout;
     private final Deque<Tenants> unlisted = new ArrayDeque<>();
     private final Deque<DayPartition> listed = new ArrayDeque<>();
 
     /// A signal of some tenants of one bucket.
     private record Tenants(Signal signal, List<TenantId> ids) {}
 
-    LocalPartitions(Layout layout) throws IOException {
+    LocalPartitions(StorageLayout layout) throws IOException {
         this.layout = layout;
         Map<Integer, List<TenantId>> buckets =
-                layout.tenants().stream().collect(Collectors.groupingBy(TableShape::bucketOf));
+                layout.tenants().stream().collect(Collectors.groupingBy(TableSchema::bucketOf));
         for (Signal signal : Signal.values()) {
             buckets.values().stream()
                     .flatMap(bucket -> bucket.stream().gather(Gatherers.windowFixed(TENANTS_AT_ONCE)))

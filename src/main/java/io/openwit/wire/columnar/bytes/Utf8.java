@@ -2,9 +2,9 @@ package io.openwit.wire.columnar.bytes;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-/// Validates and mends strings. Arrow requires valid UTF-8, but protobuf does not guarantee it.
+/// Validates and corrects strings. Arrow requires valid UTF-8, but protobuf does not guarantee it.
 public final class Utf8 {
-    static final int MAX_MENDED_BYTES = 1 << 20;
+    static final int MAX_CORRECTED_BYTES = 1 << 20;
 
     private static final long HIGH_BITS = 0x8080808080808080L;
 
@@ -69,9 +69,9 @@ public final class Utf8 {
     }
 
     /// Returns the string with U+FFFD in place of invalid bytes, as Java's decoder does it. It is cut after
-    /// [#MAX_MENDED_BYTES], because mending takes ten times the memory of the string.
-    public static byte[] mended(byte[] bytes, int from, int length) {
-        return new String(bytes, from, Math.min(length, MAX_MENDED_BYTES), UTF_8).getBytes(UTF_8);
+    /// [#MAX_CORRECTED_BYTES], because correcting takes ten times the memory of the string.
+    public static byte[] corrected(byte[] bytes, int from, int length) {
+        return new String(bytes, from, Math.min(length, MAX_CORRECTED_BYTES), UTF_8).getBytes(UTF_8);
     }
 
     /// Length of the multi-byte character at `at`; 0 if it is invalid.

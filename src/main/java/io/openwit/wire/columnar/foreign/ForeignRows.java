@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Rows of any writer as an Arrow IPC stream: a schema, dictionaries and record batches.
 ///
-/// The columns are those that SQL shows, in any order. Missing ones are null, and [ForeignFit] accepts other types with
-/// the same meaning. Not thread-safe.
+/// The columns are those that SQL shows, in any order. Missing ones are null, and [ForeignSchemaAdapter] accepts other
+/// types with the same meaning. Not thread-safe.
 public final class ForeignRows {
     /// Begins a file, whose messages only its footer locates. Source: Arrow columnar format, "IPC File Format".
     private static final byte[] FILE_MAGIC = "ARROW1".getBytes(US_ASCII);
@@ -158,7 +158,7 @@ public final class ForeignRows {
             sent.put(column.name(), column);
         }
         OpenedColumn absent = ForeignColumns.nulls("", rows, memory);
-        ForeignFit fit = new ForeignFit(memory);
+        ForeignSchemaAdapter fit = new ForeignSchemaAdapter(memory);
         List<OpenedColumn> all = new ArrayList<>();
         for (Field wanted : Schemas.of(signal).getFields()) {
             OpenedColumn column = sent.get(wanted.getName());

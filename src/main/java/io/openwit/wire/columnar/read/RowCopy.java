@@ -1,9 +1,9 @@
 package io.openwit.wire.columnar.read;
 
 import io.openwit.base.model.MalformedBatchException;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.Dictionary;
-import io.openwit.wire.columnar.Sealer;
-import io.openwit.wire.columnar.Validity;
+import io.openwit.wire.columnar.ValidityBitmap;
 import io.openwit.wire.columnar.bytes.Bytes;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ public final class RowCopy {
     ///
     /// @param rowsToKeep indices of the rows in the batch; at least one
     /// @throws MalformedBatchException the batch lacks a chosen row
-    public static ByteBuffer keep(SealedRows rows, BitSet rowsToKeep, Sealer sealer) throws MalformedBatchException {
+    public static ByteBuffer keep(SealedRows rows, BitSet rowsToKeep, BatchSealer sealer) throws MalformedBatchException {
         if (rowsToKeep.isEmpty()) {
             throw new IllegalArgumentException("there are no rows to keep");
         }
@@ -55,7 +55,7 @@ public final class RowCopy {
     }
 
     /// @return dictionaries and a record batch in their own memory, from position to limit
-    public ByteBuffer seal(Sealer sealer) {
+    public ByteBuffer seal(BatchSealer sealer) {
         sealer.begin();
         for (int id = 0; id < dictionaries.size(); id++) {
             dictionaries.get(id).layOut(sealer);
@@ -69,7 +69,7 @@ public final class RowCopy {
     /// The copied values of a column and of its children.
     private final class Copy {
         private final OpenedColumn.Kind kind;
-        private final Validity validity = new Validity();
+        private final ValidityBitmap validity = new ValidityBitmap();
         private final Bytes offsets = new Bytes(0);
         private final Bytes values = new Bytes(0);
         private final List<Copy> members = new ArrayList<>();
@@ -162,7 +162,7 @@ public final class RowCopy {
             }
         }
 
-        void layOut(Sealer out) {
+        void layOut(BatchSealer out) {
             validity.layOut(count, out);
             if (offsets.size > 0) {
                 out.buffer(offsets.array, 0, offsets.size);

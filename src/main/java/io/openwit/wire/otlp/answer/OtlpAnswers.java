@@ -14,8 +14,8 @@ import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
+import io.openwit.wire.encoding.ShortText;
 import io.openwit.wire.otlp.answer.RpcStatus.Code;
-import io.openwit.wire.otlp.wire.ShortText;
 import java.time.Duration;
 import java.util.Optional;
 

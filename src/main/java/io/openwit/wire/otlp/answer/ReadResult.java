@@ -8,18 +8,18 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// Counts the accepted, mended and rejected rows of one request. Reused; not thread-safe.
+/// Counts the accepted, corrected and rejected rows of one request. Reused; not thread-safe.
 public final class ReadResult {
     private static final RejectReason[] REJECT_REASONS = RejectReason.values();
-    private static final MendReason[] MEND_REASONS = MendReason.values();
+    private static final CorrectionReason[] CORRECT_REASONS = CorrectionReason.values();
     private static final String UNDECLARED_CHARSET = "check the charset in Content-Type: invalid UTF-8 became U+FFFD";
 
     private final long[] rejectedBy = new long[REJECT_REASONS.length];
-    private final long[] mendedBy = new long[MEND_REASONS.length];
+    private final long[] correctedBy = new long[CORRECT_REASONS.length];
     private long rows;
     private long rejected;
     private final long[] markedRejects = new long[REJECT_REASONS.length];
-    private final long[] markedMends = new long[MEND_REASONS.length];
+    private final long[] markedCorrections = new long[CORRECT_REASONS.length];
     private long markedRows;
     private long markedRejected;
     private int markedPlaces;
@@ -33,15 +33,15 @@ public final class ReadResult {
     private final String[] details = new String[REJECT_REASONS.length];
 
     /// Positions of rejected rows in the protobuf, and of rejected lines in the text.
-    private final Places rejectedRows = new Places();
+    private final RejectedPositions rejectedRows = new RejectedPositions();
 
-    private final Places rejectedLines = new Places();
+    private final RejectedPositions rejectedLines = new RejectedPositions();
 
     /// Whether the request asks for its [#firstRejections]. Otherwise the next three fields stay empty.
     private boolean isLocating;
 
     /// For each value of a text: its position in the protobuf in the upper half, and in the text in the lower half.
-    private final Places origins = new Places();
+    private final RejectedPositions origins = new RejectedPositions();
 
     /// The first entries of [#rejectedRows] and [#rejectedLines], with their reasons.
     private final List<Row> firstRows = new ArrayList<>();
@@ -76,14 +76,14 @@ public final class ReadResult {
     private String notice(String start, boolean isText) {
         StringBuilder notice = new StringBuilder(start);
         notice.append(notice.isEmpty() || advice.isEmpty() ? "" : "; ").append(advice);
-        for (MendReason reason : MEND_REASONS) {
-            String told = isText && reason == MendReason.UTF8 ? UNDECLARED_CHARSET : reason.notice();
-            if (mended(reason) > 0 && !told.isEmpty()) {
+        for (CorrectionReason reason : CORRECT_REASONS) {
+            String told = isText && reason == CorrectionReason.UTF8 ? UNDECLARED_CHARSET : reason.notice();
+            if (corrected(reason) > 0 && !told.isEmpty()) {
                 notice.append(notice.isEmpty() ? "" : "; ")
                         .append(told)
                         .append(" in ")
-                        .append(mended(reason))
-                        .append(mended(reason) == 1 ? " row" : " rows");
+                        .append(corrected(reason))
+                        .append(corrected(reason) == 1 ? " row" : " rows");
             }
         }
         return notice.toString();
@@ -117,15 +117,15 @@ public final class ReadResult {
                 .collect(Collectors.joining("; "));
     }
 
-    /// Number of accepted rows in which something was mended for this reason.
-    public long mended(MendReason reason) {
-        return mendedBy[reason.ordinal()];
+    /// Number of accepted rows in which something was corrected for this reason.
+    public long corrected(CorrectionReason reason) {
+        return correctedBy[reason.ordinal()];
     }
 
     /// Saves the current state for [#backToMark].
     public void mark() {
         System.arraycopy(rejectedBy, 0, markedRejects, 0, rejectedBy.length);
-        System.arraycopy(mendedBy, 0, markedMends, 0, mendedBy.length);
+        System.arraycopy(correctedBy, 0, markedCorrections, 0, correctedBy.length);
         markedRows = rows;
         markedRejected = rejected;
         markedPlaces = rejectedRows.count();
@@ -134,7 +134,7 @@ public final class ReadResult {
     /// Restores the state from before the last request was read.
     public void backToMark() {
         System.arraycopy(markedRejects, 0, rejectedBy, 0, rejectedBy.length);
-        System.arraycopy(markedMends, 0, mendedBy, 0, mendedBy.length);
+        System.arraycopy(markedCorrections, 0, correctedBy, 0, correctedBy.length);
         rows = markedRows;
         rejected = markedRejected;
         firstReason = rejected == 0 ? "" : firstReason;
@@ -144,7 +144,7 @@ public final class ReadResult {
 
     public void clear() {
         Arrays.fill(rejectedBy, 0);
-        Arrays.fill(mendedBy, 0);
+        Arrays.fill(correctedBy, 0);
         rows = 0;
         rejected = 0;
         firstReason = "";
@@ -192,7 +192,7 @@ public final class ReadResult {
         }
     }
 
-    /// Leaves out the rows after the first [Places#MAX] values of a text.
+    /// Leaves out the rows after the first [RejectedPositions#MAX] values of a text.
     public FirstRejections firstRejections() {
         if (!isLocating || rejected == 0) {
             return FirstRejections.NONE;
@@ -203,7 +203,7 @@ public final class ReadResult {
             while (next < origins.count() && origins.slice(next) >>> Integer.SIZE < row.position()) {
                 next++;
             }
-            if (next < Places.MAX) {
+            if (next < RejectedPositions.MAX) {
                 all.add(next == 0 ? row : new Row((int) origins.slice(next - 1), row.reason()));
             }
         }
@@ -211,11 +211,11 @@ public final class ReadResult {
         return new FirstRejections(all.stream().limit(FirstRejections.MAX_ROWS).toList(), notice("", false));
     }
 
-    public Places rejectedRows() {
+    public RejectedPositions rejectedRows() {
         return rejectedRows;
     }
 
-    public Places rejectedLines() {
+    public RejectedPositions rejectedLines() {
         return rejectedLines;
     }
 
@@ -244,12 +244,12 @@ public final class ReadResult {
         }
     }
 
-    /// @param mends for each row, one bit for each [MendReason]
-    public void accept(int[] mends, int count) {
+    /// @param corrections for each row, one bit for each [CorrectionReason]
+    public void accept(int[] corrections, int count) {
         rows += count;
         for (int i = 0; i < count; i++) {
-            for (int left = mends[i]; left != 0; left &= left - 1) {
-                mendedBy[Integer.numberOfTrailingZeros(left)]++;
+            for (int left = corrections[i]; left != 0; left &= left - 1) {
+                correctedBy[Integer.numberOfTrailingZeros(left)]++;
             }
         }
     }

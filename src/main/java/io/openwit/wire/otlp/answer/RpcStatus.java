@@ -1,6 +1,6 @@
 package io.openwit.wire.otlp.answer;
 
-import io.openwit.wire.otlp.wire.ShortText;
+import io.openwit.wire.encoding.ShortText;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -1,9 +1,10 @@
 /// What the decoder found in a request, and how the client is told.
 ///
-/// 1. [ReadResult] counts the rows: accepted, accepted after a change ([MendReason]), or rejected ([RejectReason]).
-///    [RequestTimes] says whether their times identify the request.
+/// 1. [ReadResult] counts the rows: accepted, accepted after a change ([CorrectionReason]), or rejected
+///    ([RejectReason]). [RequestTimes] says whether their times identify the request.
 /// 2. [OtlpAnswers] encodes an outcome as an OTLP answer, and [RpcStatus] is the status of a failure.
-/// 3. [NothingUnderstood] explains why a request that is not empty has no rows, and [BinaryData] why a body is no text.
+/// 3. [EmptyRequestExplainer] explains why a request that is not empty has no rows, and [BinaryBodyDetector] why a body
+///    is no text.
 @NullMarked
 package io.openwit.wire.otlp.answer;
 

@@ -3,18 +3,18 @@ package io.openwit.wire.otlp.json;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.model.Signal;
-import io.openwit.wire.otlp.rules.ReaderLimits;
-import io.openwit.wire.otlp.wire.ByteSink;
-import io.openwit.wire.otlp.wire.JsonMembers;
-import io.openwit.wire.otlp.wire.JsonText;
-import io.openwit.wire.otlp.wire.JsonText.Tokens;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.OtlpMessages;
-import io.openwit.wire.otlp.wire.OtlpMessages.Field;
-import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
-import io.openwit.wire.otlp.wire.Tags.KeyValueTag;
-import io.openwit.wire.otlp.wire.Tags.ValueTag;
-import io.openwit.wire.otlp.wire.UnknownFields;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.JsonMembers;
+import io.openwit.wire.encoding.JsonText;
+import io.openwit.wire.encoding.JsonText.Tokens;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpMessages;
+import io.openwit.wire.encoding.OtlpMessages.Field;
+import io.openwit.wire.encoding.OtlpMessages.MessageType;
+import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
+import io.openwit.wire.encoding.OtlpTags.ValueTag;
+import io.openwit.wire.encoding.UnknownFields;
+import io.openwit.wire.rules.ReaderLimits;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 ///   be valid JSON.
 /// - Enums are numbers or names, ids are hex or base64, and other bytes are base64. Integers and floats may be strings.
 ///   `null` means unset.
-/// - Text that is not valid UTF-8 is accepted; [JsonText] says how it is mended.
+/// - Text that is not valid UTF-8 is accepted; [JsonText] says how it is corrected.
 /// - A name that repeats in an object, or two members of the same oneof, make the request malformed, because protobuf
 ///   would keep only the last one.
 ///

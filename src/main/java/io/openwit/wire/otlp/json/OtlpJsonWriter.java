@@ -4,12 +4,12 @@ import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.columnar.bytes.Utf8;
-import io.openwit.wire.otlp.wire.ByteSink;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.OtlpMessages;
-import io.openwit.wire.otlp.wire.OtlpMessages.Field;
-import io.openwit.wire.otlp.wire.OtlpMessages.MessageType;
-import io.openwit.wire.otlp.wire.Wire;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpMessages;
+import io.openwit.wire.encoding.OtlpMessages.Field;
+import io.openwit.wire.encoding.OtlpMessages.MessageType;
+import io.openwit.wire.encoding.ProtobufReader;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The members of a message are in the order of their field numbers. Absent and unknown fields are left out. Names are
 /// lowerCamelCase, enums are numbers, 64-bit integers are strings, ids are hex, and other bytes are base64. Invalid
-/// UTF-8 is mended.
+/// UTF-8 is corrected.
 ///
 /// Source: OTLP specification, "JSON Protobuf Encoding"; protobuf's JSON mapping.
 public final class OtlpJsonWriter {
     /// Deepest nesting of AnyValues.
     private static final int MAX_DEPTH = 256;
 
-    private final Wire wire = new Wire();
+    private final ProtobufReader wire = new ProtobufReader();
     private ByteSink out = new ByteSink(1);
 
     /// Appends a request as one line of JSON.
@@ -60,7 +60,7 @@ public final class OtlpJsonWriter {
         int chosenFrom = from;
         for (int at = from; at < end;) {
             long head = wire.head(at, end);
-            Field field = field(type, Wire.tag(head));
+            Field field = field(type, ProtobufReader.tag(head));
             if (field != null && field.oneof() && field != chosen) {
                 chosen = field;
                 chosenFrom = at;
@@ -96,10 +96,10 @@ public final class OtlpJsonWriter {
         int before = out.length();
         for (int at = from; at < end;) {
             long head = wire.head(at, end);
-            at = Wire.behind(head);
-            if (field(type, Wire.tag(head)) != field) {
+            at = ProtobufReader.behind(head);
+            if (field(type, ProtobufReader.tag(head)) != field) {
                 at = wire.skip(head, end);
-            } else if ((Wire.tag(head) & 7) == 2 && field.kind().wireType != 2) {
+            } else if ((ProtobufReader.tag(head) & 7) == 2 && field.kind().wireType != 2) {
                 long packed = wire.slice(at, end);
                 at = Slice.at(packed);
                 while (at < Slice.end(packed)) {
@@ -131,8 +131,8 @@ public final class OtlpJsonWriter {
         long found = 0;
         for (int at = from; at < end;) {
             long head = wire.head(at, end);
-            at = Wire.behind(head);
-            if (field(type, Wire.tag(head)) != field) {
+            at = ProtobufReader.behind(head);
+            if (field(type, ProtobufReader.tag(head)) != field) {
                 at = wire.skip(head, end);
             } else if (field.message() == null) {
                 found = Slice.of(at, end - at);
@@ -187,7 +187,7 @@ public final class OtlpJsonWriter {
             case INT64 -> quoted(Long.toString(wire.varint(at, end)));
             case UINT32 -> ascii(Integer.toUnsignedString((int) wire.varint(at, end)));
             case UINT64 -> quoted(Long.toUnsignedString(wire.varint(at, end)));
-            case SINT32 -> ascii(Integer.toString(Wire.zigZag(wire.varint(at, end))));
+            case SINT32 -> ascii(Integer.toString(ProtobufReader.zigZag(wire.varint(at, end))));
         }
         return behind;
     }
@@ -218,8 +218,8 @@ public final class OtlpJsonWriter {
         if (Utf8.isValid(text, from, length)) {
             escaped(text, from, length);
         } else {
-            byte[] mended = Utf8.mended(text, from, length);
-            escaped(mended, 0, mended.length);
+            byte[] corrected = Utf8.corrected(text, from, length);
+            escaped(corrected, 0, corrected.length);
         }
         out.put('"');
     }

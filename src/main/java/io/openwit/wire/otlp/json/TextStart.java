@@ -1,6 +1,6 @@
 package io.openwit.wire.otlp.json;
 
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
 
 /// Finds out how a text is encoded, and whether it is an OTLP request or log lines.
 ///

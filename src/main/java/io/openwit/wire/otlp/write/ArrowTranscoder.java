@@ -5,9 +5,9 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.foreign.ForeignRows;
 import io.openwit.wire.columnar.read.SealedRows;
-import io.openwit.wire.otlp.wire.ByteSink;
-import io.openwit.wire.otlp.wire.LargeRequestException;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
 
 /// Translates rows in Arrow's IPC format to an OTLP request, so that they are read, checked and counted like any
 /// others.

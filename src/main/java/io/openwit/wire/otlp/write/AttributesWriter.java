@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.columnar.read.OpenedColumn;
 import io.openwit.wire.columnar.read.OpenedColumn.Kind;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
 
 /// Writes maps with their types as lists of KeyValues: the reverse of `AttributeStore`.
 ///

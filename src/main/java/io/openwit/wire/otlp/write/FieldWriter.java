@@ -2,8 +2,8 @@ package io.openwit.wire.otlp.write;
 
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.columnar.read.OpenedColumn;
-import io.openwit.wire.otlp.wire.ByteSink;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.MalformedRequestException;
 
 /// Writes values of columns as protobuf fields. Nulls and proto3 defaults are left out.
 ///

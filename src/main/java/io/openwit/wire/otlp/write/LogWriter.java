@@ -3,7 +3,7 @@ package io.openwit.wire.otlp.write;
 import io.openwit.wire.columnar.read.OpenedColumn;
 import io.openwit.wire.columnar.read.OpenedColumn.Kind;
 import io.openwit.wire.columnar.read.SealedRows;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
 
 /// Writes rows as log records: the reverse of `LogReader`. An `observed_time` that was filled in on arrival is written
 /// too.

@@ -2,13 +2,13 @@ package io.openwit.wire.otlp.write;
 
 import io.openwit.wire.columnar.read.OpenedColumn;
 import io.openwit.wire.columnar.read.SealedRows;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
 import java.util.List;
 
 /// Writes a Metric, without its data.
 ///
 /// Source: opentelemetry-proto 1.11, `Metric`.
-final class MetricWriter extends SharedMessage {
+final class MetricWriter extends EnclosingMessage {
     private final OpenedColumn name = share("name");
     private final OpenedColumn unit = share("unit");
     private final OpenedColumn description = share("description");

@@ -2,8 +2,8 @@ package io.openwit.wire.otlp.write;
 
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.wire.columnar.read.SealedRows;
-import io.openwit.wire.otlp.wire.ByteSink;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.MalformedRequestException;
 import java.util.BitSet;
 import java.util.function.IntUnaryOperator;
 
@@ -11,28 +11,28 @@ import java.util.function.IntUnaryOperator;
 /// `OtlpJsonWriter`. Not thread-safe.
 ///
 /// Written rows that follow one another with the same resource, scope and metric share these messages. The order of the
-/// rows stays. The result equals the request that was read, except for what the reader mended and for what no column
+/// rows stays. The result equals the request that was read, except for what the reader corrected and for what no column
 /// holds: the order of attributes, the payload bits of a NaN in an attribute or a body, and whether an attribute
 /// without a value had an empty one.
 public final class OtlpWriter {
     private final int rowCount;
     private final FieldWriter out = new FieldWriter();
     private final RowWriter rows;
-    private final OpenMessages around;
+    private final EnclosingMessageStack around;
 
     public OtlpWriter(SealedRows opened) {
         rowCount = opened.rows();
         AttributesWriter attributes = new AttributesWriter(out);
-        SharedMessage resource = new ResourceWriter(opened, attributes);
-        SharedMessage scope = new ScopeWriter(opened, attributes);
+        EnclosingMessage resource = new ResourceWriter(opened, attributes);
+        EnclosingMessage scope = new ScopeWriter(opened, attributes);
         rows = switch (opened.signal()) {
             case LOGS -> new LogWriter(opened, attributes);
             case TRACES -> new SpanWriter(opened, attributes);
             case METRICS -> new PointWriter(opened, attributes);
         };
         around = rows instanceof PointWriter data
-                ? new OpenMessages(out, resource, scope, new MetricWriter(opened, attributes), data)
-                : new OpenMessages(out, resource, scope);
+                ? new EnclosingMessageStack(out, resource, scope, new MetricWriter(opened, attributes), data)
+                : new EnclosingMessageStack(out, resource, scope);
     }
 
     /// Appends all rows to `target` as one request.

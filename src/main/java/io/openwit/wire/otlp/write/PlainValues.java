@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.wire.columnar.read.OpenedColumn;
 import io.openwit.wire.columnar.read.OpenedColumn.Kind;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
 import java.time.Instant;
 
 /// Writes the values of any column as AnyValues: numbers as numbers, lists as arrays, structs and maps as lists of

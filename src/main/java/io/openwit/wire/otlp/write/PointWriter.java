@@ -4,14 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.wire.columnar.read.OpenedColumn;
 import io.openwit.wire.columnar.read.SealedRows;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.MetricKind;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.MetricKind;
 
 /// Writes rows as data points, and the Gauge, Sum or other message that holds them: the reverse of `PointReader`.
 /// [MetricWriter] finds where that message ends.
 ///
 /// Source: opentelemetry-proto 1.11, `Metric`.
-final class PointWriter extends SharedMessage implements RowWriter {
+final class PointWriter extends EnclosingMessage implements RowWriter {
     private static final MetricKind[] TYPES = MetricKind.values();
 
     private final OpenedColumn type = column("type");

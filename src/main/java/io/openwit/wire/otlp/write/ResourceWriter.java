@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.wire.columnar.read.OpenedColumn;
 import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.json.JsonTranscoder;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
 import org.jspecify.annotations.Nullable;
 
 /// Writes a ResourceLogs, ResourceSpans or ResourceMetrics, without its scopes.
-final class ResourceWriter extends SharedMessage {
+final class ResourceWriter extends EnclosingMessage {
     private static final byte[] SERVICE_NAME = "service.name".getBytes(UTF_8);
 
     private final OpenedColumn serviceName = share("service_name");

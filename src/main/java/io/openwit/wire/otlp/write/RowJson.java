@@ -2,9 +2,9 @@ package io.openwit.wire.otlp.write;
 
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.json.OtlpJsonWriter;
-import io.openwit.wire.otlp.wire.ByteSink;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
 import java.io.IOException;
 import java.io.OutputStream;
 

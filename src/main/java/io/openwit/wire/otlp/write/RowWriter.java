@@ -1,6 +1,6 @@
 package io.openwit.wire.otlp.write;
 
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
 
 /// Writes a row as a log record, a span or a data point: the reverse of `RowReader`.
 sealed interface RowWriter permits LogWriter, SpanWriter, PointWriter {

@@ -2,10 +2,10 @@ package io.openwit.wire.otlp.write;
 
 import io.openwit.wire.columnar.read.OpenedColumn;
 import io.openwit.wire.columnar.read.SealedRows;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
 
 /// Writes a ScopeLogs, ScopeSpans or ScopeMetrics, without its rows.
-final class ScopeWriter extends SharedMessage {
+final class ScopeWriter extends EnclosingMessage {
     private final OpenedColumn name = share("scope_name");
     private final OpenedColumn version = share("scope_version");
     private final OpenedColumn map = share("scope");

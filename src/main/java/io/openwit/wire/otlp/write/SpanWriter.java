@@ -2,7 +2,7 @@ package io.openwit.wire.otlp.write;
 
 import io.openwit.wire.columnar.read.OpenedColumn;
 import io.openwit.wire.columnar.read.SealedRows;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
 
 /// Writes rows as spans: the reverse of `SpanReader`.
 ///

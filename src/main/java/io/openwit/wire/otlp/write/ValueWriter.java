@@ -2,10 +2,10 @@ package io.openwit.wire.otlp.write;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.openwit.wire.otlp.wire.ByteSink;
-import io.openwit.wire.otlp.wire.JsonNumber;
-import io.openwit.wire.otlp.wire.JsonText;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.JsonNumber;
+import io.openwit.wire.encoding.JsonText;
+import io.openwit.wire.encoding.MalformedRequestException;
 import java.util.Arrays;
 import java.util.Base64;
 

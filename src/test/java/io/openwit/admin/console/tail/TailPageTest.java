@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.admin.AdminCaller;
+import io.openwit.admin.AdminRequest;
 import io.openwit.admin.PageFields;
-import io.openwit.admin.Question;
-import io.openwit.admin.Viewer;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Erased;
+import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
@@ -18,7 +18,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.wal.FaultDisk;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalConfig;
@@ -69,7 +69,7 @@ class TailPageTest {
     private final Random random = new Random(42);
     private Wal wal;
     private TailPage page;
-    private Viewer viewer = Viewer.EVERYTHING;
+    private AdminCaller viewer = AdminCaller.EVERYTHING;
     private String cursor = "";
     private Map<String, Object> answer;
 
@@ -109,7 +109,7 @@ class TailPageTest {
         }
         Map<String, List<String>> query = new HashMap<>();
         asked.forEach((name, value) -> query.put(name, List.of(value)));
-        answer = PageFields.of(page.answer(new Question(viewer, "", query, "", "localhost", "")));
+        answer = PageFields.of(page.answer(new AdminRequest(viewer, "", query, "", "localhost", "")));
         cursor = (String) answer.get("cursor");
         return shown("text");
     }
@@ -171,7 +171,7 @@ class TailPageTest {
     void aProgramThatLagsTooFarSkipsTheOldestRows() throws Exception {
         look();
         Batch large = TestBatches.logs(ACME, numbered(0, 5_000));
-        for (int rows = 0; rows < TailTurn.MAX_LAG_ROWS + 10_000; rows += 5_000) {
+        for (int rows = 0; rows < TailScan.MAX_LAG_ROWS + 10_000; rows += 5_000) {
             append(large);
             wal.force();
         }
@@ -182,7 +182,7 @@ class TailPageTest {
 
     @Test
     void recycledRowsAreCountedAndAViewerKeepsNoSegment() throws Exception {
-        Follower follower = wal.follower("handoff", true);
+        FollowerCursor follower = wal.follower("handoff", true);
         look();
         for (int batch = 0; batch < 300; batch++) {
             accept(ACME, "row " + batch);
@@ -236,7 +236,7 @@ class TailPageTest {
 
     @Test
     void aTenantSeesAndCountsOnlyItsOwnRowsBesideAFlood() throws Exception {
-        viewer = new Viewer(Optional.of(QUIET));
+        viewer = new AdminCaller(Optional.of(QUIET));
         look();
         accept(QUIET, "mine");
         for (int batch = 0; batch < 20; batch++) {
@@ -253,7 +253,7 @@ class TailPageTest {
         look();
         accept(ACME, "secret");
         accept(QUIET, "stays");
-        wal.obey((Erased) Proxy.newProxyInstance(Erased.class.getClassLoader(), new Class<?>[] {Erased.class},
+        wal.obey((ErasedTenants) Proxy.newProxyInstance(ErasedTenants.class.getClassLoader(), new Class<?>[] {ErasedTenants.class},
                 (_, _, arguments) -> arguments[0].equals(ACME) && arguments[1] instanceof BatchId));
 
         assertThat(look()).containsExactly("stays");
@@ -287,7 +287,7 @@ class TailPageTest {
 
     @Test
     void viewersOfAFloodedNodeWaitForTheirShareOfItsTime() {
-        TailBudget budget = new TailBudget(clocks, () -> nowNanos / 10, 2); // 100 MB a second
+        TailCpuBudget budget = new TailCpuBudget(clocks, () -> nowNanos / 10, 2); // 100 MB a second
         nowNanos += 1_000_000_000L;
         int calls = 0;
 
@@ -296,6 +296,6 @@ class TailPageTest {
             budget.endTurn();
         }
 
-        assertThat(calls * TailBudget.CALL_NANOS).isBetween(100_000_000L, 115_000_000L);
+        assertThat(calls * TailCpuBudget.CALL_NANOS).isBetween(100_000_000L, 115_000_000L);
     }
 }

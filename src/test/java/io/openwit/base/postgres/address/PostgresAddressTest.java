@@ -121,7 +121,7 @@ class PostgresAddressTest {
     @Test
     void theFirstMatchingLineOfAPassfileHasThePassword(@TempDir Path directory) throws Exception {
         Path file = directory.resolve("pgpass");
-        Server server = new Server("[::1]", 7, "");
+        PostgresHost server = new PostgresHost("[::1]", 7, "");
         assertThat(PassFile.password(file, server, "d", "u")).isEmpty();
 
         Files.writeString(file, """

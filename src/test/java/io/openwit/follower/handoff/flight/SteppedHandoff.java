@@ -1,18 +1,18 @@
 package io.openwit.follower.handoff.flight;
 
 import io.grpc.ManagedChannel;
-import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.handoff.Backlog;
 import io.openwit.follower.handoff.BatchDestinations;
+import io.openwit.follower.handoff.DeliveryBacklog;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
-import io.openwit.follower.handoff.HandoffWire;
+import io.openwit.follower.handoff.HandoffProtocol;
 import io.openwit.follower.handoff.Recipient;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Wal;
 import io.openwit.wire.flight.SenderEpoch;
 import java.io.IOException;
@@ -24,7 +24,7 @@ import java.util.random.RandomGenerator;
 public final class SteppedHandoff implements AutoCloseable {
     private static final int MAX_IN_FLIGHT_BYTES = 64 << 10;
 
-    private final Follower follower;
+    private final FollowerCursor follower;
     private final Handoff handoff;
 
     /// @param answerTimeout as in [HandoffConfig]
@@ -36,7 +36,7 @@ public final class SteppedHandoff implements AutoCloseable {
             BatchDestinations destinations,
             Destination to,
             NodeId node,
-            BatchLetters letters,
+            BatchDeadLetterStore letters,
             Clocks clocks,
             RandomGenerator random,
             Telemetry telemetry)
@@ -49,17 +49,17 @@ public final class SteppedHandoff implements AutoCloseable {
                 MAX_IN_FLIGHT_BYTES,
                 answerTimeout,
                 Handoff.MAX_WINDOW, HandoffConfig.Compression.LZ4);
-        Follower follower = wal.follower(to.follower(), true);
+        FollowerCursor follower = wal.follower(to.follower(), true);
         Recipient storage = new Recipient.Storage(to.endpoint().toString(), frame -> destinations.goesTo(to, frame));
-        Backlog<FlightDelivery> backlog = new Backlog<>(
+        DeliveryBacklog<FlightDelivery> backlog = new DeliveryBacklog<>(
                 follower, storage, config.maxBatches(), letters, Runnable::run, clocks, random, telemetry);
-        HandoffWire wire =
-                new FlightWire(new FlightConnection(config, channel), backlog, new SenderEpoch(node, wal.epoch()));
+        HandoffProtocol wire =
+                new FlightHandoff(new FlightConnection(config, channel), backlog, new SenderEpoch(node, wal.epoch()));
         Handoff handoff = new Handoff(backlog, wire);
         return new SteppedHandoff(follower, handoff);
     }
 
-    private SteppedHandoff(Follower follower, Handoff handoff) {
+    private SteppedHandoff(FollowerCursor follower, Handoff handoff) {
         this.follower = follower;
         this.handoff = handoff;
     }

@@ -8,20 +8,20 @@ import static io.openwit.follower.handoff.otlp.SteppedOutput.UNAVAILABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.openwit.admin.AdminCaller;
 import io.openwit.admin.PageFields;
-import io.openwit.admin.Viewer;
-import io.openwit.admin.api.LetterPrinter;
-import io.openwit.admin.api.RefusedBatches;
-import io.openwit.base.deadletter.BatchLetter;
+import io.openwit.admin.api.DeadLetterPrinter;
+import io.openwit.admin.api.RejectedBatchService;
+import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.follower.deadletter.DeadLetterResender;
+import io.openwit.follower.deadletter.DeadLetterRoute;
+import io.openwit.follower.deadletter.RecipientDeadLetters;
 import io.openwit.follower.handoff.Recipient;
 import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.select.Selection;
-import io.openwit.follower.letters.LetterResend;
-import io.openwit.follower.letters.LetterRoute;
-import io.openwit.follower.letters.RecipientLetters;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -64,7 +64,7 @@ class OtlpRedriveTest {
 
     @Test
     void aLetterShrinksToTheRowsThatAreRefusedAgain() throws Exception {
-        List<BatchLetter> chosen = output.letters.all();
+        List<BatchDeadLetter> chosen = output.letters.all();
 
         assertThat(redrive(chosen, rows -> rows.contains("c") ? INVALID : TAKEN).refused()).hasSize(1);
         assertThat(output.refused()).containsExactly("c");
@@ -87,7 +87,7 @@ class OtlpRedriveTest {
 
     @Test
     void aBackendThatAlwaysAsksForAPauseEndsTheRedrive() throws Exception {
-        Reply throttled = new Reply.Failed("429 slow down", Optional.of(Duration.ofSeconds(10)), false);
+        BackendReply throttled = new BackendReply.Failed("429 slow down", Optional.of(Duration.ofSeconds(10)), false);
 
         assertThatThrownBy(() -> redrive(output.letters.all(), _ -> throttled)).hasMessageContaining("429");
 
@@ -96,7 +96,7 @@ class OtlpRedriveTest {
 
     @Test
     void aRefusalOfTheSetUpEndsTheRedriveWithTheBackendsWords() throws Exception {
-        assertThatThrownBy(() -> redrive(output.letters.all(), _ -> new Reply.Invalid("400 bad key")))
+        assertThatThrownBy(() -> redrive(output.letters.all(), _ -> new BackendReply.Invalid("400 bad key")))
                 .hasMessageContaining("takes nothing: 400 bad key; a request without rows");
 
         assertThat(output.refused()).hasSize(4);
@@ -121,7 +121,7 @@ class OtlpRedriveTest {
 
     @Test
     void aPartialSuccessThatRejectsEveryRowLeavesTheLetter() throws Exception {
-        assertThat(redrive(output.letters.all(), rows -> new Reply.Taken(rows.size(), "too old")).refused())
+        assertThat(redrive(output.letters.all(), rows -> new BackendReply.Taken(rows.size(), "too old")).refused())
                 .singleElement().asString().contains("too old");
 
         assertThat(output.refused()).hasSize(4);
@@ -129,7 +129,7 @@ class OtlpRedriveTest {
 
     @Test
     void rowsThatGotNoAnswerCountAsResent() throws Exception {
-        Iterator<Reply> replies = List.of(UNANSWERED, UNAVAILABLE, TAKEN).iterator();
+        Iterator<BackendReply> replies = List.of(UNANSWERED, UNAVAILABLE, TAKEN).iterator();
 
         redrive(output.letters.all(), _ -> replies.next());
 
@@ -138,12 +138,12 @@ class OtlpRedriveTest {
 
     @Test
     void aTenantReachesOnlyItsOwnLettersOfAnOutput() throws Exception {
-        RefusedBatches kind = new RefusedBatches(
-                new RecipientLetters(Optional.of("out"), output.letters, new LetterRoute.Closed("closed"),
+        RejectedBatchService kind = new RejectedBatchService(
+                new RecipientDeadLetters(Optional.of("out"), output.letters, new DeadLetterRoute.Closed("closed"),
                         output.clocks),
-                new LetterPrinter());
-        Viewer owner = new Viewer(Optional.of(TenantId.DEFAULT));
-        Viewer other = new Viewer(Optional.of(new TenantId("other")));
+                new DeadLetterPrinter());
+        AdminCaller owner = new AdminCaller(Optional.of(TenantId.DEFAULT));
+        AdminCaller other = new AdminCaller(Optional.of(new TenantId("other")));
         String id = output.letters.all().getFirst().batch().toString();
 
         assertThat(kind.newest(owner, 10)).singleElement().satisfies(
@@ -154,13 +154,13 @@ class OtlpRedriveTest {
         assertThat(kind.redrive(List.of(), other).reasons()).isEmpty();
     }
 
-    private LetterResend.Result redrive(List<BatchLetter> chosen, Function<List<String>, Reply> backend)
+    private DeadLetterResender.Result redrive(List<BatchDeadLetter> chosen, Function<List<String>, BackendReply> backend)
             throws Exception {
         OtlpClient client = new OtlpClient() {
             @Override
-            public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<Reply> onReply) {
+            public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<BackendReply> onReply) {
                 List<String> rows = SteppedOutput.rowsOf(request.duplicate());
-                Reply reply = backend.apply(rows);
+                BackendReply reply = backend.apply(rows);
                 if (reply.equals(TAKEN)) {
                     taken.addAll(rows);
                 }
@@ -189,7 +189,7 @@ class OtlpRedriveTest {
         try (OtlpResender resender =
                 new OtlpResender(endpoint, client, PATIENCE, hurried, new SplittableRandom(1))) {
             resender.countingFor(new Recipient.Output("out", "", Selection.ALL, output.telemetry.metrics()));
-            return LetterResend.of(resender, output.letters, chosen);
+            return DeadLetterResender.of(resender, output.letters, chosen);
         }
     }
 }

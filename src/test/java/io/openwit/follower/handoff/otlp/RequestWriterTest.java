@@ -16,7 +16,7 @@ import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.guards.Effort;
-import io.openwit.wire.columnar.Sealer;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.read.SealedRows;
 import io.openwit.wire.otlp.CanonicalOtlp;
 import io.openwit.wire.otlp.DrawnOtlp;
@@ -247,8 +247,8 @@ class RequestWriterTest {
                 }
             }
         }
-        Sealer.Codec codec = Sealer.Codec.values()[random.nextInt(Sealer.Codec.values().length)];
-        return new Drawn(reading.columns.seal(new Sealer(codec)).rows(), rows);
+        BatchSealer.Codec codec = BatchSealer.Codec.values()[random.nextInt(BatchSealer.Codec.values().length)];
+        return new Drawn(reading.columns.seal(new BatchSealer(codec)).rows(), rows);
     }
 
     private static BitSet mask(int rows, SplittableRandom random) {

@@ -3,25 +3,25 @@ package io.openwit.follower.handoff.otlp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.deadletter.BatchLetter;
-import io.openwit.base.deadletter.BatchLetters;
+import io.openwit.base.deadletter.BatchDeadLetter;
+import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.handoff.Backlog;
+import io.openwit.follower.handoff.DeadLetterCodec;
+import io.openwit.follower.handoff.DeliveryBacklog;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.Handoff;
-import io.openwit.follower.handoff.HandoffWire;
-import io.openwit.follower.handoff.LetterStream;
+import io.openwit.follower.handoff.HandoffProtocol;
 import io.openwit.follower.handoff.Recipient;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.handoff.select.Selection;
-import io.openwit.wal.Follower;
+import io.openwit.wal.FollowerCursor;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -44,11 +44,11 @@ import java.util.stream.Stream;
 ///
 /// A row is a text in angle brackets, so that it can be found in the bytes of a request of any signal.
 final class SteppedOutput implements AutoCloseable {
-    static final Reply TAKEN = new Reply.Taken(0, "");
-    static final Reply INVALID = new Reply.Invalid("400 bad row");
-    static final Reply UNAVAILABLE = new Reply.Failed("503 busy", Optional.empty(), false);
-    static final Reply UNANSWERED = new Reply.Failed("no answer", Optional.empty(), true);
-    static final Reply THROTTLED = new Reply.Failed("429 slow down", Optional.empty(), false, true);
+    static final BackendReply TAKEN = new BackendReply.Taken(0, "");
+    static final BackendReply INVALID = new BackendReply.Invalid("400 bad row");
+    static final BackendReply UNAVAILABLE = new BackendReply.Failed("503 busy", Optional.empty(), false);
+    static final BackendReply UNANSWERED = new BackendReply.Failed("no answer", Optional.empty(), true);
+    static final BackendReply THROTTLED = new BackendReply.Failed("429 slow down", Optional.empty(), false, true);
 
     private static final String NAME = "out";
     private static final Pattern ROW = Pattern.compile("<(\\w+)>");
@@ -61,13 +61,13 @@ final class SteppedOutput implements AutoCloseable {
     /// The requests without a reply, the oldest first.
     final List<Call> open = new ArrayList<>();
 
-    /// The rows of the requests that were answered with [Reply.Taken].
+    /// The rows of the requests that were answered with [BackendReply.Taken].
     final List<String> taken = new ArrayList<>();
 
     final List<List<WalRange>> gaps = new ArrayList<>();
 
     /// A request without rows gets this reply at once.
-    Supplier<Reply> toEmptyRequest = () -> TAKEN;
+    Supplier<BackendReply> toEmptyRequest = () -> TAKEN;
 
     Map<String, String> headers = Map.of();
     int maxRequestBytes = OtlpEndpoint.DEFAULT_MAX_REQUEST_BYTES;
@@ -78,13 +78,13 @@ final class SteppedOutput implements AutoCloseable {
     OptionalLong maxLagBytes = OptionalLong.empty();
 
     int requests;
-    BatchLetters letters;
-    Follower follower;
+    BatchDeadLetterStore letters;
+    FollowerCursor follower;
     Handoff handoff;
 
     private final Path data;
 
-    record Call(Signal signal, TenantId tenant, List<String> rows, int bytes, Consumer<Reply> onReply) {}
+    record Call(Signal signal, TenantId tenant, List<String> rows, int bytes, Consumer<BackendReply> onReply) {}
 
     SteppedOutput(Path data) throws IOException {
         this.data = data;
@@ -99,11 +99,11 @@ final class SteppedOutput implements AutoCloseable {
                 URI.create("http://127.0.0.1:1"), OtlpEndpoint.Protocol.HTTP, OtlpEndpoint.Encoding.NONE, headers,
                 Optional.empty(), maxRequestBytes, maxInFlightBytes, OtlpEndpoint.DEFAULT_TIMEOUT, Map.of());
         follower = wal.follower("output:" + NAME, true);
-        letters = new BatchLetters(new FileDisk(), data.resolve("letters"), maxLetterBytes, follower.name(), telemetry);
+        letters = new BatchDeadLetterStore(new FileDisk(), data.resolve("letters"), maxLetterBytes, follower.name(), telemetry);
         Recipient recipient = new Recipient.Output(NAME, endpoint.toString(), selection, telemetry.metrics());
-        Backlog<OtlpDelivery> backlog = new Backlog<>(
+        DeliveryBacklog<OtlpDelivery> backlog = new DeliveryBacklog<>(
                 follower, recipient, maxBatches, letters, Runnable::run, clocks, new SplittableRandom(1), telemetry);
-        HandoffWire wire = new OtlpWire(endpoint, new Client(), backlog, new ProgressFile(new FileDisk(), progress));
+        HandoffProtocol wire = new OtlpHandoff(endpoint, new Client(), backlog, new ProgressFile(new FileDisk(), progress));
         handoff = new Handoff(backlog, wire);
         handoff.keepDamageIn(gaps::add);
         maxLagBytes.ifPresent(max -> handoff.skipBeyond(max, gaps::add));
@@ -132,23 +132,23 @@ final class SteppedOutput implements AutoCloseable {
         }
     }
 
-    void reply(Call call, Reply reply) {
+    void reply(Call call, BackendReply reply) {
         open.remove(call);
-        if (reply instanceof Reply.Taken) {
+        if (reply instanceof BackendReply.Taken) {
             taken.addAll(call.rows);
         }
         call.onReply.accept(reply);
     }
 
     /// Answers each request at once, until the output sends nothing more without a pause.
-    void answerAll(Function<Call, Reply> backend) {
+    void answerAll(Function<Call, BackendReply> backend) {
         for (pass(1); !open.isEmpty(); pass(1)) {
             reply(open.getFirst(), backend.apply(open.getFirst()));
         }
     }
 
     /// Answers each request, and lets the pauses pass, until the output has passed the whole WAL.
-    void drain(Function<Call, Reply> backend) {
+    void drain(Function<Call, BackendReply> backend) {
         for (int i = 0; i < 1_000 && handoff.storedBytes() < wal.endBytes(); i++) {
             answerAll(backend);
             pass(1_000);
@@ -160,11 +160,11 @@ final class SteppedOutput implements AutoCloseable {
     List<String> refused() throws IOException, MalformedBatchException {
         List<String> rows = new ArrayList<>();
         try (RequestWriter writer = new RequestWriter()) {
-            for (BatchLetter letter : letters.all()) {
+            for (BatchDeadLetter letter : letters.all()) {
                 BitSet all = new BitSet();
                 all.set(0, letter.rows());
                 writer.begin();
-                writer.append(writer.open(letter.signal(), LetterStream.messages(letters.rows(letter))), all, 1 << 27);
+                writer.append(writer.open(letter.signal(), DeadLetterCodec.messages(letters.rows(letter))), all, 1 << 27);
                 rows.addAll(rowsOf(writer.request()));
             }
         }
@@ -198,9 +198,9 @@ final class SteppedOutput implements AutoCloseable {
 
     private final class Client implements OtlpClient {
         @Override
-        public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<Reply> onReply) {
+        public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<BackendReply> onReply) {
             requests++;
-            if (request.equals(SetUpCheck.emptyRequest())) {
+            if (request.equals(MisconfigurationCheck.emptyRequest())) {
                 onReply.accept(toEmptyRequest.get());
                 return;
             }

@@ -42,7 +42,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class SelectionTest {
-    private static final MinSeverity WARN = new MinSeverity(13);
+    private static final MinSeverityCondition WARN = new MinSeverityCondition(13);
 
     @Test
     void theSeverityNumberDecidesWhateverTheTextSays() throws Exception {
@@ -68,7 +68,7 @@ class SelectionTest {
     void aPatternMatchesWholeNamesOfServices(String pattern, String expected) throws Exception {
         SealedRows rows = ofServices("checkout", "pay", "payments", "gateway", "zähler", "");
 
-        assertThat(kept(rows, new ServiceNames(List.of(pattern))).stream().map(String::valueOf).collect(joining(" ")))
+        assertThat(kept(rows, new ServiceNameCondition(List.of(pattern))).stream().map(String::valueOf).collect(joining(" ")))
                 .isEqualTo(expected);
     }
 
@@ -76,7 +76,7 @@ class SelectionTest {
     void anyOfThePatternsSufficesAndALongNameIsNoTrap() throws Exception {
         SealedRows rows = ofServices("a".repeat(20_000), "checkout", "cart");
 
-        assertThat(kept(rows, new ServiceNames(List.of("*a*a*a*a*a*b", "cart", "checkout")))).containsExactly(1, 2);
+        assertThat(kept(rows, new ServiceNameCondition(List.of("*a*a*a*a*a*b", "cart", "checkout")))).containsExactly(1, 2);
     }
 
     @Test
@@ -93,7 +93,7 @@ class SelectionTest {
                 with(entry("url.path", "")));
 
         assertThat(kept(rows, excluded("url.path", "/ready", "/*", "/healthz"))).containsExactly(1, 2, 3, 5, 7, 8);
-        assertThat(kept(rows, new ExcludedValues(Map.of("url.path", List.of(""), "agent", List.of("probe")))))
+        assertThat(kept(rows, new ExcludedValueCondition(Map.of("url.path", List.of(""), "agent", List.of("probe")))))
                 .containsExactly(0, 1, 2, 3, 4, 6, 7);
         assertThat(kept(open(with(), with()), excluded("host", "h1"))).as("of the resource").containsExactly(0, 1);
     }
@@ -138,7 +138,7 @@ class SelectionTest {
                 .map(id -> span().setTraceId(id).build())
                 .toArray(Span[]::new);
 
-        assertThat(kept(open(Signal.TRACES, traces(spans)), new TraceSample(share))).containsExactly(0, 2);
+        assertThat(kept(open(Signal.TRACES, traces(spans)), new TraceSampler(share))).containsExactly(0, 2);
     }
 
     @Test
@@ -149,19 +149,19 @@ class SelectionTest {
                 traces(ids.stream().map(id -> span().setTraceId(id).build()).toArray(Span[]::new)));
         SealedRows records = open(ids.stream().map(id -> log().setTraceId(id).build()).toArray(LogRecord[]::new));
 
-        List<Integer> tenth = kept(spans, new TraceSample(0.1));
+        List<Integer> tenth = kept(spans, new TraceSampler(0.1));
 
-        assertThat(tenth).hasSizeBetween(160, 240).isEqualTo(kept(records, new TraceSample(0.1)));
-        assertThat(kept(spans, new TraceSample(0.2))).containsAll(tenth);
-        assertThat(kept(spans, new TraceSample(1))).hasSize(2000);
-        assertThat(kept(spans, new TraceSample(0))).isEmpty();
+        assertThat(tenth).hasSizeBetween(160, 240).isEqualTo(kept(records, new TraceSampler(0.1)));
+        assertThat(kept(spans, new TraceSampler(0.2))).containsAll(tenth);
+        assertThat(kept(spans, new TraceSampler(1))).hasSize(2000);
+        assertThat(kept(spans, new TraceSampler(0))).isEmpty();
     }
 
     @Test
     void logsWithoutAValidTraceIdAreNotSampled() throws Exception {
         SealedRows rows = open(log().build(), log().setTraceId(id(0, 0)).build(), log().setTraceId(id(1, -1)).build());
 
-        assertThat(kept(rows, new TraceSample(0))).containsExactly(0, 1);
+        assertThat(kept(rows, new TraceSampler(0))).containsExactly(0, 1);
     }
 
     @Test
@@ -174,12 +174,12 @@ class SelectionTest {
         SealedRows points = open(Signal.METRICS, metrics(Metric.newBuilder().setName("m").setGauge(gauge).build()));
         SealedRows spans = open(Signal.TRACES,
                 traces(span().build(), span().addAttributes(entry("path", "/ready")).build()));
-        RowCondition shop = new ServiceNames(List.of("shop"));
+        RowCondition shop = new ServiceNameCondition(List.of("shop"));
 
-        assertThat(kept(points, WARN, shop, excluded("path", "/ready"), new TraceSample(0))).containsExactly(0);
+        assertThat(kept(points, WARN, shop, excluded("path", "/ready"), new TraceSampler(0))).containsExactly(0);
         assertThat(kept(spans, WARN, shop, excluded("path", "/ready"))).containsExactly(0);
-        assertThat(kept(points, new ServiceNames(List.of("other")))).isEmpty();
-        assertThat(Stream.of(Signal.values()).filter(selection(WARN, new TraceSample(0))::looksAtRows))
+        assertThat(kept(points, new ServiceNameCondition(List.of("other")))).isEmpty();
+        assertThat(Stream.of(Signal.values()).filter(selection(WARN, new TraceSampler(0))::looksAtRows))
                 .containsExactly(Signal.LOGS, Signal.TRACES);
     }
 
@@ -202,7 +202,7 @@ class SelectionTest {
                         .addAttributes(entry("path", "/item/" + i)).build())
                 .toArray(LogRecord[]::new));
         Selection selection =
-                selection(WARN, new ServiceNames(List.of("s*")), excluded("path", "/item/7"), new TraceSample(0.5));
+                selection(WARN, new ServiceNameCondition(List.of("s*")), excluded("path", "/item/7"), new TraceSampler(0.5));
         BitSet wanted = new BitSet();
         wanted.set(1, count);
         selection.narrow(rows, wanted);
@@ -228,8 +228,8 @@ class SelectionTest {
         return ByteString.copyFrom(ByteBuffer.allocate(16).putLong(first).putLong(last).array());
     }
 
-    private static ExcludedValues excluded(String key, String... values) {
-        return new ExcludedValues(Map.of(key, List.of(values)));
+    private static ExcludedValueCondition excluded(String key, String... values) {
+        return new ExcludedValueCondition(Map.of(key, List.of(values)));
     }
 
     /// One row for each name. An empty name stands for a resource without one.

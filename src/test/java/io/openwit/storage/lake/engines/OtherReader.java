@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.objects.ObjectStore;
-import io.openwit.base.objects.ObjectStores;
 import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.objects.RoutingObjectStore;
 import io.openwit.base.objects.SharedS3;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.faults.Needs;
@@ -84,7 +84,7 @@ public final class OtherReader implements AutoCloseable {
 
     private static void copy(ObjectUrl warehouse, Path bucket) throws IOException, InterruptedException {
         Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
-        try (ObjectStore objects = new ObjectStores(SharedS3.get().config(), telemetry.metrics())) {
+        try (ObjectStore objects = new RoutingObjectStore(SharedS3.get().config(), telemetry.metrics())) {
             objects.list(warehouse, object -> {
                 Path copy = bucket.resolve(object.url().key());
                 Files.createDirectories(copy.getParent());

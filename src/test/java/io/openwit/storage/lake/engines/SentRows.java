@@ -7,13 +7,13 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.RowLines;
 import io.openwit.storage.StorageNodeTest;
-import io.openwit.storage.files.LandingFile.Arrival;
+import io.openwit.storage.files.StagingFile.Arrival;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.SteppedPublisher;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.GivenRows;
 import io.openwit.wire.columnar.Schemas;
-import io.openwit.wire.columnar.Sealer;
 import io.openwit.wire.columnar.read.BatchOpener;
 import io.openwit.wire.flight.BatchMetadata;
 import java.io.IOException;
@@ -61,7 +61,7 @@ final class SentRows {
             GivenRows.append(columns, row, 1);
         }
         columns.endPart();
-        return publish(signal, tenant, columns.seal(new Sealer()));
+        return publish(signal, tenant, columns.seal(new BatchSealer()));
     }
 
     Arrival publish(Signal signal, String tenant, Batch batch) throws Exception {

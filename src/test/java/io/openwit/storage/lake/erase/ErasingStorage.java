@@ -6,7 +6,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.admin.erase.LakeEraser;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.erase.Eraser;
-import io.openwit.base.erase.Erasures;
+import io.openwit.base.erase.ErasureRunner;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -17,13 +17,13 @@ import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
-import io.openwit.storage.files.LandingFile.Arrival;
-import io.openwit.storage.files.Store;
+import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.StagingFile.Arrival;
 import io.openwit.storage.files.StoredTenant;
-import io.openwit.storage.lake.Committer;
 import io.openwit.storage.lake.Lake;
+import io.openwit.storage.lake.LakeCommitter;
 import io.openwit.storage.lake.LakeTables;
-import io.openwit.storage.lake.TableShape;
+import io.openwit.storage.lake.TableSchema;
 import io.openwit.storage.lake.TestLake;
 import io.openwit.storage.sql.QueryFailedException;
 import java.io.IOException;
@@ -54,17 +54,17 @@ final class ErasingStorage implements AutoCloseable {
 
     /// Shares all files with [#ERASED].
     static final String NEIGHBOUR = IntStream.range(0, 1_000).mapToObj(number -> "tenant" + number)
-            .filter(name -> TableShape.bucketOf(new TenantId(name)) == TableShape.bucketOf(ERASED))
+            .filter(name -> TableSchema.bucketOf(new TenantId(name)) == TableSchema.bucketOf(ERASED))
             .findFirst()
             .orElseThrow();
 
     static final int MAX_QUEUED = 3;
 
     final RunningStorage storage;
-    final Rewriter rewriter;
+    final DataFileRewriter rewriter;
     final LakeErasure.Parts parts;
     final LakeEraser eraser;
-    final List<WatchedSteps> copiers = new ArrayList<>();
+    final List<ErasureAwareStepper> copiers = new ArrayList<>();
 
     /// Runs before each put and delete of this node.
     volatile Hook before = (_, _) -> {};
@@ -72,7 +72,7 @@ final class ErasingStorage implements AutoCloseable {
     /// Runs after each commit of an erasure to the catalog.
     volatile Executable afterCommit = () -> {};
 
-    final Erasures erasures;
+    final ErasureRunner erasures;
     private final Lake lake;
 
     interface Hook {
@@ -85,11 +85,11 @@ final class ErasingStorage implements AutoCloseable {
         storage = new RunningStorage(
                 new FileDisk(), RunningStorage.config(dir.resolve(name)), Optional.of(_ -> lake), Optional.empty(),
                 RunningStorage.CLOCKS).keep();
-        Store store = storage.node.store();
-        rewriter = new Rewriter(
-                withHookedCommits(), new Committer(lake, RunningStorage.CLOCKS, new SecureRandom(), storage.telemetry),
+        DiskStore store = storage.node.store();
+        rewriter = new DataFileRewriter(
+                withHookedCommits(), new LakeCommitter(lake, RunningStorage.CLOCKS, new SecureRandom(), storage.telemetry),
                 store, new SecureRandom());
-        erasures = new Erasures(
+        erasures = new ErasureRunner(
                 new FileDisk(), dir.resolve(name + "-erasures"), RunningStorage.CLOCKS, storage.telemetry);
         storage.node.obey(erasures);
         parts = new LakeErasure.Parts(rewriter, storage.node.store(), copiers, MAX_QUEUED);
@@ -137,11 +137,11 @@ final class ErasingStorage implements AutoCloseable {
     }
 
     /// Lands a batch of two rows with the bodies `NUMBER-0` and `NUMBER-1`.
-    ErasingStorage land(String node, int number, String tenant) {
-        return land(node, number, tenant, SealedLogs.MIDNIGHT);
+    ErasingStorage stage(String node, int number, String tenant) {
+        return stage(node, number, tenant, SealedLogs.MIDNIGHT);
     }
 
-    ErasingStorage land(String node, int number, String tenant, long time) {
+    ErasingStorage stage(String node, int number, String tenant, long time) {
         Arrival arrival = new SteppedStore.Rows(number, tenant, time, 2).from(node);
         try (RawPut put = storage.put().schema(Signal.LOGS)) {
             put.batch(new String(arrival.json(), StandardCharsets.UTF_8), arrival.sealed());
@@ -151,7 +151,7 @@ final class ErasingStorage implements AutoCloseable {
     }
 
     void publish() throws IOException {
-        new StoredTenant(storage.node.store(), ERASED).convertLandingsBefore(Long.MAX_VALUE);
+        new StoredTenant(storage.node.store(), ERASED).convertStagingFilesBefore(Long.MAX_VALUE);
         storage.convertAll();
     }
 
@@ -159,7 +159,7 @@ final class ErasingStorage implements AutoCloseable {
     Eraser.Work order(int cut) throws IOException {
         erasures.add(eraser);
         BatchId id = BatchId.parse("n1-5e0f93aa-3-" + cut);
-        erasures.order(new Erasures.Order(ERASED, "", "test", List.of(id), Set.of(id.node()), false, Set.of()));
+        erasures.order(new ErasureRunner.Order(ERASED, "", "test", List.of(id), Set.of(id.node()), false, Set.of()));
         return resume();
     }
 

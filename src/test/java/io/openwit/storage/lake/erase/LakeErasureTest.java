@@ -9,24 +9,24 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.erase.Eraser;
 import io.openwit.base.erase.Erasure;
-import io.openwit.base.erase.Erasures;
+import io.openwit.base.erase.ErasureRunner;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RetentionDays;
 import io.openwit.base.model.Signal;
-import io.openwit.base.model.Stepper;
 import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.stepper.Stepper;
 import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.files.DroppedDays;
-import io.openwit.storage.files.LandedBatch;
-import io.openwit.storage.lake.TableShape;
+import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.lake.TableSchema;
 import io.openwit.storage.lake.TestLake;
 import io.openwit.storage.lake.ledger.LakeFile;
 import io.openwit.storage.lake.ledger.LakePartition;
-import io.openwit.storage.lake.ledger.LakeSetBackException;
+import io.openwit.storage.lake.ledger.OutdatedLedgerException;
 import io.openwit.storage.parquet.OpenedBytes;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.sql.SqlRowRemoval;
@@ -81,7 +81,7 @@ class LakeErasureTest {
     void fill() throws Exception {
         lake = TestLake.inDirectory(dir.resolve("warehouse"));
         first = new ErasingStorage(lake, "s1", dir);
-        first.land("n1", 1, GONE).land("n1", 2, NEIGHBOUR).land("n1", 3, GONE).publish();
+        first.stage("n1", 1, GONE).stage("n1", 2, NEIGHBOUR).stage("n1", 3, GONE).publish();
         lake.commit();
     }
 
@@ -130,8 +130,8 @@ class LakeErasureTest {
         table().newRewrite().deleteFile(source).addFile(entryOf(merged)).commit();
         Files.copy(merged, merged.resolveSibling("orphan.parquet"));
         Files.write(merged.resolveSibling(".draft.tmp"), GONE.getBytes(StandardCharsets.UTF_8));
-        first.land("n1", 4, GONE, SealedLogs.MIDNIGHT + DAY_NANOS).land("n1", 5, "other").publish();
-        first.land("n1", 6, GONE).land("n1", 7, NEIGHBOUR).land("gone", 8, GONE);
+        first.stage("n1", 4, GONE, SealedLogs.MIDNIGHT + DAY_NANOS).stage("n1", 5, "other").publish();
+        first.stage("n1", 6, GONE).stage("n1", 7, NEIGHBOUR).stage("gone", 8, GONE);
         assertThat(first.batches()).hasSize(8);
         assertThat(filesWith(GONE, "s1/tmp")).isNotEmpty();
         assertThat(first.eraser.describe(ERASED).orElseThrow())
@@ -148,7 +148,7 @@ class LakeErasureTest {
 
     private DataFile entryOf(Path file) throws IOException {
         LakePartition partition =
-                new LakePartition(Signal.LOGS, LandedBatch.dayOf(SealedLogs.MIDNIGHT), TableShape.bucketOf(ERASED));
+                new LakePartition(Signal.LOGS, StagedBatch.dayOf(SealedLogs.MIDNIGHT), TableSchema.bucketOf(ERASED));
         return lake.lake.tables().load(Signal.LOGS)
                 .entryOf(LakeFile.of(partition, ObjectUrl.of(file), ParquetFooter.read(new FileDisk(), file)));
     }
@@ -212,13 +212,13 @@ class LakeErasureTest {
     @ValueSource(ints = {1, 2})
     void commitThatIsSentTwiceDoesNotUndoALaterOne(int repeated) throws Exception {
         // This file keeps the manifest of the replaced one in the table.
-        first.land("n1", 4, "other", SealedLogs.MIDNIGHT + DAY_NANOS).publish();
+        first.stage("n1", 4, "other", SealedLogs.MIDNIGHT + DAY_NANOS).publish();
         lake.commit();
         table().rewriteManifests().clusterBy(_ -> 0).commit();
         AtomicInteger commits = new AtomicInteger();
         first.afterCommit = () -> {
             if (commits.incrementAndGet() == repeated) {
-                first.land("n1", 5, "other").publish();
+                first.stage("n1", 5, "other").publish();
                 lake.commit();
                 throw new CommitFailedException("the catalog has got the commit a second time");
             }
@@ -237,12 +237,12 @@ class LakeErasureTest {
     void slowerNodeKeepsLaterRowsAndRemovesWhatItPublishesLate() throws Exception {
         try (ErasingStorage slow = new ErasingStorage(lake, "s2", dir);
                 ErasingStorage later = new ErasingStorage(lake, "s3", dir)) {
-            slow.land("n1", 4, GONE).land("n1", 5, NEIGHBOUR);
+            slow.stage("n1", 4, GONE).stage("n1", 5, NEIGHBOUR);
             first.finish(first.order(5));
-            later.land("n1", 6, GONE).publish();
+            later.stage("n1", 6, GONE).publish();
             assertThat(slow.order(5).advance()).isPresent();
             // An ingest node without a cut joins, and an erased batch arrives at a node that has no order.
-            later.land("n9", 7, GONE).land("n1", 1, GONE).publish();
+            later.stage("n9", 7, GONE).stage("n1", 1, GONE).publish();
 
             slow.finish(slow.resume());
 
@@ -252,11 +252,11 @@ class LakeErasureTest {
 
     @Test
     void lateErasureTakesTheSendersThatWereKnownAtTheOrderUpToTheirCuts() throws Exception {
-        first.land("n0", 4, GONE).publish();
+        first.stage("n0", 4, GONE).publish();
         BatchId cut = BatchId.parse("n1-5e0f93aa-3-4");
-        Erasure erasure = first.erasures.order(new Erasures.Order(
+        Erasure erasure = first.erasures.order(new ErasureRunner.Order(
                 ERASED, "", "test", List.of(cut), Set.of(cut.node()), false, Set.of(cut.node(), new NodeId("n0"))));
-        first.land("n1", 5, GONE).land("n9", 6, GONE).publish();
+        first.stage("n1", 5, GONE).stage("n9", 6, GONE).publish();
 
         first.finish(first.eraser.beginInBucket(erasure));
 
@@ -267,7 +267,7 @@ class LakeErasureTest {
     void standaloneNodeErasesWhatItsLostDiskHasPublishedInHigherEpochs() throws Exception {
         try (ErasingStorage own = new ErasingStorage(lake, "n1", dir)) {
             BatchId cut = BatchId.parse("n1-0000000a-1-1");
-            own.erasures.order(new Erasures.Order(
+            own.erasures.order(new ErasureRunner.Order(
                     ERASED, "", "test", List.of(cut), Set.of(cut.node()), false, Set.of()));
 
             own.finish(own.resume());
@@ -280,7 +280,7 @@ class LakeErasureTest {
     void uploadOfAnotherNodeIsDeletedOnlyIfItCannotBePublishedAnyMore() throws Exception {
         try (ErasingStorage slow = new ErasingStorage(lake, "s2", dir)) {
             // Two files, and the erasure runs between their uploads and their publish.
-            slow.land("n1", 4, GONE).land("n1", 5, NEIGHBOUR).land("n1", 6, "z", SealedLogs.MIDNIGHT + DAY_NANOS);
+            slow.stage("n1", 4, GONE).stage("n1", 5, NEIGHBOUR).stage("n1", 6, "z", SealedLogs.MIDNIGHT + DAY_NANOS);
             slow.before = (_, url) -> {
                 if (url.key().contains("2026-01-02")) {
                     slow.before = (_, _) -> {};
@@ -367,7 +367,7 @@ class LakeErasureTest {
         byte[] downloaded = Files.readAllBytes(source);
         Eraser.Work work = first.order(3);
         List<Optional<String>> waits = new ArrayList<>();
-        first.copiers.add(new WatchedSteps(new Stepper() {
+        first.copiers.add(new ErasureAwareStepper(new Stepper() {
             @Override
             public boolean step() {
                 Awaitility.await().pollInSameThread().atMost(Duration.ofMinutes(1))
@@ -408,8 +408,8 @@ class LakeErasureTest {
             }
         };
 
-        assertThatThrownBy(() -> first.finish(first.order(3))).isInstanceOf(LakeSetBackException.class);
-        assertThatThrownBy(() -> first.finish(first.resume())).isInstanceOf(LakeSetBackException.class);
+        assertThatThrownBy(() -> first.finish(first.order(3))).isInstanceOf(OutdatedLedgerException.class);
+        assertThatThrownBy(() -> first.finish(first.resume())).isInstanceOf(OutdatedLedgerException.class);
         assertThat(dataWithTenant()).hasSize(1);
     }
 
@@ -441,7 +441,7 @@ class LakeErasureTest {
     @Test
     void unknownTenantCostsNoSnapshot() throws Exception {
         first.finish(first.order(3));
-        first.land("n1", 4, NEIGHBOUR).publish();
+        first.stage("n1", 4, NEIGHBOUR).publish();
         lake.commit();
 
         first.finish(first.order(4));
@@ -452,7 +452,7 @@ class LakeErasureTest {
     @Test
     void shorterRetentionOfATenantIsAppliedOnceForEachDay() throws Exception {
         long second = SealedLogs.MIDNIGHT + DAY_NANOS;
-        first.land("n1", 4, GONE, second).land("n1", 5, NEIGHBOUR, second).land("n1", 6, "other").publish();
+        first.stage("n1", 4, GONE, second).stage("n1", 5, NEIGHBOUR, second).stage("n1", 6, "other").publish();
         RetentionDays days = new RetentionDays(30, Map.of(ERASED, 2));
 
         apply(false, "2026-01-03", days);
@@ -463,7 +463,7 @@ class LakeErasureTest {
         assertThat(apply(true, "2026-01-03", days)).isZero();
 
         // A node that was away publishes rows of the dropped day.
-        first.land("n1", 7, GONE).publish();
+        first.stage("n1", 7, GONE).publish();
         assertThat(apply(true, "2026-01-04", days)).isEqualTo(2);
         assertThat(first.batches()).containsExactly(2, 5, 6);
     }
@@ -486,7 +486,7 @@ class LakeErasureTest {
 
     @Test
     void longerRetentionOfATenantKeepsOnlyItsRows() throws Exception {
-        first.land("n1", 4, "other").land("n1", 5, "other", SealedLogs.MIDNIGHT + DAY_NANOS).publish();
+        first.stage("n1", 4, "other").stage("n1", 5, "other", SealedLogs.MIDNIGHT + DAY_NANOS).publish();
         RetentionDays days = new RetentionDays(2, Map.of(ERASED, 0));
 
         apply(true, "2026-01-03", days);
@@ -499,7 +499,7 @@ class LakeErasureTest {
     /// @return the number of files that it has read
     private long apply(boolean holdsLease, String today, RetentionDays days) {
         double before = first.storage.telemetry.metrics().lake.filesSearched.get();
-        SteppedStore.drain(new TenantDays(
+        SteppedStore.drain(new TenantRetention(
                 first.rewriter, () -> holdsLease, () -> new DroppedDays(LocalDate.parse(today), days, Map.of()),
                 ErasingStorage.MAX_QUEUED));
         assertThat(first.storage.telemetry.alarms().standing().toString()).doesNotContain("tenant-days");

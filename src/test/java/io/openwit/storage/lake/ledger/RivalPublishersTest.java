@@ -39,7 +39,7 @@ class RivalPublishersTest {
             for (int batch = 1; batch <= BATCHES; batch++) {
                 List<Callable<OptionalLong>> publishes = new ArrayList<>();
                 for (int node = 0; node < NODES; node++) {
-                    Ledger.Publication copy = copy(batch, node);
+                    LakeLedger.Publication copy = copy(batch, node);
                     publishes.add(() -> ledger.publish(copy));
                 }
                 assertThat(threads.invokeAll(publishes)).map(Future::get).filteredOn(OptionalLong::isPresent)
@@ -51,14 +51,14 @@ class RivalPublishersTest {
     }
 
     /// The copies of a batch have one origin, two ids and two days. The batches lie around the end of a page of claims.
-    private static Ledger.Publication copy(int batch, int node) {
+    private static LakeLedger.Publication copy(int batch, int node) {
         BatchId id = BatchId.parse("n" + node % 2 + "-5e0f93aa-3-" + (4_085 + batch));
         BatchId origin = BatchId.parse("gateway-5e0f93aa-3-" + (4_085 + batch));
         LocalDate day = DAY.plusDays(node % 2);
         LakeFile file = new LakeFile(
                 new LakePartition(Signal.LOGS, day, 0), ObjectUrl.parse("s3://lake/" + batch + "-" + node), 1, 1,
                 Map.of());
-        return new Ledger.Publication(
+        return new LakeLedger.Publication(
                 new NodeId("s" + node), 0, Set.of(id, origin), Map.of(id, day, origin, day), List.of(file));
     }
 }

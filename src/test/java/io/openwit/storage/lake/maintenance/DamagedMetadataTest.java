@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// A wrong bit in a table's metadata must not make a live object look like an orphan.
 @Tag(Effort.SLOW)
 class DamagedMetadataTest {
-    private static final Duration ORPHANED = Orphans.MIN_AGE.plusHours(1);
+    private static final Duration ORPHANED = OrphanCleanup.MIN_AGE.plusHours(1);
 
     @TempDir
     Path dir;
@@ -114,8 +114,8 @@ class DamagedMetadataTest {
         Path manifest = manifest();
         byte[] sound = Files.readAllBytes(manifest);
         rename(DamagedMetadataTest::flipped);
-        lake.pass(OldSnapshots.KEEP.plusHours(1));
-        Maintenance maintenance = node.stepper(false);
+        lake.pass(SnapshotExpiry.KEEP.plusHours(1));
+        LakeMaintenance maintenance = node.stepper(false);
 
         runFor(maintenance, 4);
 
@@ -164,7 +164,7 @@ class DamagedMetadataTest {
         assertThatIOException().isThrownBy(lake::table).withMessageContaining(metadata + " is damaged");
     }
 
-    private void runFor(Maintenance maintenance, int minutes) {
+    private void runFor(LakeMaintenance maintenance, int minutes) {
         for (int minute = 0; minute < minutes; minute++) {
             for (int steps = 0; maintenance.step(); steps++) {
                 assertThat(steps).as("steps without an end").isLessThan(100);

@@ -18,13 +18,13 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.config.RetentionConfig;
-import io.openwit.storage.files.LandedBatch;
-import io.openwit.storage.files.Store;
+import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.lake.IcebergFileIo;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.LakeTables.OpenCatalog;
-import io.openwit.storage.lake.ObjectFiles;
 import io.openwit.storage.lake.TestLake;
 import io.openwit.storage.parquet.StoredBodies;
 import java.io.IOException;
@@ -66,7 +66,7 @@ final class KeptLake implements AutoCloseable {
 
     final TestLake test;
     final TestClocks clocks = new TestClocks(RunningStorage.CLOCKS.wallNanos());
-    final LocalDate today = LandedBatch.dayOf(clocks.wallNanos());
+    final LocalDate today = StagedBatch.dayOf(clocks.wallNanos());
     final Path logs;
 
     /// The bodies of all rows that were published.
@@ -74,7 +74,7 @@ final class KeptLake implements AutoCloseable {
 
     private final Path dir;
     private final RunningStorage storage;
-    private final List<Store> stores = new ArrayList<>();
+    private final List<DiskStore> stores = new ArrayList<>();
     private int batches;
 
     KeptLake(Path dir) throws Exception {
@@ -200,9 +200,9 @@ final class KeptLake implements AutoCloseable {
     final class Maintainer {
         final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         final LakeMetrics metrics = telemetry.metrics().lake;
-        final Upkeep upkeep;
-        final Store store;
-        final Merging merging;
+        final MaintenanceContext upkeep;
+        final DiskStore store;
+        final SmallFileMerger merging;
 
         /// Such as `read file:///…`.
         final List<String> calls = new CopyOnWriteArrayList<>();
@@ -217,7 +217,7 @@ final class KeptLake implements AutoCloseable {
             this.days = days;
             StorageSetup config = RunningStorage.config(dir.resolve(name))
                     .withRetention(new RetentionConfig(days, RetentionConfig.NO_LIMIT, Map.of(), 0));
-            store = Store.open(new FileDisk(), config.read(), clocks, telemetry);
+            store = DiskStore.open(new FileDisk(), config.read(), clocks, telemetry);
             stores.add(store);
             ObjectStore objects = proxy(ObjectStore.class, (_, method, arguments) -> {
                 String call = method.getName() + " " + arguments[0];
@@ -228,15 +228,15 @@ final class KeptLake implements AutoCloseable {
             Lake lake = new Lake(new NodeId(name), test.config, objects, test.lake.ledger(),
                     test.lake.postgres(),
                     new LakeTables(test.config, () -> new OpenCatalog(catalog, () -> {}), objects, clocks));
-            upkeep = new Upkeep(lake, store, new SecureRandom(), () -> !holdsLease.get());
-            merging = new Merging(upkeep, Signal.LOGS);
+            upkeep = new MaintenanceContext(lake, store, new SecureRandom(), () -> !holdsLease.get());
+            merging = new SmallFileMerger(upkeep, Signal.LOGS);
         }
 
         private Table load(TableIdentifier table, ObjectStore objects) throws IOException {
             Signal signal = Signal.valueOf(table.name().toUpperCase(Locale.ROOT));
             TableOperations real = ((BaseTable) test.lake.tables().load(signal).iceberg()).operations();
             return new BaseTable(proxy(TableOperations.class, (_, method, arguments) -> method.getName().equals("io")
-                    ? new ObjectFiles(objects)
+                    ? new IcebergFileIo(objects)
                     : hooked(method.getName(), real, method, arguments)), table.name());
         }
 
@@ -275,23 +275,23 @@ final class KeptLake implements AutoCloseable {
         }
 
         void expire() throws IOException {
-            var _ = LakeTables.checked(new OldSnapshots(upkeep, Signal.LOGS)::expire);
+            var _ = LakeTables.checked(new SnapshotExpiry(upkeep, Signal.LOGS)::expire);
         }
 
         void deleteOrphans() throws IOException {
-            var _ = LakeTables.checked(new Orphans(upkeep, Signal.LOGS)::delete);
+            var _ = LakeTables.checked(new OrphanCleanup(upkeep, Signal.LOGS)::delete);
         }
 
         void dropDays() throws IOException {
             store.retention.look();
-            OldDays old = new OldDays(upkeep);
+            DayExpiry old = new DayExpiry(upkeep);
             for (int runs = 0; LakeTables.checked(old::drop); runs++) {
                 assertThat(runs).as("runs without an end").isLessThan(10);
             }
         }
 
-        Maintenance stepper(boolean isExternal) {
-            return new Maintenance(upkeep.lake(), store, isExternal,
+        LakeMaintenance stepper(boolean isExternal) {
+            return new LakeMaintenance(upkeep.lake(), store, isExternal,
                     holdsLease::get, upkeep.random());
         }
 
@@ -312,7 +312,7 @@ final class KeptLake implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        for (Store store : stores) {
+        for (DiskStore store : stores) {
             store.close();
         }
         storage.close();

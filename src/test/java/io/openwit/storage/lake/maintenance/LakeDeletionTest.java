@@ -10,9 +10,9 @@ import io.openwit.base.objects.ObjectUrl;
 import io.openwit.guards.Effort;
 import io.openwit.storage.lake.TestLake;
 import io.openwit.storage.lake.ledger.LakeFile;
+import io.openwit.storage.lake.ledger.LakeLedger;
 import io.openwit.storage.lake.ledger.LakePartition;
-import io.openwit.storage.lake.ledger.LakeSetBackException;
-import io.openwit.storage.lake.ledger.Ledger;
+import io.openwit.storage.lake.ledger.OutdatedLedgerException;
 import io.openwit.storage.lake.maintenance.KeptLake.Maintainer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,8 +40,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// Expiry of snapshots, and orphans.
 @Tag(Effort.WIDE)
 class LakeDeletionTest {
-    private static final Duration EXPIRED = OldSnapshots.KEEP.plusHours(1);
-    private static final Duration ORPHANED = Orphans.MIN_AGE.plusHours(1);
+    private static final Duration EXPIRED = SnapshotExpiry.KEEP.plusHours(1);
+    private static final Duration ORPHANED = OrphanCleanup.MIN_AGE.plusHours(1);
 
     @TempDir
     Path dir;
@@ -64,7 +64,7 @@ class LakeDeletionTest {
     private List<DataFile> mergeTwo() throws IOException {
         lake.add(2);
         List<DataFile> sources = lake.files();
-        lake.pass(Merging.QUIET.plusMinutes(10));
+        lake.pass(SmallFileMerger.QUIET.plusMinutes(10));
         node.merge();
         return sources;
     }
@@ -90,7 +90,7 @@ class LakeDeletionTest {
     void oldSnapshotStaysForSixHoursAfterItsReplacement() throws IOException {
         mergeTwo();
         long replaced = lake.table().currentSnapshot().timestampMillis();
-        lake.pass(Duration.between(node.upkeep.now(), Instant.ofEpochMilli(replaced).plus(OldSnapshots.KEEP))
+        lake.pass(Duration.between(node.upkeep.now(), Instant.ofEpochMilli(replaced).plus(SnapshotExpiry.KEEP))
                 .minusMillis(1));
 
         node.expire();
@@ -114,7 +114,7 @@ class LakeDeletionTest {
         switch (need) {
             case TAG -> lake.table().manageSnapshots().createTag("audit", first).commit();
             case BRANCH -> lake.table().manageSnapshots().createBranch("audit", first).commit();
-            case LEDGER -> lake.test.lake.ledger().publish(new Ledger.Publication(
+            case LEDGER -> lake.test.lake.ledger().publish(new LakeLedger.Publication(
                     new NodeId("s9"), 0, Set.of(), Map.of(), List.of(new LakeFile(
                             new LakePartition(Signal.LOGS, lake.today, 0), ObjectUrl.parse(source.location()), 1, 1,
                             Map.of()))));
@@ -191,7 +191,7 @@ class LakeDeletionTest {
         stray("metadata/lost-m0.avro");
         lake.age(Duration.ofHours(2));
         kept.add(stray("data/young.parquet"));
-        lake.age(Orphans.MIN_AGE.minusHours(1));
+        lake.age(OrphanCleanup.MIN_AGE.minusHours(1));
 
         node.deleteOrphans();
 
@@ -230,7 +230,7 @@ class LakeDeletionTest {
             bucket.lake.objects().put(upload, ObjectContent.of(new byte[1]));
             lake.pass(ORPHANED);
 
-            new Orphans(new Upkeep(bucket.lake, node.store, new Random(1), () -> false), Signal.LOGS).delete();
+            new OrphanCleanup(new MaintenanceContext(bucket.lake, node.store, new Random(1), () -> false), Signal.LOGS).delete();
 
             assertThat(bucket.lake.objects().size(upload)).isPresent();
         }
@@ -250,11 +250,11 @@ class LakeDeletionTest {
     @Test
     void sweepDeletesWhenItHoldsItsLimitOfOffers() throws IOException {
         lake.add(1);
-        Sweep sweep = new Sweep(node.upkeep, node.upkeep.load(Signal.LOGS), "orphans");
+        UnreferencedObjectSweep sweep = new UnreferencedObjectSweep(node.upkeep, node.upkeep.load(Signal.LOGS), "orphans");
         node.once("before delete .*", () -> {
             throw new IOException("the first deletion");
         });
-        for (int n = 1; n < Sweep.MAX_OFFERS; n++) {
+        for (int n = 1; n < UnreferencedObjectSweep.MAX_OFFERS; n++) {
             sweep.offer(sweep.roots().getFirst().resolve("object-" + n));
         }
 
@@ -279,7 +279,7 @@ class LakeDeletionTest {
                     }
                 }));
 
-        assertThatThrownBy(isExpiry ? node::expire : node::deleteOrphans).isInstanceOf(LakeSetBackException.class);
+        assertThatThrownBy(isExpiry ? node::expire : node::deleteOrphans).isInstanceOf(OutdatedLedgerException.class);
 
         assertThat(node.count("delete .*/(data|metadata)/.*")).isZero();
     }

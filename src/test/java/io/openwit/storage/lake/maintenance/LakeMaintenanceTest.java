@@ -9,10 +9,10 @@ import io.openwit.base.model.TenantId;
 import io.openwit.guards.Effort;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.files.Retention;
-import io.openwit.storage.lake.Committer;
 import io.openwit.storage.lake.Lake;
-import io.openwit.storage.lake.ledger.LakeSetBackException;
-import io.openwit.storage.lake.ledger.Ledger;
+import io.openwit.storage.lake.LakeCommitter;
+import io.openwit.storage.lake.ledger.LakeLedger;
+import io.openwit.storage.lake.ledger.OutdatedLedgerException;
 import io.openwit.storage.lake.maintenance.KeptLake.Maintainer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -79,7 +79,7 @@ class LakeMaintenanceTest {
         assertThat(claimed(old, kept, timeless)).containsExactlyInAnyOrder(kept, timeless);
         assertThat(lake.table().currentSnapshot().summary()).containsEntry("total-delete-files", "0");
         lake.assertHintIsCurrent();
-        lake.pass(OldSnapshots.KEEP.plusHours(1));
+        lake.pass(SnapshotExpiry.KEEP.plusHours(1));
         node.expire();
         assertThat(lake.objects(".parquet")).hasSize(2);
         assertThat(lake.objects("-deletes")).isEmpty();
@@ -144,13 +144,13 @@ class LakeMaintenanceTest {
         lake.pass(Duration.ofNanos(Retention.TRUST_NANOS));
         lake.setCatalogBack();
 
-        assertThatThrownBy(node::dropDays).isInstanceOf(LakeSetBackException.class);
+        assertThatThrownBy(node::dropDays).isInstanceOf(OutdatedLedgerException.class);
 
         assertThat(lake.files()).hasSize(1);
         assertThat(claimed(old)).hasSize(1);
     }
 
-    private void run(Maintenance maintenance, Duration after) throws IOException {
+    private void run(LakeMaintenance maintenance, Duration after) throws IOException {
         lake.pass(after);
         node.store.retention.look();
         SteppedStore.drain(maintenance);
@@ -159,11 +159,11 @@ class LakeMaintenanceTest {
     /// The warnings of a node without the lease, in its first steps and an hour later.
     private List<String> noticesOfAStart() throws IOException {
         List<String> notices = new ArrayList<>();
-        Logger log = Logger.getLogger(RetentionNotice.class.getName());
+        Logger log = Logger.getLogger(RetentionWarning.class.getName());
         log.setFilter(line -> notices.add(line.getMessage()));
         try {
             node.holdsLease.set(false);
-            Maintenance maintenance = node.stepper(false);
+            LakeMaintenance maintenance = node.stepper(false);
             run(maintenance, Duration.ZERO);
             lake.pass(Duration.ofHours(1));
             SteppedStore.drain(maintenance);
@@ -198,7 +198,7 @@ class LakeMaintenanceTest {
     @Test
     void tasksRunAndGaugesStandOnlyWithTheLease() throws IOException {
         lake.add(2);
-        Maintenance maintenance = node.stepper(false);
+        LakeMaintenance maintenance = node.stepper(false);
         node.holdsLease.set(false);
         run(maintenance, Duration.ofHours(2));
         assertThat(node.calls).isEmpty();
@@ -224,7 +224,7 @@ class LakeMaintenanceTest {
         node = lake.maintainer(new RetentionDays(5, Map.of()));
         lake.publish("acme", lake.today.minusDays(9));
         lake.add(2);
-        Maintenance maintenance = node.stepper(true);
+        LakeMaintenance maintenance = node.stepper(true);
 
         run(maintenance, Duration.ofHours(8));
         run(maintenance, Duration.ofHours(8));
@@ -238,7 +238,7 @@ class LakeMaintenanceTest {
     void aLakeThatIsSetBackIsNoFailureOfTheMaintenance() throws IOException {
         lake.add(2);
         lake.setCatalogBack();
-        Maintenance maintenance = node.stepper(false);
+        LakeMaintenance maintenance = node.stepper(false);
 
         run(maintenance, Duration.ZERO);
         run(maintenance, Duration.ofMinutes(1));
@@ -249,17 +249,17 @@ class LakeMaintenanceTest {
 
     @Test
     void slowRenewalsKeepTheLeaseWithoutABreak() {
-        AtomicReference<Committer> committer = new AtomicReference<>();
+        AtomicReference<LakeCommitter> committer = new AtomicReference<>();
         List<Boolean> heldAtAnswer = new ArrayList<>();
         Lake real = lake.test.lake;
-        Ledger slow = KeptLake.proxy(Ledger.class, (_, method, arguments) -> {
+        LakeLedger slow = KeptLake.proxy(LakeLedger.class, (_, method, arguments) -> {
             if (method.getName().equals("lease")) {
                 lake.pass(Duration.ofSeconds(7));
                 heldAtAnswer.add(committer.get().holdsLease());
             }
             return method.invoke(real.ledger(), arguments);
         });
-        committer.set(new Committer(new Lake(real.node(), real.config(), real.objects(), slow,
+        committer.set(new LakeCommitter(new Lake(real.node(), real.config(), real.objects(), slow,
                 real.postgres(), real.tables()), lake.clocks, node.upkeep.random(), node.telemetry));
 
         while (heldAtAnswer.size() < 3) {
@@ -273,7 +273,7 @@ class LakeMaintenanceTest {
     @Test
     void secondFailureInARowRaisesTheAlarmAndASuccessClearsIt() throws IOException {
         lake.add(2);
-        Maintenance maintenance = node.stepper(false);
+        LakeMaintenance maintenance = node.stepper(false);
         for (int failures = 0; failures < 2; failures++) {
             assertThat(node.alarms()).isEmpty();
             node.once("before put .*parquet", () -> {

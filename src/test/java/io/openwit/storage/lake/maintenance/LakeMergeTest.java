@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag(Effort.WIDE)
 class LakeMergeTest {
     private static final String UPLOADED = "after put .*parquet";
-    private static final Duration QUIET = Merging.QUIET.plusMinutes(10);
+    private static final Duration QUIET = SmallFileMerger.QUIET.plusMinutes(10);
 
     @TempDir
     Path dir;
@@ -203,7 +203,7 @@ class LakeMergeTest {
     void mergeThatBeganAnHourAgoBeginsAgain() throws IOException {
         lake.add(2);
         lake.pass(QUIET);
-        node.once(UPLOADED, () -> lake.pass(Merging.MAX_ATTEMPT));
+        node.once(UPLOADED, () -> lake.pass(SmallFileMerger.MAX_ATTEMPT));
 
         node.merge();
         assertThat(lake.files()).hasSize(2);

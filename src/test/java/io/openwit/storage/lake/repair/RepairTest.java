@@ -14,12 +14,12 @@ import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
-import io.openwit.storage.files.LandedBatch;
-import io.openwit.storage.files.LandingFile.Arrival;
+import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.files.StagingFile.Arrival;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.TestLake;
-import io.openwit.storage.lake.ledger.LakeSetBackException;
 import io.openwit.storage.lake.ledger.LedgerRepair;
+import io.openwit.storage.lake.ledger.OutdatedLedgerException;
 import io.openwit.storage.lake.ledger.PostgresLedger;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -112,7 +112,7 @@ class RepairTest {
         for (int copy = 0; copy < 30; copy++) {
             Files.copy(known, known.resolveSibling("lost" + copy + ".parquet"));
         }
-        LostPublishes lost = new LostPublishes(lake.lake, Instant.MAX, 2);
+        UncommittedUploads lost = new UncommittedUploads(lake.lake, Instant.MAX, 2);
 
         lost.search(Signal.LOGS);
 
@@ -142,7 +142,7 @@ class RepairTest {
         restore("template0");
 
         await().atMost(LIMIT).untilAsserted(
-                () -> assertThatThrownBy(lake::commit).isInstanceOf(LakeSetBackException.class));
+                () -> assertThatThrownBy(lake::commit).isInstanceOf(OutdatedLedgerException.class));
         LakeRepair.Result result = repair(lake.lake);
         assertThat(result.changes().orElseThrow().registered()).containsExactly(Signal.values());
         assertThat(result.restoreFrom()).isEmpty();
@@ -162,7 +162,7 @@ class RepairTest {
 
         restore(backup);
 
-        assertThatThrownBy(lake::commit).isInstanceOf(LakeSetBackException.class);
+        assertThatThrownBy(lake::commit).isInstanceOf(OutdatedLedgerException.class);
         repair(lake.lake);
         assertThat(rows()).isEqualTo(2 * ROWS);
     }
@@ -184,7 +184,7 @@ class RepairTest {
         publish(second, 4);
         publish(second, 2);
 
-        assertThatThrownBy(lake::commit).isInstanceOf(LakeSetBackException.class)
+        assertThatThrownBy(lake::commit).isInstanceOf(OutdatedLedgerException.class)
                 .hasMessageContaining("another upload");
         assertThat(repair(lake.lake).restoreFrom()).isEmpty();
         assertThat(rows()).isEqualTo(4 * ROWS);
@@ -199,7 +199,7 @@ class RepairTest {
 
         repair(lake.lake);
 
-        assertThat(first.missing(LandedBatch.dayOf(SealedLogs.MIDNIGHT), "n1-5e0f93aa-3-1", "n1-5e0f93aa-3-2"))
+        assertThat(first.missing(StagedBatch.dayOf(SealedLogs.MIDNIGHT), "n1-5e0f93aa-3-1", "n1-5e0f93aa-3-2"))
                 .containsExactly("n1-5e0f93aa-3-2");
         publish(first, 1, 2);
         assertThat(rows()).isEqualTo(2 * ROWS);
@@ -233,7 +233,7 @@ class RepairTest {
         var _ = LedgerRepair.begin(ledger, "two");
 
         assertThatThrownBy(earlier::finish).hasMessageContaining("another repair has begun");
-        assertThatThrownBy(lake::commit).isInstanceOf(LakeSetBackException.class);
+        assertThatThrownBy(lake::commit).isInstanceOf(OutdatedLedgerException.class);
     }
 
     /// All later calls fail too, as if the process had ended.

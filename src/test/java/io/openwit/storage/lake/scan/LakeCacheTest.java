@@ -8,8 +8,8 @@ import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.BucketConfig;
-import io.openwit.base.objects.ObjectStores;
 import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.objects.RoutingObjectStore;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.guards.Effort;
@@ -80,7 +80,7 @@ class LakeCacheTest {
         BucketConfig unused = new BucketConfig(
                 Optional.of(URI.create("http://127.0.0.1:1")), Optional.of("test"), true,
                 Optional.of(dir.resolve("no-keys")));
-        return new LakeCache(new ObjectStores(unused, metrics), new FileDisk(), dir.resolve("cache"),
+        return new LakeCache(new RoutingObjectStore(unused, metrics), new FileDisk(), dir.resolve("cache"),
                 2 * files.getFirst().bytes(), reserveBytes, Runnable::run, clocks, metrics);
     }
 

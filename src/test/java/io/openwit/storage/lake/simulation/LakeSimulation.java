@@ -18,18 +18,18 @@ import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.StorageSetup;
-import io.openwit.storage.lake.Committer;
 import io.openwit.storage.lake.Lake;
+import io.openwit.storage.lake.LakeCommitter;
 import io.openwit.storage.lake.LakeConfig;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.VersionHint;
-import io.openwit.storage.lake.ledger.LakeSetBackException;
-import io.openwit.storage.lake.ledger.Ledger;
-import io.openwit.storage.maintenance.Converter;
+import io.openwit.storage.lake.ledger.LakeLedger;
+import io.openwit.storage.lake.ledger.OutdatedLedgerException;
+import io.openwit.storage.maintenance.ParquetConverter;
 import io.openwit.storage.parquet.StoredBodies;
 import io.openwit.storage.publish.LakeConversion;
-import io.openwit.storage.receive.Lander;
+import io.openwit.storage.receive.StagingWriter;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -63,7 +63,7 @@ final class LakeSimulation implements Life.Fate {
     private final TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT + 5 * DAY);
     private final ObjectStore objects = new SimulatedObjects();
     private final SimulatedCatalog.Pointers pointers = SimulatedCatalog.Pointers.inMemory();
-    private final Ledger ledger;
+    private final LakeLedger ledger;
     private final Lake real;
     private final Lake observer;
     private final List<Storage> stores = new ArrayList<>();
@@ -94,9 +94,9 @@ final class LakeSimulation implements Life.Fate {
     }
 
     /// A ledger that sometimes prunes at once, because the clock of Postgres is not the simulated one.
-    private Ledger withoutPatience(Ledger real) {
-        Class<?>[] types = {Ledger.class};
-        return (Ledger) Proxy.newProxyInstance(Ledger.class.getClassLoader(), types, (_, method, values) -> {
+    private LakeLedger withoutPatience(LakeLedger real) {
+        Class<?>[] types = {LakeLedger.class};
+        return (LakeLedger) Proxy.newProxyInstance(LakeLedger.class.getClassLoader(), types, (_, method, values) -> {
             if (method.getName().equals("prune") && strikes(3, "pruned at once")) {
                 values[2] = Duration.ZERO;
             }
@@ -108,7 +108,7 @@ final class LakeSimulation implements Life.Fate {
         });
     }
 
-    private Lake lake(String node, ObjectStore store, Ledger reached, SimulatedCatalog.Pointers server) {
+    private Lake lake(String node, ObjectStore store, LakeLedger reached, SimulatedCatalog.Pointers server) {
         SimulatedCatalog catalog = new SimulatedCatalog(server, store);
         return new Lake(new NodeId(node), CONFIG, store, reached, real.postgres(),
                 new LakeTables(CONFIG, () -> new LakeTables.OpenCatalog(catalog, catalog), store, clocks));
@@ -133,7 +133,7 @@ final class LakeSimulation implements Life.Fate {
         }
         Rows rows = random.nextInt(4) > 0 ? sent.getLast() : sent.get(random.nextInt(sent.size()));
         for (int copies = random.nextInt(3); copies >= 0; copies--) {
-            stores.get(random.nextInt(stores.size())).land(rows, random.nextInt(3) == 0 ? "n2" : "n1");
+            stores.get(random.nextInt(stores.size())).stage(rows, random.nextInt(3) == 0 ? "n2" : "n1");
         }
     }
 
@@ -168,7 +168,7 @@ final class LakeSimulation implements Life.Fate {
                 assertThat(steps).as("steps with the alarms %s", storage.process.alarms()).isLessThan(EVENTS);
                 storage.run();
             }
-            assertThat(SteppedStore.files(storage.disk, storage.process.store.layout.landing())).isEmpty();
+            assertThat(SteppedStore.files(storage.disk, storage.process.store.layout.staging())).isEmpty();
         }
         new Commits("c3").run();
         assertThat(bodies(committed)).containsExactlyInAnyOrderElementsOf(acknowledged);
@@ -228,7 +228,7 @@ final class LakeSimulation implements Life.Fate {
         final void restartIfOver() throws IOException {
             if (life == null || life.isOver()) {
                 life = new Life(LakeSimulation.this, this::crashed);
-                lake = lake(name, life.reach(ObjectStore.class, objects), life.reach(Ledger.class, ledger),
+                lake = lake(name, life.reach(ObjectStore.class, objects), life.reach(LakeLedger.class, ledger),
                         life.reach(SimulatedCatalog.Pointers.class, pointers));
                 started();
             }
@@ -250,7 +250,7 @@ final class LakeSimulation implements Life.Fate {
             try {
                 step();
             } catch (IOException e) {
-                if (isCalm || e instanceof LakeSetBackException) {
+                if (isCalm || e instanceof OutdatedLedgerException) {
                     throw e;
                 }
                 count(e.getCause() instanceof ValidationException ? "refused by a validator" : "failed step");
@@ -263,7 +263,7 @@ final class LakeSimulation implements Life.Fate {
                 RunningStorage.config(SteppedStore.ROOT).withFlush(Duration.ofSeconds(2), 1 + random.nextInt(8));
         private SimulatedDisk disk;
         private SteppedStore process;
-        private Converter converter;
+        private ParquetConverter converter;
 
         Storage(String name, SimulatedDisk disk) {
             super(name);
@@ -273,7 +273,7 @@ final class LakeSimulation implements Life.Fate {
         @Override
         void started() throws IOException {
             process = new SteppedStore(disk, config, clocks, random.nextLong());
-            converter = new Converter(
+            converter = new ParquetConverter(
                     process.store,
                     new LakeConversion(process.store, lake, new Random(random.nextLong()), Runnable::run), _ -> {});
         }
@@ -285,16 +285,16 @@ final class LakeSimulation implements Life.Fate {
             lost.die();
         }
 
-        void land(Rows rows, String node) throws IOException {
+        void stage(Rows rows, String node) throws IOException {
             restartIfOver();
-            assertThat(process.land(rows.from(node))).isInstanceOf(Lander.Stored.class);
+            assertThat(process.stage(rows.from(node))).isInstanceOf(StagingWriter.Stored.class);
             acknowledged.addAll(rows.bodies());
         }
 
         @Override
         void step() {
             clocks.advanceMillis(3_000);
-            process.lander.step();
+            process.stagingWriter.step();
             double conflicts = process.telemetry.metrics().lake.conflicts.get();
             converter.step();
             if (process.telemetry.metrics().lake.conflicts.get() > conflicts) {
@@ -308,7 +308,7 @@ final class LakeSimulation implements Life.Fate {
     }
 
     private final class Commits extends Actor {
-        private Committer committer;
+        private LakeCommitter committer;
 
         Commits(String name) {
             super(name);
@@ -316,7 +316,7 @@ final class LakeSimulation implements Life.Fate {
 
         @Override
         void started() {
-            committer = new Committer(lake, clocks, random, new Telemetry(clocks, OpenTelemetry.noop()));
+            committer = new LakeCommitter(lake, clocks, random, new Telemetry(clocks, OpenTelemetry.noop()));
         }
 
         @Override

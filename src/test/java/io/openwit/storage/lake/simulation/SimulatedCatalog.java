@@ -1,8 +1,8 @@
 package io.openwit.storage.lake.simulation;
 
 import io.openwit.base.objects.ObjectStore;
-import io.openwit.storage.lake.ObjectFiles;
-import io.openwit.storage.lake.SilentReporter;
+import io.openwit.storage.lake.IcebergFileIo;
+import io.openwit.storage.lake.SilentMetricsReporter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
@@ -51,9 +51,9 @@ public class SimulatedCatalog extends InMemoryCatalog {
 
     public SimulatedCatalog(Pointers pointers, ObjectStore objects) {
         this.pointers = pointers;
-        files = new ObjectFiles(objects);
+        files = new IcebergFileIo(objects);
         initialize("simulated", Map.of(
-                CatalogProperties.METRICS_REPORTER_IMPL, SilentReporter.class.getName(),
+                CatalogProperties.METRICS_REPORTER_IMPL, SilentMetricsReporter.class.getName(),
                 CatalogProperties.TABLE_DEFAULT_PREFIX + TableProperties.COMMIT_MIN_RETRY_WAIT_MS, "1",
                 CatalogProperties.TABLE_DEFAULT_PREFIX + TableProperties.METADATA_PREVIOUS_VERSIONS_MAX, "3"));
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.Erased;
+import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -15,12 +15,12 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
-import io.openwit.storage.files.Store;
+import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.lake.Lake;
-import io.openwit.storage.lake.TableShape;
+import io.openwit.storage.lake.TableSchema;
 import io.openwit.storage.lake.TestLake;
-import io.openwit.storage.lake.ledger.Ledger;
-import io.openwit.storage.maintenance.Converter;
+import io.openwit.storage.lake.ledger.LakeLedger;
+import io.openwit.storage.maintenance.ParquetConverter;
 import io.openwit.storage.publish.LakeConversion;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
@@ -99,7 +99,7 @@ class LakeImportTest {
 
         assertAllMovedOnce();
         assertThat(publishes).isEqualTo(1);
-        assertThat(lake.files(Signal.LOGS)).hasSizeLessThanOrEqualTo(2 * TableShape.BUCKETS);
+        assertThat(lake.files(Signal.LOGS)).hasSizeLessThanOrEqualTo(2 * TableSchema.BUCKETS);
         assertThat(ofLake("select distinct batch_day = event_time::date from %s")).containsExactly("true");
         assertThat(importer.progress().rows()).isEqualTo(200);
         assertThat(node.alarms()).isEmpty();
@@ -245,8 +245,8 @@ class LakeImportTest {
         storeLocally(new Rows(1, "erased", SealedLogs.MIDNIGHT, 3));
         stored.clear();
         storeLocally(new Rows(2, "acme", SealedLogs.MIDNIGHT, 3));
-        importer.obey((Erased) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {Erased.class},
+        importer.obey((ErasedTenants) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {ErasedTenants.class},
                 (_, _, arguments) -> arguments[0].equals(new TenantId("erased"))));
 
         runImport();
@@ -269,9 +269,9 @@ class LakeImportTest {
         importer = new LakeImport(node.store, hooked, publisher, limits, new SecureRandom(), node.keeper);
     }
 
-    private Ledger hooked(Ledger real) {
-        return (Ledger) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {Ledger.class}, (_, method, arguments) -> {
+    private LakeLedger hooked(LakeLedger real) {
+        return (LakeLedger) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {LakeLedger.class}, (_, method, arguments) -> {
                     boolean isPublish = method.getName().equals("publish");
                     if (isPublish) {
                         publishes++;
@@ -290,7 +290,7 @@ class LakeImportTest {
     }
 
     private void storeLocally(Rows rows) {
-        node.land(rows);
+        node.stage(rows);
         SteppedStore.drain(node.converter);
         stored.addAll(rows.bodies());
     }
@@ -313,10 +313,10 @@ class LakeImportTest {
     /// Publishes a batch through another storage node, as `archive restore` does.
     private void restore(int batch) throws IOException {
         SteppedStore other = new SteppedStore(new FileDisk(), RunningStorage.eager(dir.resolve("other")), clocks, 2);
-        try (Store store = other.store) {
-            other.land(new Rows(batch, "acme", SealedLogs.MIDNIGHT, 3));
+        try (DiskStore store = other.store) {
+            other.stage(new Rows(batch, "acme", SealedLogs.MIDNIGHT, 3));
             LakeConversion conversion = new LakeConversion(store, lake.lake, new SecureRandom(), Runnable::run);
-            SteppedStore.drain(new Converter(store, conversion, _ -> {}));
+            SteppedStore.drain(new ParquetConverter(store, conversion, _ -> {}));
         }
     }
 

@@ -25,8 +25,8 @@ class Utf8Test {
         boolean valid = javaAccepts(bytes, text.length);
         assertThat(Utf8.isValid(bytes, 0, text.length)).as(Arrays.toString(text)).isEqualTo(valid);
         if (!valid) {
-            byte[] mended = Utf8.mended(bytes, 0, text.length);
-            assertThat(javaAccepts(mended, mended.length)).isTrue();
+            byte[] corrected = Utf8.corrected(bytes, 0, text.length);
+            assertThat(javaAccepts(corrected, corrected.length)).isTrue();
         }
     }
 

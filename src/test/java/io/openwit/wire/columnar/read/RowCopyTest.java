@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.openwit.base.model.BatchCopy;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.OpenedRows;
 import io.openwit.wire.columnar.RandomRows;
-import io.openwit.wire.columnar.Sealer;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
@@ -36,7 +36,7 @@ class RowCopyTest {
     @ParameterizedTest
     @EnumSource
     void exactlyTheChosenRowsStay(Signal signal) throws Exception {
-        ByteBuffer rows = RandomRows.of(signal, ROWS, 3).seal(new Sealer()).rows();
+        ByteBuffer rows = RandomRows.of(signal, ROWS, 3).seal(new BatchSealer()).rows();
         List<Map<String, Object>> all = OpenedRows.of(signal, rows);
         Random random = new Random(11);
         List<BitSet> masks = new ArrayList<>();
@@ -52,7 +52,7 @@ class RowCopyTest {
         masks.add(last);
 
         for (BitSet mask : masks) {
-            ByteBuffer kept = keep(signal, rows, mask, new Sealer());
+            ByteBuffer kept = keep(signal, rows, mask, new BatchSealer());
 
             List<Map<String, Object>> expected = mask.stream().mapToObj(all::get).toList();
             assertThat(OpenedRows.of(signal, kept)).isEqualTo(expected);
@@ -66,24 +66,24 @@ class RowCopyTest {
         RowCopy copy = new RowCopy();
         List<Map<String, Object>> expected = new ArrayList<>();
         for (int seed = 1; seed <= 30; seed++) {
-            ByteBuffer rows = RandomRows.of(signal, seed, seed).seal(new Sealer()).rows();
+            ByteBuffer rows = RandomRows.of(signal, seed, seed).seal(new BatchSealer()).rows();
             expected.addAll(OpenedRows.of(signal, rows));
             copy.add(opener.open(signal, rows), 0, seed);
         }
 
-        assertThat(OpenedRows.of(signal, copy.seal(new Sealer(Sealer.Codec.ZSTD)))).isEqualTo(expected);
+        assertThat(OpenedRows.of(signal, copy.seal(new BatchSealer(BatchSealer.Codec.ZSTD)))).isEqualTo(expected);
     }
 
     @Test
     void filteredRowsCanBeFilteredAgainWithAnotherCodec() throws Exception {
-        ByteBuffer rows = RandomRows.of(Signal.TRACES, ROWS, 3).seal(new Sealer()).rows();
+        ByteBuffer rows = RandomRows.of(Signal.TRACES, ROWS, 3).seal(new BatchSealer()).rows();
         BitSet first = new BitSet();
         first.set(100, 200);
         BitSet second = new BitSet();
         second.set(50, 60);
 
-        ByteBuffer once = keep(Signal.TRACES, rows, first, new Sealer());
-        ByteBuffer twice = keep(Signal.TRACES, once, second, new Sealer(Sealer.Codec.NONE));
+        ByteBuffer once = keep(Signal.TRACES, rows, first, new BatchSealer());
+        ByteBuffer twice = keep(Signal.TRACES, once, second, new BatchSealer(BatchSealer.Codec.NONE));
 
         assertThat(OpenedRows.of(Signal.TRACES, twice))
                 .isEqualTo(OpenedRows.of(Signal.TRACES, rows).subList(150, 160));
@@ -91,20 +91,20 @@ class RowCopyTest {
 
     @Test
     void rowsThatAreNotThereCannotBeKept() {
-        ByteBuffer rows = RandomRows.of(Signal.LOGS, 3, 3).seal(new Sealer()).rows();
+        ByteBuffer rows = RandomRows.of(Signal.LOGS, 3, 3).seal(new BatchSealer()).rows();
         BitSet beyond = new BitSet();
         beyond.set(3);
 
-        assertThatThrownBy(() -> keep(Signal.LOGS, rows, beyond, new Sealer()))
+        assertThatThrownBy(() -> keep(Signal.LOGS, rows, beyond, new BatchSealer()))
                 .isInstanceOf(MalformedBatchException.class);
-        assertThatThrownBy(() -> keep(Signal.LOGS, rows, new BitSet(), new Sealer()))
+        assertThatThrownBy(() -> keep(Signal.LOGS, rows, new BitSet(), new BatchSealer()))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
     /// Arrow's reader recurses once for each dictionary.
     @Test
     void aHundredThousandDictionariesAreMalformed() throws Exception {
-        ByteBuffer rows = RandomRows.of(Signal.LOGS, 3, 3).seal(new Sealer()).rows();
+        ByteBuffer rows = RandomRows.of(Signal.LOGS, 3, 3).seal(new BatchSealer()).rows();
         ByteBuffer dictionary = SealedMessages.of(rows).iterator().next().encapsulated();
         ByteBuffer many = ByteBuffer.allocate(100_000 * dictionary.remaining() + rows.remaining());
         for (int i = 0; i < 100_000; i++) {
@@ -114,17 +114,17 @@ class RowCopyTest {
         BitSet first = new BitSet();
         first.set(0);
 
-        assertThatThrownBy(() -> keep(Signal.LOGS, many, first, new Sealer()))
+        assertThatThrownBy(() -> keep(Signal.LOGS, many, first, new BatchSealer()))
                 .isInstanceOf(MalformedBatchException.class);
     }
 
     /// No allocator counts the memory that a codec allocates directly.
     @Test
     void openingABatchManyTimesTakesNoMemoryThatStays() throws Throwable {
-        ByteBuffer rows = RandomRows.of(Signal.LOGS, 3, 3).seal(new Sealer()).rows();
+        ByteBuffer rows = RandomRows.of(Signal.LOGS, 3, 3).seal(new BatchSealer()).rows();
         BitSet first = new BitSet();
         first.set(0);
-        Sealer sealer = new Sealer();
+        BatchSealer sealer = new BatchSealer();
         for (int i = 0; i < 200; i++) {
             keepAndLoad(rows, first, sealer);
         }
@@ -154,7 +154,7 @@ class RowCopyTest {
 
     @Test
     void aDamagedBatchIsMalformedOrOtherRowsAndNothingElse() {
-        ByteBuffer rows = RandomRows.of(Signal.LOGS, ROWS, 3).seal(new Sealer()).rows();
+        ByteBuffer rows = RandomRows.of(Signal.LOGS, ROWS, 3).seal(new BatchSealer()).rows();
         BitSet all = new BitSet();
         all.set(0, ROWS);
         Random random = new Random(5);
@@ -164,7 +164,7 @@ class RowCopyTest {
             byte[] damaged = BatchCopy.bytes(rows);
             damaged[random.nextInt(damaged.length)] ^= (byte) (1 + random.nextInt(255));
             try {
-                keep(Signal.LOGS, ByteBuffer.wrap(damaged), all, new Sealer());
+                keep(Signal.LOGS, ByteBuffer.wrap(damaged), all, new BatchSealer());
             } catch (MalformedBatchException e) {
                 malformed++;
             }
@@ -172,13 +172,13 @@ class RowCopyTest {
         assertThat(malformed).isPositive();
     }
 
-    private static ByteBuffer keep(Signal signal, ByteBuffer rows, BitSet kept, Sealer sealer)
+    private static ByteBuffer keep(Signal signal, ByteBuffer rows, BitSet kept, BatchSealer sealer)
             throws MalformedBatchException {
         return RowCopy.keep(new RowOpener(256 << 20).open(signal, rows), kept, sealer);
     }
 
     /// Also loads the result with Arrow's reader, as storage does.
-    private static void keepAndLoad(ByteBuffer rows, BitSet kept, Sealer sealer) throws Exception {
+    private static void keepAndLoad(ByteBuffer rows, BitSet kept, BatchSealer sealer) throws Exception {
         try (BufferAllocator allocator = new RootAllocator();
                 var reader = BatchOpener.open(Signal.LOGS, keep(Signal.LOGS, rows, kept, sealer), allocator)) {
             assertThat(reader.loadNextBatch()).isTrue();

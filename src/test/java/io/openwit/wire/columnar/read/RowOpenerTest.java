@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.RandomRows;
-import io.openwit.wire.columnar.Sealer;
 import io.openwit.wire.otlp.OtlpRequests;
 import io.openwit.wire.otlp.Reading;
 import java.nio.ByteBuffer;
@@ -21,7 +21,7 @@ class RowOpenerTest {
 
     @Test
     void theNextBatchGetsTheSameArrays() throws Exception {
-        ByteBuffer sealed = RandomRows.of(Signal.LOGS, 100, 7).seal(new Sealer()).rows();
+        ByteBuffer sealed = RandomRows.of(Signal.LOGS, 100, 7).seal(new BatchSealer()).rows();
 
         byte[] bodies = opener.open(Signal.LOGS, sealed).column("body").bytes();
 

@@ -5,8 +5,8 @@ import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.follower.handoff.otlp.RequestWriter;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.RandomRows;
-import io.openwit.wire.columnar.Sealer;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 
@@ -19,7 +19,7 @@ public final class SealedRowsTarget {
     private static final int ROWS = 20;
     private static final byte[][] SEALED = sealed();
 
-    private static final Sealer SEALER = new Sealer(Sealer.Codec.NONE);
+    private static final BatchSealer SEALER = new BatchSealer(BatchSealer.Codec.NONE);
     private static final RequestWriter WRITER = new RequestWriter();
 
     private SealedRowsTarget() {}
@@ -28,7 +28,7 @@ public final class SealedRowsTarget {
         Signal[] signals = Signal.values();
         byte[][] sealed = new byte[signals.length][];
         for (Signal signal : signals) {
-            sealed[signal.ordinal()] = BatchCopy.bytes(RandomRows.of(signal, ROWS, 1).seal(new Sealer()).rows());
+            sealed[signal.ordinal()] = BatchCopy.bytes(RandomRows.of(signal, ROWS, 1).seal(new BatchSealer()).rows());
         }
         return sealed;
     }

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.RandomRows;
-import io.openwit.wire.columnar.Sealer;
 import java.nio.ByteBuffer;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class SealedRowsTest {
     @Test
     void rowsOfAnotherSignalAreRefused() {
-        ByteBuffer rows = RandomRows.of(Signal.LOGS, 20, 7).seal(new Sealer()).rows();
+        ByteBuffer rows = RandomRows.of(Signal.LOGS, 20, 7).seal(new BatchSealer()).rows();
 
         assertThatThrownBy(() -> new RowOpener(1 << 24).open(Signal.METRICS, rows))
                 .isInstanceOf(MalformedBatchException.class)
@@ -26,7 +26,7 @@ class SealedRowsTest {
 
     @Test
     void moreThanTheLimitIsRefused() {
-        Batch batch = RandomRows.of(Signal.LOGS, 2000, 7).seal(new Sealer());
+        Batch batch = RandomRows.of(Signal.LOGS, 2000, 7).seal(new BatchSealer());
 
         assertThatThrownBy(() -> SealedRows.open(batch, 4096)).isInstanceOf(MalformedBatchException.class);
     }
@@ -36,7 +36,7 @@ class SealedRowsTest {
     @ParameterizedTest
     @EnumSource
     void changedBytesAreReadOrRefusedButNeverCrash(Signal signal) {
-        Batch batch = RandomRows.of(signal, 20, 7).seal(new Sealer(Sealer.Codec.NONE));
+        Batch batch = RandomRows.of(signal, 20, 7).seal(new BatchSealer(BatchSealer.Codec.NONE));
         ByteBuffer rows = batch.rows();
         Random random = new Random(42);
         int opened = 0;

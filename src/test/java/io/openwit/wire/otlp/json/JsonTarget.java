@@ -3,9 +3,9 @@ package io.openwit.wire.otlp.json;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.Signal;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.ProtobufTarget;
-import io.openwit.wire.otlp.wire.ByteSink;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
 import java.io.IOException;
 import java.util.Arrays;
 

@@ -21,13 +21,13 @@ import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.openwit.base.model.Signal;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.NoRoomException;
 import io.openwit.wire.otlp.OtlpJson;
 import io.openwit.wire.otlp.Reading;
-import io.openwit.wire.otlp.answer.MendReason;
-import io.openwit.wire.otlp.wire.ByteSink;
-import io.openwit.wire.otlp.wire.LargeRequestException;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
-import io.openwit.wire.otlp.wire.NoRoomException;
+import io.openwit.wire.otlp.answer.CorrectionReason;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -322,8 +322,8 @@ class JsonTranscoderTest {
         "C0AF, 2", "C1BF, 2", "80, 1", "E08080, 3", "EDA080, 1", "F08080AF, 4", "F4908080, 4", "F5808080, 4",
         "FF, 1", "C3, 1", "E282, 1", "E2, 1"
     })
-    void bytesThatAreNotUtf8AreMendedAndCounted(String hex, int replacements) throws Exception {
-        assertMended(ByteString.fromHex(hex), "\uFFFD".repeat(replacements));
+    void bytesThatAreNotUtf8AreCorrectedAndCounted(String hex, int replacements) throws Exception {
+        assertCorrected(ByteString.fromHex(hex), "\uFFFD".repeat(replacements));
     }
 
     /// The JavaScript SDK cuts emoji in half if attributes have a length limit.
@@ -337,12 +337,12 @@ class JsonTranscoderTest {
         "\\ud83d\\ud83d\\ude00, \uFFFD\uD83D\uDE00",
         "\\ude00\\ud83d, \uFFFD\uFFFD"
     })
-    void halfASurrogatePairIsMendedAndCounted(String written, String expected) throws Exception {
-        assertMended(ByteString.copyFromUtf8(written), expected);
+    void halfASurrogatePairIsCorrectedAndCounted(String written, String expected) throws Exception {
+        assertCorrected(ByteString.copyFromUtf8(written), expected);
     }
 
-    /// Every text of a log and of a span is mended in the same way.
-    private void assertMended(ByteString bad, String mended) throws Exception {
+    /// Every text of a log and of a span is corrected in the same way.
+    private void assertCorrected(ByteString bad, String corrected) throws Exception {
         String log = """
                 {"resourceLogs":[{"resource":{"attributes":[{"key":"service.name","value":{"stringValue":"s"}}]},
                 "scopeLogs":[{"logRecords":[{"severityText":"a~b","body":{"stringValue":"a~b"},
@@ -356,17 +356,17 @@ class JsonTranscoderTest {
 
         Reading logs = read(Signal.LOGS, log, bad);
         assertThat(logs.rows().getFirst())
-                .containsEntry("severity_text", "a" + mended + "b")
-                .containsEntry("body", "a" + mended + "b")
+                .containsEntry("severity_text", "a" + corrected + "b")
+                .containsEntry("body", "a" + corrected + "b")
                 .containsEntry(
                         "attributes",
-                        Map.of("a" + mended + "b", "a" + mended + "b", "list", "[\"a" + mended + "b\"]"));
-        assertThat(logs.result.mended(MendReason.UTF8)).isEqualTo(1);
+                        Map.of("a" + corrected + "b", "a" + corrected + "b", "list", "[\"a" + corrected + "b\"]"));
+        assertThat(logs.result.corrected(CorrectionReason.UTF8)).isEqualTo(1);
         Reading spans = read(Signal.TRACES, span, bad);
         assertThat(spans.rows().getFirst())
-                .containsEntry("name", "a" + mended + "b")
-                .containsEntry("status_message", "a" + mended + "b");
-        assertThat(spans.result.mended(MendReason.UTF8)).isEqualTo(1);
+                .containsEntry("name", "a" + corrected + "b")
+                .containsEntry("status_message", "a" + corrected + "b");
+        assertThat(spans.result.corrected(CorrectionReason.UTF8)).isEqualTo(1);
     }
 
     /// Reads a request that has `bad` in the place of each tilde.

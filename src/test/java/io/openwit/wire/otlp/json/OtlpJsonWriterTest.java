@@ -14,9 +14,9 @@ import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.opentelemetry.proto.logs.v1.ResourceLogs;
 import io.opentelemetry.proto.logs.v1.ScopeLogs;
 import io.openwit.base.model.Signal;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.DrawnOtlp;
-import io.openwit.wire.otlp.wire.ByteSink;
-import io.openwit.wire.otlp.wire.MalformedRequestException;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 import net.jqwik.api.EdgeCasesMode;
@@ -55,7 +55,7 @@ class OtlpJsonWriterTest {
     }
 
     @Property(shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
-    void theJsonDoorReadsTheSameRequest(@ForAll Signal signal, @ForAll long seed) throws Exception {
+    void theJsonSourceReadsTheSameRequest(@ForAll Signal signal, @ForAll long seed) throws Exception {
         Message request = new DrawnOtlp(new SplittableRandom(seed)).draw(signal);
 
         byte[] json = json(signal, request.toByteArray()).getBytes(UTF_8);
@@ -95,7 +95,7 @@ class OtlpJsonWriterTest {
     }
 
     @Example
-    void unknownFieldsAreLeftOutAndInvalidTextIsMended() throws Exception {
+    void unknownFieldsAreLeftOutAndInvalidTextIsCorrected() throws Exception {
         ByteString text = field(3, ByteString.copyFrom(new byte[] {'a', (byte) 0xff, '"'}));
         ByteString unknown = field(99, ByteString.copyFromUtf8("?"));
 

@@ -91,7 +91,7 @@ record AnswerBody(String type, ByteString bytes) {
         return fields(bytes, STATUS_DETAILS).stream()
                 .filter(any -> field(any, ANY_TYPE).toStringUtf8().endsWith("google.rpc.RetryInfo"))
                 .map(any -> field(field(any, ANY_VALUE), RETRY_DELAY))
-                .map(delay -> Delays.of(number(delay, SECONDS), number(delay, NANOS)))
+                .map(delay -> RetryDelayParser.of(number(delay, SECONDS), number(delay, NANOS)))
                 .findFirst();
     }
 

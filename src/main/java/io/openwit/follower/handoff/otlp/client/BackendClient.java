@@ -4,9 +4,9 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.tls.ClientTls;
+import io.openwit.follower.handoff.otlp.BackendReply;
 import io.openwit.follower.handoff.otlp.OtlpClient;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
-import io.openwit.follower.handoff.otlp.Reply;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -50,9 +50,9 @@ public final class BackendClient implements OtlpClient {
     }
 
     @Override
-    public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<Reply> onReply) {
+    public void send(Signal signal, TenantId tenant, ByteBuffer request, Consumer<BackendReply> onReply) {
         if (isClosed) {
-            onReply.accept(Replies.closed(false));
+            onReply.accept(ReplyClassifier.closed(false));
             return;
         }
         OtlpEndpoint endpoint = current.get();
@@ -61,10 +61,10 @@ public final class BackendClient implements OtlpClient {
         try {
             values = headers.of(tenant);
         } catch (IOException e) {
-            onReply.accept(new Reply.Failed(String.valueOf(e.getMessage()), Optional.empty(), false));
+            onReply.accept(new BackendReply.Failed(String.valueOf(e.getMessage()), Optional.empty(), false));
             return;
         }
-        Replies replies = new Replies(endpoint, new HiddenValues(headers.secretsIn(values)));
+        ReplyClassifier replies = new ReplyClassifier(endpoint, new SecretMasker(headers.secretsIn(values)));
         transport.send(signal, values, compressor.compress(request), replies, onReply);
     }
 

@@ -20,7 +20,7 @@ import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import io.netty.util.concurrent.PromiseNotifier;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.net.Proxies.Via;
+import io.openwit.base.net.ProxyChooser.Via;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;

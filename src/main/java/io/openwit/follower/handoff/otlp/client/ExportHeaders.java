@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.Release;
-import io.openwit.follower.handoff.otlp.HeaderForm;
+import io.openwit.follower.handoff.otlp.HeaderSyntax;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import java.io.IOException;
 import java.io.InputStream;
@@ -45,7 +45,7 @@ final class ExportHeaders {
         for (Map.Entry<String, String> header : endpoint.headers().entrySet()) {
             String name = checkedName(header.getKey());
             String value = header.getValue().replace(OtlpEndpoint.TENANT, tenant.value()).strip();
-            if (!HeaderForm.isValue(value)) {
+            if (!HeaderSyntax.isValue(value)) {
                 throw new IOException("the value of " + name + " is not one line of printable ASCII; check headers");
             }
             headers.put(name, value);
@@ -78,11 +78,11 @@ final class ExportHeaders {
 
     private String checkedName(String configured) throws IOException {
         String name = configured.toLowerCase(Locale.ROOT);
-        if (!HeaderForm.isName(name, endpoint.protocol())) {
+        if (!HeaderSyntax.isName(name, endpoint.protocol())) {
             // A mistaken name may be a whole line with its value.
             throw new IOException("a header has a name that the protocol does not allow; check headers");
         }
-        if (HeaderForm.isSetByTheClient(name)) {
+        if (HeaderSyntax.isSetByTheClient(name)) {
             throw new IOException("OpenWit sets the header " + name + " itself; check headers");
         }
         return name;
@@ -102,11 +102,11 @@ final class ExportHeaders {
         if (bytes.length > MAX_TOKEN_BYTES) {
             throw unusable(file, "has more than " + MAX_TOKEN_BYTES + " bytes");
         }
-        String token = HeaderForm.tokenIn(new String(bytes, UTF_8));
+        String token = HeaderSyntax.tokenIn(new String(bytes, UTF_8));
         if (token.isEmpty()) {
             throw unusable(file, "is empty");
         }
-        if (!HeaderForm.isValue(token)) {
+        if (!HeaderSyntax.isValue(token)) {
             throw unusable(file, "is not one line of printable ASCII");
         }
         return token;

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
-import io.openwit.follower.handoff.otlp.Reply;
+import io.openwit.follower.handoff.otlp.BackendReply;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -29,12 +29,12 @@ final class ExportResponse {
             Pattern.compile("(\"?)(ok|created|accepted|success)?\\1", Pattern.CASE_INSENSITIVE);
 
     private static final JsonFactory JSON = new JsonFactory();
-    private static final Reply.Taken ALL_ROWS = new Reply.Taken(0, "");
+    private static final BackendReply.Taken ALL_ROWS = new BackendReply.Taken(0, "");
 
     private ExportResponse() {}
 
     /// Empty if the body confirms nothing. The message is as the backend has sent it.
-    static Optional<Reply.Taken> read(ByteString body) {
+    static Optional<BackendReply.Taken> read(ByteString body) {
         if (body.size() >= AnswerBody.MAX_BYTES) {
             return Optional.empty();
         }
@@ -44,7 +44,7 @@ final class ExportResponse {
                 : ofProtobuf(body).or(() -> ofJson(body));
     }
 
-    private static Optional<Reply.Taken> ofProtobuf(ByteString body) {
+    private static Optional<BackendReply.Taken> ofProtobuf(ByteString body) {
         try {
             List<ByteString> parts = UnknownFieldSet.parseFrom(body).getField(PARTIAL_SUCCESS).getLengthDelimitedList();
             UnknownFieldSet partial = UnknownFieldSet.parseFrom(ByteString.copyFrom(parts));
@@ -55,15 +55,15 @@ final class ExportResponse {
             return isForeign || rejected < 0
                     ? Optional.empty()
                     : Optional.of(
-                            new Reply.Taken(rejected, messages.isEmpty() ? "" : messages.getLast().toStringUtf8()));
+                            new BackendReply.Taken(rejected, messages.isEmpty() ? "" : messages.getLast().toStringUtf8()));
         } catch (IOException notProtobuf) {
             return Optional.empty();
         }
     }
 
-    private static Optional<Reply.Taken> ofJson(ByteString body) {
+    private static Optional<BackendReply.Taken> ofJson(ByteString body) {
         try (JsonParser json = JSON.createParser(body.newInput())) {
-            Optional<Reply.Taken> taken =
+            Optional<BackendReply.Taken> taken =
                     json.nextToken() == JsonToken.START_OBJECT ? Optional.of(ALL_ROWS) : Optional.empty();
             while (taken.isPresent() && json.nextToken() == JsonToken.FIELD_NAME) {
                 String name = JsonErrors.enterMember(json);
@@ -79,7 +79,7 @@ final class ExportResponse {
         }
     }
 
-    private static Optional<Reply.Taken> partialSuccess(JsonParser json) throws IOException {
+    private static Optional<BackendReply.Taken> partialSuccess(JsonParser json) throws IOException {
         if (!json.isExpectedStartObjectToken()) {
             return json.hasToken(JsonToken.VALUE_NULL) ? Optional.of(ALL_ROWS) : Optional.empty();
         }
@@ -96,6 +96,6 @@ final class ExportResponse {
                 default -> foreign++;
             }
         }
-        return foreign > 0 && foreign == members ? Optional.empty() : Optional.of(new Reply.Taken(rejected, message));
+        return foreign > 0 && foreign == members ? Optional.empty() : Optional.of(new BackendReply.Taken(rejected, message));
     }
 }

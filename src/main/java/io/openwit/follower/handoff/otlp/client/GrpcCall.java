@@ -10,9 +10,9 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.openwit.base.model.GrpcMethod;
 import io.openwit.base.model.Signal;
-import io.openwit.base.net.LentBytes;
-import io.openwit.base.net.Marshalling;
-import io.openwit.follower.handoff.otlp.Reply;
+import io.openwit.base.net.BorrowedMessage;
+import io.openwit.base.net.GrpcMarshalling;
+import io.openwit.follower.handoff.otlp.BackendReply;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -32,13 +32,13 @@ final class GrpcCall extends ClientCall.Listener<ByteString> {
             Metadata.Key.of("retry-after", Metadata.ASCII_STRING_MARSHALLER);
 
     /// Reads only the beginning of a long response, as over HTTP.
-    private static final Marshalling<ByteString> RESPONSES = new Marshalling<>(
+    private static final GrpcMarshalling<ByteString> RESPONSES = new GrpcMarshalling<>(
             ByteString::newInput, message -> ByteString.copyFrom(message.readNBytes(AnswerBody.MAX_BYTES)));
 
     /// How gRPC describes an answer that is HTTP but not gRPC. Source: grpc-java, `Http2ClientStreamTransportState`.
     private static final Pattern HTTP_STATUS = Pattern.compile("HTTP status code (\\d{3})");
 
-    private final Replies replies;
+    private final ReplyClassifier replies;
     private final BooleanSupplier isClosed;
     private final End onEnd;
     private ByteString response = ByteString.EMPTY;
@@ -53,12 +53,12 @@ final class GrpcCall extends ClientCall.Listener<ByteString> {
         /// Takes the reply.
         ///
         /// @param isAnswered false if the connection may be dead
-        void accept(Reply reply, boolean isAnswered);
+        void accept(BackendReply reply, boolean isAnswered);
     }
 
     /// @param isClosed whether the client is being closed
     /// @param onEnd called exactly once
-    GrpcCall(Replies replies, BooleanSupplier isClosed, End onEnd) {
+    GrpcCall(ReplyClassifier replies, BooleanSupplier isClosed, End onEnd) {
         this.replies = replies;
         this.isClosed = isClosed;
         this.onEnd = onEnd;
@@ -67,13 +67,13 @@ final class GrpcCall extends ClientCall.Listener<ByteString> {
     /// @param body compressed as the options say; borrowed until this returns
     void start(Channel channel, Signal signal, CallOptions options, Metadata headers, ByteBuffer body) {
         MethodDescriptor<InputStream, ByteString> method = MethodDescriptor
-                .newBuilder(LentBytes.MARSHALLER, RESPONSES)
+                .newBuilder(BorrowedMessage.MARSHALLER, RESPONSES)
                 .setType(MethodDescriptor.MethodType.UNARY)
                 .setFullMethodName(GrpcMethod.export(signal).fullName())
                 .build();
         ClientCall<InputStream, ByteString> call =
                 channel.newCall(method, options.withStreamTracerFactory(new Watch()));
-        LentBytes message = new LentBytes(body.array(), body.arrayOffset() + body.position(), body.remaining());
+        BorrowedMessage message = new BorrowedMessage(body.array(), body.arrayOffset() + body.position(), body.remaining());
         call.start(this, headers);
         call.request(1);
         call.sendMessage(message);
@@ -99,18 +99,18 @@ final class GrpcCall extends ClientCall.Listener<ByteString> {
         }
     }
 
-    private Reply withoutTrailers(Status status, Metadata received) {
+    private BackendReply withoutTrailers(Status status, Metadata received) {
         String words = Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
         Matcher http = HTTP_STATUS.matcher(words);
         if (http.lookingAt()) {
-            Optional<Duration> delay = Optional.ofNullable(received.get(RETRY_AFTER)).flatMap(Delays::ofSeconds);
+            Optional<Duration> delay = Optional.ofNullable(received.get(RETRY_AFTER)).flatMap(RetryDelayParser::ofSeconds);
             int code = Integer.parseInt(http.group(1));
             return code == 403
                     ? replies.ofForbiddingPage("the answer is not gRPC", delay)
                     : replies.ofBareStatus(code, "the answer is not gRPC", delay);
         }
         if (isClosed.getAsBoolean()) {
-            return Replies.closed(hasLeft);
+            return ReplyClassifier.closed(hasLeft);
         }
         if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
             return replies.timedOut(hasLeft);

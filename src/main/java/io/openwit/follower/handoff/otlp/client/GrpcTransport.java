@@ -11,9 +11,9 @@ import io.netty.channel.WriteBufferWaterMark;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.net.GrpcChannels;
-import io.openwit.base.net.Proxies.Via;
+import io.openwit.base.net.ProxyChooser.Via;
+import io.openwit.follower.handoff.otlp.BackendReply;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
-import io.openwit.follower.handoff.otlp.Reply;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,7 +80,7 @@ final class GrpcTransport implements Transport {
 
     @Override
     public void send(
-            Signal signal, Map<String, String> headers, ByteBuffer body, Replies replies, Consumer<Reply> onReply) {
+            Signal signal, Map<String, String> headers, ByteBuffer body, ReplyClassifier replies, Consumer<BackendReply> onReply) {
         Connection connection = connection(Objects.requireNonNull(headers.get(ExportHeaders.USER_AGENT)));
         Metadata metadata = new Metadata();
         headers.forEach((name, value) -> metadata.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value));

@@ -19,7 +19,7 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.concurrent.Future;
 import io.openwit.base.model.Clocks;
-import io.openwit.follower.handoff.otlp.Reply;
+import io.openwit.follower.handoff.otlp.BackendReply;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;
@@ -34,9 +34,9 @@ final class HttpCall extends SimpleChannelInboundHandler<HttpObject> {
 
     private final HttpRequest head;
     private final BackendConnections connections;
-    private final Replies replies;
+    private final ReplyClassifier replies;
     private final Clocks clocks;
-    private final BiConsumer<HttpCall, Reply> onEnd;
+    private final BiConsumer<HttpCall, BackendReply> onEnd;
     private final ByteString.Output answerBytes = ByteString.newOutput();
 
     /// Null when the connection has taken the body over.
@@ -58,9 +58,9 @@ final class HttpCall extends SimpleChannelInboundHandler<HttpObject> {
             HttpRequest head,
             ByteBuf content,
             BackendConnections connections,
-            Replies replies,
+            ReplyClassifier replies,
             Clocks clocks,
-            BiConsumer<HttpCall, Reply> onEnd) {
+            BiConsumer<HttpCall, BackendReply> onEnd) {
         this.head = head;
         this.content = content;
         this.connections = connections;
@@ -86,7 +86,7 @@ final class HttpCall extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     void cancel() {
-        end(Replies.closed(hasLeft), false);
+        end(ReplyClassifier.closed(hasLeft), false);
     }
 
     private void write(Channel channel) {
@@ -108,7 +108,7 @@ final class HttpCall extends SimpleChannelInboundHandler<HttpObject> {
         }
         if (part instanceof HttpResponse response && response.status().codeClass() != HttpStatusClass.INFORMATIONAL) {
             answer = response;
-            retryAfter = Delays.retryAfter(response.headers(), clocks.wallNanos());
+            retryAfter = RetryDelayParser.retryAfter(response.headers(), clocks.wallNanos());
         }
         if (answer == null || !(part instanceof HttpContent piece)) {
             return;
@@ -132,20 +132,20 @@ final class HttpCall extends SimpleChannelInboundHandler<HttpObject> {
 
     /// Ends a call without a whole answer. A refusal counts even if it is cut, unless it blames the rows: the
     /// missing words might have named another cause.
-    private void fail(Reply reply) {
+    private void fail(BackendReply reply) {
         connections.closeIdle();
         if (answer == null || answer.status().codeClass() == HttpStatusClass.SUCCESS) {
             end(reply, false);
             return;
         }
-        Reply refusal = replyTo(answer);
-        if (refusal instanceof Reply.Invalid) {
+        BackendReply refusal = replyTo(answer);
+        if (refusal instanceof BackendReply.Invalid) {
             refusal = replies.ofBareStatus(answer.status().code(), "the answer is truncated", retryAfter);
         }
         end(refusal, false);
     }
 
-    private Reply replyTo(HttpResponse response) {
+    private BackendReply replyTo(HttpResponse response) {
         HttpHeaders headers = response.headers();
         int status = response.status().code();
         if (HttpStatusClass.REDIRECTION.contains(status) && headers.contains(HttpHeaderNames.LOCATION)) {
@@ -159,7 +159,7 @@ final class HttpCall extends SimpleChannelInboundHandler<HttpObject> {
                 answerBytes.toByteString()));
     }
 
-    private void end(Reply reply, boolean isReusable) {
+    private void end(BackendReply reply, boolean isReusable) {
         if (hasEnded) {
             return;
         }

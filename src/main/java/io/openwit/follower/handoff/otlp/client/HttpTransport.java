@@ -18,10 +18,10 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.Future;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
-import io.openwit.base.net.Hosts;
-import io.openwit.base.net.Proxies.Via;
+import io.openwit.base.net.HostParser;
+import io.openwit.base.net.ProxyChooser.Via;
+import io.openwit.follower.handoff.otlp.BackendReply;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
-import io.openwit.follower.handoff.otlp.Reply;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
@@ -74,7 +74,7 @@ final class HttpTransport implements Transport {
 
     @Override
     public void send(
-            Signal signal, Map<String, String> headers, ByteBuffer body, Replies replies, Consumer<Reply> onReply) {
+            Signal signal, Map<String, String> headers, ByteBuffer body, ReplyClassifier replies, Consumer<BackendReply> onReply) {
         HttpRequest head = head(signal, headers, body.remaining());
         HttpCall call = new HttpCall(head, copyOf(body), connections, replies, clocks, (ended, reply) -> {
             calls.remove(ended);
@@ -110,7 +110,7 @@ final class HttpTransport implements Transport {
     private HttpRequest head(Signal signal, Map<String, String> configured, int bodyBytes) {
         URI url = URI.create(endpoint.url().toASCIIString());
         String query = url.getRawQuery() == null ? "" : "?" + url.getRawQuery();
-        String host = Hosts.of(url) + (Hosts.portOf(url) < 0 ? "" : ":" + Hosts.portOf(url));
+        String host = HostParser.of(url) + (HostParser.portOf(url) < 0 ? "" : ":" + HostParser.portOf(url));
         String target = (forwarder.isPresent() ? "http://" + host : "")
                 + url.getRawPath().replaceFirst("/+$", "") + endpoint.pathOf(signal) + query;
         HttpRequest head = new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, target);

@@ -7,12 +7,12 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.follower.handoff.TestClocks;
+import io.openwit.follower.handoff.otlp.BackendReply;
 import io.openwit.follower.handoff.otlp.FakeBackend;
 import io.openwit.follower.handoff.otlp.OtlpClient;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Encoding;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
-import io.openwit.follower.handoff.otlp.Reply;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -61,7 +61,7 @@ final class ClientFixture implements AutoCloseable {
     }
 
     /// Sends from the middle of an array, and overwrites the array when the client returns.
-    CompletableFuture<Reply> start(Signal signal, byte[] request) {
+    CompletableFuture<BackendReply> start(Signal signal, byte[] request) {
         if (client == null) {
             client = BackendClient.to(
                     new OtlpEndpoint(url, protocol, compression, headers, tokenFile, 1 << 20, 1 << 20, timeout, paths),
@@ -69,7 +69,7 @@ final class ClientFixture implements AutoCloseable {
         }
         byte[] lent = new byte[request.length + 8];
         System.arraycopy(request, 0, lent, 5, request.length);
-        CompletableFuture<Reply> result = new CompletableFuture<>();
+        CompletableFuture<BackendReply> result = new CompletableFuture<>();
         client.send(signal, TENANT, ByteBuffer.wrap(lent, 2, request.length + 3).slice().position(3), reply -> {
             if (!result.complete(reply)) {
                 repeatedReplies.incrementAndGet();
@@ -79,26 +79,26 @@ final class ClientFixture implements AutoCloseable {
         return result.orTimeout(2, TimeUnit.MINUTES);
     }
 
-    CompletableFuture<Reply> start(String body) {
+    CompletableFuture<BackendReply> start(String body) {
         return start(Signal.LOGS, logs(body));
     }
 
-    Reply send(String body) {
+    BackendReply send(String body) {
         return start(body).join();
     }
 
-    Reply send() {
+    BackendReply send() {
         return send("a row");
     }
 
     /// Sends a request that must fail.
-    Reply.Failed failure() {
+    BackendReply.Failed failure() {
         return failed(send());
     }
 
-    static Reply.Failed failed(Reply reply) {
-        assertThat(reply).isInstanceOf(Reply.Failed.class);
-        return (Reply.Failed) reply;
+    static BackendReply.Failed failed(BackendReply reply) {
+        assertThat(reply).isInstanceOf(BackendReply.Failed.class);
+        return (BackendReply.Failed) reply;
     }
 
     void closeClient() {

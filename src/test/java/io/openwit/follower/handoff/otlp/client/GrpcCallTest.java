@@ -16,8 +16,8 @@ import io.netty.handler.codec.http2.DefaultHttp2HeadersFrame;
 import io.netty.handler.codec.http2.Http2FrameCodecBuilder;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2HeadersFrame;
+import io.openwit.follower.handoff.otlp.BackendReply;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
-import io.openwit.follower.handoff.otlp.Reply;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -43,13 +43,13 @@ class GrpcCallTest {
     void statusOfAProxyIsReadAsOverHttpButNeverTakesOrRefusesRows() {
         try (ClientFixture client = new ClientFixture(Protocol.GRPC, startProxy())) {
             status = 413;
-            assertThat(client.send()).isEqualTo(new Reply.TooLarge("HTTP 413: the answer is not gRPC"));
+            assertThat(client.send()).isEqualTo(new BackendReply.TooLarge("HTTP 413: the answer is not gRPC"));
             status = 502;
             assertThat(client.failure().isUnanswered()).isTrue();
             status = 429;
             assertThat(client.failure())
-                    .returns(false, Reply.Failed::isUnanswered)
-                    .returns(Optional.of(Duration.ofSeconds(3)), Reply.Failed::delay);
+                    .returns(false, BackendReply.Failed::isUnanswered)
+                    .returns(Optional.of(Duration.ofSeconds(3)), BackendReply.Failed::delay);
             status = 403;
             assertThat(client.failure().why()).contains("firewall", "set-aside");
             status = 400;

@@ -9,8 +9,8 @@ import com.github.luben.zstd.Zstd;
 import io.openwit.base.model.Signal;
 import io.openwit.base.tls.Authority;
 import io.openwit.base.tls.ClientTls;
+import io.openwit.follower.handoff.otlp.BackendReply;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
-import io.openwit.follower.handoff.otlp.Reply;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// What only HTTP/1.1 can do to a client. The test plays the server on a plain socket.
 class HttpTransportTest {
 
-    private static final Reply TAKEN = new Reply.Taken(0, "");
+    private static final BackendReply TAKEN = new BackendReply.Taken(0, "");
 
     /// More than the buffers of both sockets hold.
     private static final String LARGE = "x".repeat(12 << 20);
@@ -60,7 +60,7 @@ class HttpTransportTest {
         client.url = URI.create("http://localhost:" + server.getLocalPort() + "/insert/a%20b/?key=k3y");
         client.headers.put("Authorization", "Basic bWU6cHc="); // me:pw
 
-        CompletableFuture<Reply> reply = client.start("a row");
+        CompletableFuture<BackendReply> reply = client.start("a row");
         String head = answer("HTTP/1.1 403 No\r\nContent-Length: 13\r\n\r\nnot pw or k3y");
 
         assertThat(head)
@@ -75,11 +75,11 @@ class HttpTransportTest {
         client.paths.put(Signal.TRACES, "/v2/trace/otlp");
         String created = "HTTP/1.0 201 Created\r\n\r\n";
 
-        CompletableFuture<Reply> spans = client.start(Signal.TRACES, ClientFixture.logs("a row"));
+        CompletableFuture<BackendReply> spans = client.start(Signal.TRACES, ClientFixture.logs("a row"));
         assertThat(answer(created)).startsWith("POST /eu/v2/trace/otlp?key=1 HTTP/1.1\r\n");
         assertThat(spans.join()).isEqualTo(TAKEN);
 
-        CompletableFuture<Reply> logs = client.start("a row");
+        CompletableFuture<BackendReply> logs = client.start("a row");
         assertThat(answer(created)).startsWith("POST /eu/v1/logs?key=1 HTTP/1.1\r\n");
         assertThat(logs.join()).isEqualTo(TAKEN);
     }
@@ -95,19 +95,19 @@ class HttpTransportTest {
             client.tls = Optional.of(tls);
         }
 
-        CompletableFuture<Reply> reply = client.start(LARGE);
+        CompletableFuture<BackendReply> reply = client.start(LARGE);
         try (Socket socket = server.accept()) {
             socket.setTcpNoDelay(true);
             readHead(socket);
             write(socket, "HTTP/1.1 413 Too Large\r\nContent-Length: 0\r\n\r\n");
         }
 
-        assertThat(reply.join()).isEqualTo(new Reply.TooLarge("HTTP 413"));
+        assertThat(reply.join()).isEqualTo(new BackendReply.TooLarge("HTTP 413"));
     }
 
     @Test
     void requestThatHasNotLeftWholeIsNotUnanswered() throws IOException {
-        CompletableFuture<Reply> reply = client.start(LARGE);
+        CompletableFuture<BackendReply> reply = client.start(LARGE);
         try (Socket socket = server.accept()) {
             readHead(socket);
         }
@@ -120,7 +120,7 @@ class HttpTransportTest {
         client.timeout = Duration.ofMillis(300);
         server.setSoTimeout(300);
 
-        CompletableFuture<Reply> reply = client.start("a row");
+        CompletableFuture<BackendReply> reply = client.start("a row");
         try (Socket socket = server.accept()) {
             write(socket, "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n");
             assertThat(failed(reply.join()).why()).contains("within 300 ms");
@@ -131,7 +131,7 @@ class HttpTransportTest {
 
     @Test
     void interimAnswersAreSkippedAndABodyMayEndWithTheConnection() throws IOException {
-        CompletableFuture<Reply> reply = client.start("a row");
+        CompletableFuture<BackendReply> reply = client.start("a row");
         answer("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.0 202 Accepted\r\n\r\n{}");
 
         assertThat(reply.join()).isEqualTo(TAKEN);
@@ -142,8 +142,8 @@ class HttpTransportTest {
         byte[] partial = "{\"partialSuccess\": {\"rejectedLogRecords\": 2}}".getBytes(UTF_8);
         byte[] packed = gzip(partial);
 
-        assertThat(replyTo("gzip", packed)).isEqualTo(new Reply.Taken(2, ""));
-        assertThat(replyTo("zstd", Zstd.compress(partial))).isEqualTo(new Reply.Taken(2, ""));
+        assertThat(replyTo("gzip", packed)).isEqualTo(new BackendReply.Taken(2, ""));
+        assertThat(replyTo("zstd", Zstd.compress(partial))).isEqualTo(new BackendReply.Taken(2, ""));
         assertThat(replyTo("gzip", gzip(new byte[0]))).isEqualTo(TAKEN);
         assertThat(replyTo("br", new byte[0])).isEqualTo(TAKEN);
         assertThat(failed(replyTo("gzip", gzip("<html><title>Login".getBytes(UTF_8)))).why()).contains("page: Login");
@@ -156,7 +156,7 @@ class HttpTransportTest {
 
     @Test
     void redirectNamesItsTargetWithoutSecrets() throws IOException {
-        CompletableFuture<Reply> reply = client.start("a row");
+        CompletableFuture<BackendReply> reply = client.start("a row");
         answer("HTTP/1.1 308 Moved\r\nLocation: https://me:pw@eu.example/otlp/v1/logs?key=1\r\n\r\n");
 
         assertThat(failed(reply.join()).why()).startsWith("HTTP 308: moved to https://eu.example/otlp/v1/logs; ");
@@ -164,27 +164,27 @@ class HttpTransportTest {
 
     @Test
     void cutAnswerNeitherTakesNorRefusesTheRows() throws IOException {
-        CompletableFuture<Reply> success = client.start("a row");
+        CompletableFuture<BackendReply> success = client.start("a row");
         answer("HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\n");
         assertThat(failed(success.join()).isUnanswered()).isTrue();
 
-        CompletableFuture<Reply> refusal = client.start("a row");
+        CompletableFuture<BackendReply> refusal = client.start("a row");
         answer("HTTP/1.1 400 Bad\r\nContent-Length: 50\r\n\r\nhttp: req");
         assertThat(failed(refusal.join()).isUnanswered()).isFalse();
 
-        CompletableFuture<Reply> explained = client.start("a row");
+        CompletableFuture<BackendReply> explained = client.start("a row");
         answer("HTTP/1.1 400 Bad\r\nContent-Length: 50\r\n\r\nhttp: request body too large");
-        assertThat(explained.join()).isInstanceOf(Reply.TooLarge.class);
+        assertThat(explained.join()).isInstanceOf(BackendReply.TooLarge.class);
     }
 
     @Test
     void endlessAnswerIsReadOnlyUpToTheLimit() throws IOException {
-        CompletableFuture<Reply> reply = client.start("a row");
+        CompletableFuture<BackendReply> reply = client.start("a row");
         try (Socket socket = server.accept()) {
             readRequest(socket);
             write(socket, "HTTP/1.1 400 Bad\r\n\r\n" + "x".repeat(AnswerBody.MAX_BYTES + 1));
 
-            assertThat(reply.join()).isInstanceOf(Reply.Invalid.class);
+            assertThat(reply.join()).isInstanceOf(BackendReply.Invalid.class);
             assertThat(socket.getInputStream().read()).isNegative();
         }
     }
@@ -192,7 +192,7 @@ class HttpTransportTest {
     @ParameterizedTest
     @ValueSource(strings = {"Connection: close\r\n\r\n", "\r\nHTTP/1.1 400 Unasked\r\nContent-Length: 0\r\n\r\n"})
     void connectionThatTheBackendGivesUpIsNotUsedAgain(String end) throws IOException {
-        CompletableFuture<Reply> first = client.start("a row");
+        CompletableFuture<BackendReply> first = client.start("a row");
         try (Socket socket = server.accept()) {
             readRequest(socket);
             write(socket, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n" + end);
@@ -200,7 +200,7 @@ class HttpTransportTest {
             assertThat(socket.getInputStream().read()).isNegative();
         }
 
-        CompletableFuture<Reply> second = client.start("a row");
+        CompletableFuture<BackendReply> second = client.start("a row");
         answer("HTTP/1.1 204 No Content\r\n\r\n");
 
         assertThat(second.join()).isEqualTo(TAKEN);
@@ -218,7 +218,7 @@ class HttpTransportTest {
             Retry-After: soon                          |                                     |
             """)
     void retryAfterIsSecondsOrADate(String header, String date, Long millis) throws IOException {
-        CompletableFuture<Reply> reply = client.start("a row");
+        CompletableFuture<BackendReply> reply = client.start("a row");
         answer("HTTP/1.1 503 Busy\r\n" + header + "\r\n" + (date == null ? "" : date + "\r\n") + "\r\n");
 
         assertThat(failed(reply.join()).delay()).isEqualTo(Optional.ofNullable(millis).map(Duration::ofMillis));
@@ -232,8 +232,8 @@ class HttpTransportTest {
         client = new ClientFixture(Protocol.HTTP, URI.create(scheme + "://127.0.0.1:" + server.getLocalPort()));
     }
 
-    private Reply replyTo(String encoding, byte[] body) throws IOException {
-        CompletableFuture<Reply> reply = client.start("a row");
+    private BackendReply replyTo(String encoding, byte[] body) throws IOException {
+        CompletableFuture<BackendReply> reply = client.start("a row");
         answer("HTTP/1.0 200 OK\r\nContent-Encoding: " + encoding + "\r\n\r\n" + new String(body, ISO_8859_1));
         return reply.join();
     }

@@ -7,16 +7,16 @@ import static org.awaitility.Awaitility.await;
 import io.grpc.Status.Code;
 import io.netty.pkitesting.CertificateBuilder;
 import io.openwit.base.model.Signal;
-import io.openwit.base.reload.MistakenFileException;
+import io.openwit.base.reload.InvalidFileException;
 import io.openwit.base.tls.Authority;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.base.tls.TlsFiles;
+import io.openwit.follower.handoff.otlp.BackendReply;
 import io.openwit.follower.handoff.otlp.FakeBackend;
 import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
 import io.openwit.follower.handoff.otlp.FakeBackend.Request;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Encoding;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
-import io.openwit.follower.handoff.otlp.Reply;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -45,7 +45,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @EnumSource(Protocol.class)
 class OtlpClientsTest {
 
-    private static final Reply TAKEN = new Reply.Taken(0, "");
+    private static final BackendReply TAKEN = new BackendReply.Taken(0, "");
 
     private final Protocol protocol;
     private final FakeBackend backend;
@@ -75,7 +75,7 @@ class OtlpClientsTest {
         new Random(1).nextBytes(random);
         List<String> bodies = List.of("while connecting", Base64.getEncoder().encodeToString(random), "after");
 
-        assertThat(bodies.stream().map(client::send)).containsOnly(new Reply.Taken(2, "too old"));
+        assertThat(bodies.stream().map(client::send)).containsOnly(new BackendReply.Taken(2, "too old"));
 
         assertThat(backend.takenBodies()).isEqualTo(bodies);
         assertThat(backend.requests()).allSatisfy(request -> {
@@ -105,17 +105,17 @@ class OtlpClientsTest {
         allHaveArrived.complete(null);
 
         for (int i = 0; i < 32; i++) {
-            assertThat(replies.get(i).join()).isEqualTo(new Reply.Taken(0, "row " + i));
+            assertThat(replies.get(i).join()).isEqualTo(new BackendReply.Taken(0, "row " + i));
         }
     }
 
     @Test
     void refusalsSayWhetherContentSizeOrBackendIsAtFault() {
         assertThat(replyTo(Answer.invalid("no name"))).isInstanceOfSatisfying(
-                Reply.Invalid.class, invalid -> assertThat(invalid.why()).endsWith(": no name"));
+                BackendReply.Invalid.class, invalid -> assertThat(invalid.why()).endsWith(": no name"));
         assertThat(replyTo(Answer.invalid("long ".repeat(15_000)))).isInstanceOfSatisfying(
-                Reply.Invalid.class, invalid -> assertThat(invalid.why()).contains(": long").hasSizeLessThan(300));
-        assertThat(replyTo(Answer.tooLarge())).isInstanceOf(Reply.TooLarge.class);
+                BackendReply.Invalid.class, invalid -> assertThat(invalid.why()).contains(": long").hasSizeLessThan(300));
+        assertThat(replyTo(Answer.tooLarge())).isInstanceOf(BackendReply.TooLarge.class);
         assertThat(failed(replyTo(Answer.throttled(Duration.ofSeconds(7)))).delay()).contains(Duration.ofSeconds(7));
         assertThat(failed(replyTo(Answer.throttled(Duration.ofDays(900)))).delay()).contains(Duration.ofHours(1));
         assertThat(failed(replyTo(Answer.throttled(Duration.ofSeconds(-5)))).delay()).contains(Duration.ZERO);
@@ -140,7 +140,7 @@ class OtlpClientsTest {
     void firstRequestAfterAnOutageReachesTheBackend() {
         backend.stop();
         for (int i = 0; i < 3; i++) {
-            Reply.Failed refused = client.failure();
+            BackendReply.Failed refused = client.failure();
             assertThat(refused.why()).startsWith("cannot connect").contains("endpoint");
             assertThat(refused.isUnanswered()).isFalse();
         }
@@ -182,12 +182,12 @@ class OtlpClientsTest {
     @Test
     void closeEndsRequestsAndConnections() {
         backend.answerWith(_ -> Answer.hang());
-        CompletableFuture<Reply> inFlight = client.start("a row");
+        CompletableFuture<BackendReply> inFlight = client.start("a row");
         soon().until(() -> backend.requests().size() == 1);
 
         client.closeClient();
 
-        assertThat(inFlight.join()).isEqualTo(new Reply.Failed("the output is closed", Optional.empty(), true));
+        assertThat(inFlight.join()).isEqualTo(new BackendReply.Failed("the output is closed", Optional.empty(), true));
         assertThat(client.failure().isUnanswered()).isFalse();
         soon().until(() -> backend.openConnections() == 0);
     }
@@ -240,7 +240,7 @@ class OtlpClientsTest {
 
         assertThat(failed(replyTo(Answer.refusal(401, Code.UNAUTHENTICATED, echo))).why())
                 .contains(": *** and ***... are not for shop;");
-        assertThat(replyTo(Answer.partial(1, echo))).isEqualTo(new Reply.Taken(1, "*** and ***... are not for shop"));
+        assertThat(replyTo(Answer.partial(1, echo))).isEqualTo(new BackendReply.Taken(1, "*** and ***... are not for shop"));
     }
 
     @Test
@@ -253,7 +253,7 @@ class OtlpClientsTest {
             assertThat(sendWithTls(secure.url(), Optional.of(own))).isEqualTo(TAKEN);
 
             assertThat(failed(sendWithTls(secure.url(), Optional.empty())))
-                    .returns(false, Reply.Failed::isUnanswered)
+                    .returns(false, BackendReply.Failed::isUnanswered)
                     .satisfies(untrusted -> assertThat(untrusted.why()).contains("trusted CA", "ca_path"));
             assertThat(failed(sendWithTls(secure.url(), Optional.of(anonymous))).why()).contains("cert_path");
             assertThat(failed(sendWithTls(misnamed.url(), Optional.of(own))).why()).contains("other names");
@@ -283,14 +283,14 @@ class OtlpClientsTest {
         return ca.write("other", ca.sign(certificate)).trusting(ca);
     }
 
-    private Reply sendWithTls(URI url, Optional<TlsFiles> files) throws MistakenFileException {
+    private BackendReply sendWithTls(URI url, Optional<TlsFiles> files) throws InvalidFileException {
         try (ClientFixture secure = new ClientFixture(protocol, url)) {
             secure.tls = files.isPresent() ? Optional.of(ClientTls.of(files.get())) : Optional.empty();
             return secure.send();
         }
     }
 
-    private Reply replyTo(Answer answer) {
+    private BackendReply replyTo(Answer answer) {
         backend.answerWith(_ -> answer);
         return client.send();
     }

@@ -7,17 +7,17 @@ import static org.awaitility.Awaitility.await;
 import io.netty.pkitesting.CertificateBuilder;
 import io.openwit.base.model.Signal;
 import io.openwit.base.net.MockProxy;
-import io.openwit.base.net.Proxies;
+import io.openwit.base.net.ProxyChooser;
 import io.openwit.base.tls.Authority;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.follower.handoff.TestClocks;
+import io.openwit.follower.handoff.otlp.BackendReply;
 import io.openwit.follower.handoff.otlp.FakeBackend;
 import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
 import io.openwit.follower.handoff.otlp.FakeBackend.Request;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Encoding;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
-import io.openwit.follower.handoff.otlp.Reply;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ParameterizedClass
 @EnumSource(Protocol.class)
 class RoutesTest {
-    private static final Reply TAKEN = new Reply.Taken(0, "");
+    private static final BackendReply TAKEN = new BackendReply.Taken(0, "");
 
     private final Protocol protocol;
 
@@ -70,7 +70,7 @@ class RoutesTest {
         Optional<ClientTls> tls = Optional.of(ClientTls.of(ca.sign("client").trusting(ca)));
         try (FakeBackend backend = FakeBackend.withTls(protocol, named.trusting(ca));
                 MockProxy proxy = new MockProxy(backend.url().getPort())) {
-            Proxies proxies = proxy.in("HTTPS_PROXY");
+            ProxyChooser proxies = proxy.in("HTTPS_PROXY");
 
             assertThat(send("https://" + host, tls, proxies)).isEqualTo(TAKEN);
             assertThat(failed(send("https://other.invalid", tls, proxies)).why()).contains("other names");
@@ -86,9 +86,9 @@ class RoutesTest {
     @CsvSource({"http, HTTP_PROXY", "https, HTTPS_PROXY"})
     void aFailureNamesTheProxyButNotItsPassword(String scheme, String variable) throws Exception {
         try (MockProxy proxy = new MockProxy(1)) {
-            Proxies proxies = proxy.in(variable, "hunter2");
+            ProxyChooser proxies = proxy.in(variable, "hunter2");
 
-            Reply.Failed refused = failed(send(scheme + "://backend.invalid", Optional.empty(), proxies));
+            BackendReply.Failed refused = failed(send(scheme + "://backend.invalid", Optional.empty(), proxies));
 
             assertThat(refused.why()).contains("407", "the proxy 127.0.0.1:", variable).doesNotContain("hunter2");
             assertThat(refused.isUnanswered()).isFalse();
@@ -104,7 +104,7 @@ class RoutesTest {
             }
             CompletableFuture<Answer> late = new CompletableFuture<>();
             backend.answerWith(request -> request.bodies().contains("late") ? Answer.later(late) : Answer.ok());
-            CompletableFuture<Reply> inFlight = client.start("late");
+            CompletableFuture<BackendReply> inFlight = client.start("late");
             await().atMost(Duration.ofMinutes(1)).until(() -> backend.requests().size() == 4);
             client.clocks.advanceMillis(1_000);
 
@@ -118,7 +118,7 @@ class RoutesTest {
         }
     }
 
-    private Reply send(String url, Optional<ClientTls> tls, Proxies proxies) {
+    private BackendReply send(String url, Optional<ClientTls> tls, ProxyChooser proxies) {
         OtlpEndpoint endpoint = new OtlpEndpoint(
                 URI.create(url), protocol, Encoding.NONE, Map.of(), Optional.empty(), 1 << 20, 1 << 20,
                 Duration.ofMinutes(1), Map.of());
@@ -128,7 +128,7 @@ class RoutesTest {
         try (BackendClient client = new BackendClient(() -> endpoint, protocol == Protocol.HTTP
                 ? new HttpTransport(endpoint, address, clocks)
                 : new GrpcTransport(endpoint, address, clocks))) {
-            CompletableFuture<Reply> reply = new CompletableFuture<>();
+            CompletableFuture<BackendReply> reply = new CompletableFuture<>();
             client.send(Signal.LOGS, ClientFixture.TENANT, ByteBuffer.wrap(ClientFixture.logs("a")), reply::complete);
             return reply.join();
         }

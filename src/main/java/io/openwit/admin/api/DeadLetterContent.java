@@ -1,0 +1,35 @@
+package io.openwit.admin.api;
+
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.gateway.ExportRequest;
+import io.openwit.gateway.limits.RequestBody;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// What one dead letter holds. It may have secrets.
+///
+/// @param tenant null if unknown
+/// @param batch the id of a refused batch; null for input
+/// @param signal present if `value` is an OTLP request in protobuf whose rows have been read before
+/// @param value empty if the letter is damaged, or its content was too large to keep; of a batch only the first rows
+/// @param hasHashes whether the operator's rules may have dropped and hashed parts of `value`
+/// @param request makes the request that a redrive submits to the gateway; empty if a redrive submits none
+@SuppressWarnings("ArrayRecordComponent") // never compared
+public record DeadLetterContent(
+        String reason,
+        @Nullable TenantId tenant,
+        @Nullable BatchId batch,
+        Optional<Signal> signal,
+        byte[] value,
+        boolean hasHashes,
+        Optional<Function<RequestBody, ExportRequest>> request) {
+    /// Most rows of a letter that the console shows.
+    public static final int SHOWN_ROWS = 20;
+
+    static DeadLetterContent without(String reason, @Nullable TenantId tenant) {
+        return new DeadLetterContent(reason, tenant, null, Optional.empty(), new byte[0], false, Optional.empty());
+    }
+}

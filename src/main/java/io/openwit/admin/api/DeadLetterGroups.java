@@ -1,0 +1,79 @@
+package io.openwit.admin.api;
+
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Dead letters of all kinds, added up by their [DeadLetterCause]. Not thread-safe.
+public final class DeadLetterGroups {
+    /// Most ids that a group lists. They fit in the body of a redrive.
+    static final int MAX_IDS = 1000;
+
+    /// Only so many groups are listed, the largest ones.
+    private static final int MAX_GROUPS = 50;
+
+    private final Map<DeadLetterCause, Group> groups = new HashMap<>();
+    private boolean isComplete = true;
+
+    private static final class Group {
+        final DeadLetterCause cause;
+        final String reason;
+        final List<String> ids = new ArrayList<>();
+        long letters;
+        long rows;
+        Instant newest = Instant.EPOCH;
+
+        Group(DeadLetterCause cause, String reason) {
+            this.cause = cause;
+            this.reason = DeadLetterCause.shortened(reason);
+        }
+
+        Shown shown() {
+            return new Shown(
+                    reason, cause.tenant(), cause.source(), cause.signal(), letters, rows == 0 ? null : rows,
+                    newest.equals(Instant.EPOCH) ? null : newest, ids.getFirst(), ids);
+        }
+    }
+
+    private record Page(boolean complete, List<Shown> groups) {}
+
+    private record Shown(
+            String reason, @Nullable TenantId tenant, @Nullable String source, @Nullable Signal signal, long letters,
+            @Nullable Long rows, @Nullable Instant newest, String example, List<String> ids) {}
+
+    /// Adds letters with one cause. Add the newest first, because a group shows the first reason and the first ids.
+    ///
+    /// @param rows 0 if unknown
+    /// @param newest [Instant#EPOCH] if unknown
+    /// @param ids of at least one of the letters
+    void add(DeadLetterCause cause, String reason, long letters, long rows, Instant newest, Stream<String> ids) {
+        Group group = groups.computeIfAbsent(cause, _ -> new Group(cause, reason));
+        group.letters += letters;
+        group.rows += rows;
+        group.newest = newest.isAfter(group.newest) ? newest : group.newest;
+        ids.limit(MAX_IDS - group.ids.size()).forEach(group.ids::add);
+    }
+
+    /// Notes that older letters were not counted.
+    void leaveOutRest() {
+        isComplete = false;
+    }
+
+    /// The answer of `/api/deadletters/groups`.
+    public Record page() {
+        return new Page(isComplete && groups.size() <= MAX_GROUPS, groups.values().stream()
+                .sorted(Comparator.<Group>comparingLong(group -> -group.letters)
+                        .thenComparingLong(group -> -group.rows)
+                        .thenComparing(group -> group.ids.getFirst()))
+                .limit(MAX_GROUPS)
+                .map(Group::shown)
+                .toList());
+    }
+}

@@ -1,0 +1,255 @@
+package io.openwit.admin.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.openwit.admin.AdminCaller;
+import io.openwit.admin.PageJson;
+import io.openwit.base.deadletter.InputDeadLetter;
+import io.openwit.base.deadletter.InputDeadLetterStore;
+import io.openwit.base.deadletter.InputDeadLetterStore.Kept;
+import io.openwit.base.deadletter.RedriveResult;
+import io.openwit.base.model.BatchHeader.SourceRange;
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Outcome.Accepted;
+import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Throttled;
+import io.openwit.base.model.Outcome.Unavailable;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.gateway.Encoding;
+import io.openwit.gateway.ExportRequest;
+import io.openwit.gateway.limits.RequestBody;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.otlp.json.OtlpJsonWriter;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Serves the dead letters of one kind of refused input at the admin address. Thread-safe.
+///
+/// One caller at a time lists or shows letters, because a letter may be as large as a request.
+final class InputDeadLetterService implements DeadLetterCollection {
+    /// Letters that are sent again at the same time.
+    private static final int MAX_UNDER_WAY = 64;
+
+    /// Rows that are larger as JSON are shown as their protobuf, in base64.
+    private static final int MAX_JSON_BYTES = 16 << 20;
+
+    private static final JsonFactory JSON = new JsonFactory();
+
+    private final InputDeadLetterStore letters;
+    private final InputRedrive redrive;
+    private final DeadLetterCounter census;
+
+    /// Held while letters are sent again. Only one redrive runs at a time, because it reads whole files.
+    private final Semaphore sending = new Semaphore(1);
+
+    private record Listed(
+            String id, Instant at, String source, @Nullable TenantId tenant, @Nullable Signal signal,
+            @Nullable Long rows, Optional<String> topic, Optional<Integer> partition, Optional<Long> offset,
+            String reason) {}
+
+    InputDeadLetterService(InputDeadLetterStore letters, InputRedrive redrive) {
+        this.letters = letters;
+        this.redrive = redrive;
+        census = new DeadLetterCounter(letters);
+    }
+
+    @Override
+    public synchronized List<Record> newest(AdminCaller viewer, int limit) throws IOException {
+        return letters.newest(viewer::maySee, limit).stream().map(this::listed).toList();
+    }
+
+    private Record listed(Kept kept) {
+        InputDeadLetter letter = kept.letter();
+        Optional<SourceRange> record = Optional.ofNullable(letter.record());
+        return new Listed(
+                letters.id(kept), letter.at(), letter.source(), letter.tenant(), letter.signal(),
+                letter.rows() == 0 ? null : (long) letter.rows(), record.map(SourceRange::topic),
+                record.map(SourceRange::partition), record.map(SourceRange::first), letter.reason());
+    }
+
+    @Override
+    public boolean has(String id, AdminCaller viewer) throws IOException {
+        return letters.find(id, false).filter(kept -> viewer.maySee(kept.letter().tenant())).isPresent();
+    }
+
+    // --- console
+
+    @Override
+    public void count(AdminCaller viewer, DeadLetterGroups groups) throws IOException {
+        census.count(viewer, groups);
+    }
+
+    @Override
+    public Optional<DeadLetterContent> content(String id, AdminCaller viewer) throws IOException {
+        return letters.find(id, true).filter(kept -> viewer.maySee(kept.letter().tenant())).map(this::content);
+    }
+
+    private DeadLetterContent content(Kept kept) {
+        InputDeadLetter letter = kept.letter();
+        byte[] value = letter.payload().value();
+        if (value == null) {
+            return DeadLetterContent.without(letter.reason(), letter.tenant());
+        }
+        Optional<Encoding> encoding = encodingOf(letter.payload().encoding());
+        boolean hasRows = letter.rows() > 0 && encoding.filter(Encoding::isProtobuf).isPresent();
+        return new DeadLetterContent(
+                letter.reason(),
+                letter.tenant(),
+                null,
+                hasRows ? Optional.ofNullable(letter.signal()) : Optional.empty(),
+                value,
+                encoding.filter(Encoding::isRedacted).isPresent(),
+                request(kept));
+    }
+
+    private Optional<Function<RequestBody, ExportRequest>> request(Kept kept) {
+        try {
+            return Optional.of(redrive.request(letters.id(kept), kept.letter()));
+        } catch (IllegalArgumentException _) {
+            return Optional.empty(); // no rule for rows gives the letter a tenant or a signal
+        }
+    }
+
+    // --- show
+
+    @Override
+    public synchronized void show(String id, OutputStream out) throws IOException {
+        Kept kept = letters.find(id, true)
+                .orElseThrow(() -> new IOException("dead letter " + id + " has just been sent or removed"));
+        InputDeadLetter.Payload payload = kept.letter().payload();
+        try (JsonGenerator json = JSON.createGenerator(out).disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET)) {
+            json.writeStartObject();
+            PageJson.writeFields(json, listed(kept));
+            if (payload.encoding() == null) {
+                writeBytes(json, "key", payload.key());
+                json.writeArrayFieldStart("headers");
+                for (Map.Entry<String, byte[]> header : payload.headers()) {
+                    json.writeStartObject();
+                    json.writeStringField("name", header.getKey());
+                    writeBytes(json, "value", header.getValue());
+                    json.writeEndObject();
+                }
+                json.writeEndArray();
+            }
+            if (encodingOf(payload.encoding()).filter(Encoding::isProtobuf).isPresent() && payload.value() != null) {
+                writeRows(json, kept.letter().signal(), payload.value());
+            } else {
+                writeBytes(json, "value", payload.value());
+            }
+            json.writeEndObject();
+            json.writeRaw('\n');
+        }
+    }
+
+    private static Optional<Encoding> encodingOf(@Nullable String label) {
+        return Arrays.stream(Encoding.values())
+                .filter(each -> each.name().toLowerCase(Locale.ROOT).equals(label))
+                .findFirst();
+    }
+
+    /// Writes rows as an export request that can be posted as it is.
+    private static void writeRows(JsonGenerator json, @Nullable Signal signal, byte[] request) throws IOException {
+        ByteSink text = new ByteSink(MAX_JSON_BYTES);
+        try {
+            byte[] slack = Arrays.copyOf(request, request.length + ByteSink.SLACK_BYTES);
+            new OtlpJsonWriter().toJson(signal == null ? Signal.LOGS : signal, slack, 0, request.length, text);
+        } catch (LargeRequestException _) {
+            json.writeBinaryField("value_base64", request);
+            return;
+        } catch (MalformedRequestException e) {
+            throw new IOException("the rows cannot be shown: " + e.getMessage(), e);
+        }
+        json.writeFieldName("otlp");
+        json.writeRawValue(new String(text.array(), 0, text.length(), UTF_8));
+    }
+
+    /// Writes bytes as text if they are text, otherwise in base64 as `NAME_base64`.
+    private static void writeBytes(JsonGenerator json, String name, byte @Nullable [] bytes) throws IOException {
+        if (bytes == null) {
+            json.writeNullField(name);
+            return;
+        }
+        try {
+            String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+            if (text.chars().noneMatch(c -> Character.isISOControl(c) && c != '\n' && c != '\r' && c != '\t')) {
+                json.writeStringField(name, text);
+                return;
+            }
+        } catch (CharacterCodingException _) {
+            // The bytes are not text.
+        }
+        json.writeBinaryField(name + "_base64", bytes);
+    }
+
+    // --- redrive
+
+    /// Sends the letters file by file, the oldest first. A letter is removed when the gateway has accepted it. If the
+    /// node ends in between, the letter is sent again and dropped as a duplicate.
+    @Override
+    public RedriveResult redrive(List<String> ids, AdminCaller viewer) throws IOException {
+        if (!sending.tryAcquire()) {
+            throw new IOException("another redrive is running; try again when it has finished");
+        }
+        try {
+            RedriveResult all = RedriveResult.NONE;
+            Set<String> named = Set.copyOf(ids);
+            for (long file : ids.isEmpty() ? letters.files() : letters.filesOf(ids)) {
+                List<Kept> chosen = letters.read(file, true).stream()
+                        .filter(kept -> viewer.maySee(kept.letter().tenant()))
+                        .filter(kept -> ids.isEmpty() || named.contains(letters.id(kept)))
+                        .toList();
+                for (int from = 0; from < chosen.size(); from += MAX_UNDER_WAY) {
+                    all = all.plus(send(chosen.subList(from, Math.min(chosen.size(), from + MAX_UNDER_WAY))));
+                }
+            }
+            return all;
+        } finally {
+            sending.release();
+        }
+    }
+
+    private RedriveResult send(List<Kept> some) throws IOException {
+        List<CompletableFuture<Outcome>> answers =
+                some.stream().map(kept -> redrive.send(letters.id(kept), kept.letter())).toList();
+        List<Kept> taken = new ArrayList<>();
+        List<String> refused = new ArrayList<>();
+        for (int i = 0; i < some.size(); i++) {
+            String id = letters.id(some.get(i));
+            switch (answers.get(i).join()) {
+                case Accepted accepted -> {
+                    taken.add(some.get(i));
+                    if (accepted.rejected() > 0) {
+                        refused.add(id + ": " + accepted.rejected()
+                                + " rows were rejected again and are in a new dead letter: "
+                                + accepted.notice());
+                    }
+                }
+                case Rejected rejected -> refused.add(id + ": " + rejected.detail());
+                case Throttled throttled ->
+                    refused.add(id + " waits until the gateway has room: " + throttled.detail());
+                case Unavailable unavailable -> refused.add(id + " waits: " + unavailable.detail());
+            }
+        }
+        letters.remove(taken);
+        return new RedriveResult(some.size() - refused.size(), refused.size(), refused);
+    }
+}

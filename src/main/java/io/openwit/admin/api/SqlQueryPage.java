@@ -1,0 +1,98 @@
+package io.openwit.admin.api;
+
+import static io.openwit.storage.sql.QueryFailedException.Reason.BUSY;
+import static io.openwit.storage.sql.QueryFailedException.Reason.FAILED;
+import static io.openwit.storage.sql.QueryFailedException.Reason.TOO_LARGE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.admin.AdminRequest;
+import io.openwit.admin.AdminRoute;
+import io.openwit.admin.RouteException;
+import io.openwit.storage.sql.QueryCsv;
+import io.openwit.storage.sql.QueryFailedException;
+import io.openwit.storage.sql.QueryJson;
+import io.openwit.storage.sql.QuerySpreadsheet;
+import io.openwit.storage.sql.QueryTable;
+import io.openwit.storage.sql.QueryVertical;
+import io.openwit.storage.sql.RowSink;
+import io.openwit.storage.sql.SqlQuery;
+import io.openwit.storage.sql.VisibleTenants;
+import io.openwit.wire.columnar.Column;
+import java.io.IOException;
+import java.io.OutputStreamWriter;
+import java.io.Writer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.eclipse.jetty.http.HttpStatus;
+import org.jspecify.annotations.Nullable;
+
+/// Runs SQL for the admin port, and writes the answer in the format that the caller wants. Thread-safe.
+///
+/// @param otherStorage a warning for every answer, if other storage nodes have rows too
+public record SqlQueryPage(SqlQuery store, Supplier<Optional<String>> otherStorage) implements AdminRoute {
+    @Override
+    public Streamed answer(AdminRequest question) {
+        boolean cuts = !question.given("cut").equals(Optional.of("false"));
+        return switch (question.given("format").orElse("json")) {
+            case "json" -> streamed(question, "application/json", QueryJson::new);
+            case "csv" -> streamed(question, "text/csv; charset=utf-8", QueryCsv::new);
+            case "spreadsheet" -> streamed(question, "text/csv; charset=utf-8", QuerySpreadsheet::new);
+            case "table" -> streamed(question, "text/plain; charset=utf-8", out -> new QueryTable(out, cuts));
+            case "vertical" -> streamed(question, "text/plain; charset=utf-8", QueryVertical::new);
+            default -> throw new IllegalArgumentException("format must be json, csv, spreadsheet, table or vertical");
+        };
+    }
+
+    private Streamed streamed(AdminRequest question, String contentType, Function<Appendable, RowSink> format) {
+        VisibleTenants visible = question.viewer().tenant().map(VisibleTenants::only).orElse(VisibleTenants.ALL);
+        return new Streamed(contentType, (out, warnings) -> {
+            Writer text = new OutputStreamWriter(out, UTF_8);
+            RowSink rows = format.apply(text);
+            List<String> found = new ArrayList<>(otherStorage.get().stream().toList());
+            try {
+                store.query(question.body(), visible, new Warned(rows, found, warnings));
+            } catch (QueryFailedException e) {
+                throw new RouteException(status(e), String.valueOf(e.getMessage()));
+            }
+            rows.finish();
+            text.flush();
+        });
+    }
+
+    /// Passes a result to its format, and all warnings as one text to the caller.
+    ///
+    /// @param found the warnings so far; the engine adds its own before the columns
+    private record Warned(RowSink rows, List<String> found, Consumer<String> warnings) implements RowSink {
+        @Override
+        public void warning(String text) {
+            found.add(text);
+        }
+
+        @Override
+        public void columns(List<Column> columns) throws IOException {
+            if (!found.isEmpty()) {
+                warnings.accept(String.join("; and ", found));
+            }
+            rows.columns(columns);
+        }
+
+        @Override
+        public void row(List<@Nullable Object> values) throws IOException {
+            rows.row(values);
+        }
+    }
+
+    private static int status(QueryFailedException e) {
+        return switch (e.reason()) {
+            case INVALID -> HttpStatus.BAD_REQUEST_400;
+            case FORBIDDEN -> HttpStatus.FORBIDDEN_403;
+            case TOO_LARGE -> HttpStatus.PAYLOAD_TOO_LARGE_413;
+            case BUSY -> HttpStatus.SERVICE_UNAVAILABLE_503;
+            case FAILED -> HttpStatus.INTERNAL_SERVER_ERROR_500;
+        };
+    }
+}

@@ -1,0 +1,108 @@
+package io.openwit.admin.backup;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.follower.archive.ArchiveSnapshot;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+/// Takes the archive as of one of its commits: the state, and of each day the catalogue and the bytes that it lists.
+record ArchiveBackup(Disk disk, BackupFileCollector copier, Path directory) {
+    /// The open day counts as damaged when its files have not matched this many states.
+    private static final int MAX_MISMATCHES = 3;
+
+    void take() throws IOException {
+        if (!disk.exists(directory)) {
+            return;
+        }
+        int mismatches = 0;
+        for (int attempt = 0; attempt < BackupFileCollector.MAX_ATTEMPTS; attempt++) {
+            ArchiveSnapshot cut = new ArchiveSnapshot(disk, directory);
+            if (!cut.isDayUnchanged()) {
+                continue;
+            }
+            // Only the open day depends on the state. After a merge or an erasure it needs a later one.
+            Optional<LocalDate> open = cut.openDay();
+            if (open.isPresent() && !takeDay(cut, open.get())) {
+                if (!cut.isDayUnchanged() || ++mismatches < MAX_MISMATCHES) {
+                    continue;
+                }
+                takeDamaged(cut.folder(open.get()));
+            }
+            takeRest(cut);
+            return;
+        }
+        throw BackupFileCollector.restless(directory);
+    }
+
+    private void takeRest(ArchiveSnapshot cut) throws IOException {
+        for (LocalDate day : cut.closedDays()) {
+            if (!takeDay(cut, day)) {
+                takeDamaged(cut.folder(day));
+            }
+        }
+        if (cut.state().isPresent()) {
+            copier.writePosition(cut.stateFile(), cut.state().get());
+        }
+        copier.takeTree(directory, path -> ArchiveSnapshot.isPlain(String.valueOf(path.getFileName())));
+    }
+
+    /// @return false if the files of the day do not match its catalogue; none of them is taken then
+    private boolean takeDay(ArchiveSnapshot cut, LocalDate day) throws IOException {
+        Map<Path, Long> taken = new HashMap<>();
+        Optional<Map<Path, Long>> listed = takeListed(cut, day, taken);
+        if (listed.isPresent() && listed.get().equals(taken)) {
+            return true;
+        }
+        keepOnly(Map.of(), taken);
+        return false;
+    }
+
+    /// Takes a day as it is, unless retention has deleted it.
+    private void takeDamaged(Path day) throws IOException {
+        if (disk.exists(day)) {
+            copier.damaged(day + " does not match its catalogue");
+            copier.takeTree(day, _ -> true);
+        }
+    }
+
+    /// Takes what the catalogue lists, until no merge has changed the catalogue meanwhile.
+    ///
+    /// @param taken receives the files that exist, with their lengths
+    /// @return as [ArchiveSnapshot#files]
+    private Optional<Map<Path, Long>> takeListed(ArchiveSnapshot cut, LocalDate day, Map<Path, Long> taken)
+            throws IOException {
+        Optional<Map<Path, Long>> listed = cut.files(day);
+        for (int attempt = 0; attempt < BackupFileCollector.MAX_ATTEMPTS; attempt++) {
+            keepOnly(listed.orElse(Map.of()), taken);
+            for (Map.Entry<Path, Long> file : listed.orElse(Map.of()).entrySet()) {
+                Path path = file.getKey();
+                boolean isStream = ArchiveSnapshot.isStream(path);
+                BackupChecksumCheck check = isStream ? cut::verifyStream : BackupChecksumCheck.NONE;
+                if (!taken.containsKey(path) && copier.takePrefix(path, file.getValue(), isStream, check)) {
+                    taken.put(path, file.getValue());
+                }
+            }
+            Optional<Map<Path, Long>> again = cut.files(day);
+            if (again.equals(listed)) {
+                return listed;
+            }
+            listed = again;
+        }
+        throw BackupFileCollector.restless(cut.folder(day));
+    }
+
+    private void keepOnly(Map<Path, Long> wanted, Map<Path, Long> taken) throws IOException {
+        for (Path file : List.copyOf(taken.keySet())) {
+            if (!Objects.equals(taken.get(file), wanted.get(file))) {
+                copier.forget(file);
+                taken.remove(file);
+            }
+        }
+    }
+}

@@ -1,0 +1,122 @@
+package io.openwit.admin.backup;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
+import io.openwit.storage.files.ConvertedBatchFilter;
+import io.openwit.storage.files.ExpectedFileMarkers;
+import io.openwit.storage.files.MissingRowGaps;
+import io.openwit.storage.files.ParquetFile;
+import io.openwit.storage.files.StagingFile;
+import io.openwit.storage.files.StagingFileSnapshot;
+import io.openwit.storage.files.StorageLayout;
+import io.openwit.storage.parquet.FileChecksums;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/// Takes the files of storage: the staging files, then each partition as it is at one moment, then the rest.
+///
+/// The restored storage makes `expected/` again, and completes `known/`. Both describe the files of the original, which
+/// goes on, so a whole copy of them would promise batches and files that the backup lacks.
+final class StorageBackup {
+    private final Disk disk;
+    private final BackupFileCollector copier;
+    private final StorageLayout layout;
+    private final ByteBuffer chunk = ByteBuffer.allocateDirect(FileCopy.CHUNK_BYTES);
+
+    StorageBackup(Disk disk, BackupFileCollector copier, Path directory) {
+        this.disk = disk;
+        this.copier = copier;
+        layout = new StorageLayout(disk, directory);
+    }
+
+    void take() throws IOException {
+        Path root = layout.root();
+        // Only these bits tell that storage has taken the batches that retention or an erasure has deleted. They are
+        // taken first, so that the backup finds every other batch that has a bit.
+        copier.takeTree(layout.known(), path -> !path.equals(ConvertedBatchFilter.completeMark(layout)));
+        takeStagingFiles();
+        takePartitions(layout.parquet());
+        takeMarksOfLost(layout.staging());
+        takeMarksOfLost(layout.parquet());
+        // A start would count the running conversion in `attempts` as the cause of a crash.
+        Set<Path> notPlain = Set.of(layout.staging(), layout.parquet(), layout.known(), layout.temporary(),
+                layout.expected().mirror(root).normalize(), root.resolve("lock"), root.resolve("attempts"));
+        copier.takeTree(root, path -> !notPlain.contains(path));
+        for (String name : copier.list(layout.quarantine())) {
+            if (name.endsWith(MissingRowGaps.SUFFIX)) {
+                copier.damaged("storage lacks the rows that " + layout.quarantine().resolve(name) + " describes");
+            }
+        }
+    }
+
+    private void takeStagingFiles() throws IOException {
+        for (String name : copier.list(layout.staging())) {
+            if (StagingFileSnapshot.isFileName(name)) {
+                copier.take(layout.staging().resolve(name), (file, copy, _) -> StagingFile.verify(disk, file, copy));
+            }
+        }
+    }
+
+    private void takePartitions(Path directory) throws IOException {
+        if (StorageLayout.nameOf(directory).startsWith("day=")) {
+            takePartition(directory);
+            return;
+        }
+        for (String name : copier.list(directory)) {
+            if (BackupFileCollector.isDirectory(directory.resolve(name))) {
+                takePartitions(directory.resolve(name));
+            }
+        }
+    }
+
+    /// A merge creates its file before it deletes the sources, but a listing beside it can miss both. So the listing is
+    /// repeated until it stays the same. A further round takes only the files that are new.
+    private void takePartition(Path directory) throws IOException {
+        Set<String> taken = new HashSet<>();
+        List<String> names = copier.list(directory);
+        for (int attempt = 0; attempt < BackupFileCollector.MAX_ATTEMPTS; attempt++) {
+            for (String name : names) {
+                if (name.endsWith(ParquetFile.SUFFIX) && copier.take(directory.resolve(name), this::verifyParquet)) {
+                    taken.add(name);
+                }
+            }
+            List<String> again = copier.list(directory);
+            if (again.equals(names)) {
+                names.forEach(taken::remove);
+                for (String merged : taken) {
+                    copier.forget(directory.resolve(merged));
+                }
+                return;
+            }
+            names = again;
+        }
+        throw BackupFileCollector.restless(directory);
+    }
+
+    private void verifyParquet(Path original, Path copy, long from) throws IOException {
+        try (DiskFile in = disk.openForReading(copy)) {
+            FileChecksums checksums = FileChecksums.read(in, original);
+            if (checksums.areThere()) {
+                checksums.verifyBody(in, chunk);
+            }
+        }
+    }
+
+    /// Finds files that have disappeared, even if storage has not noticed yet. Their marks tell the restored storage.
+    private void takeMarksOfLost(Path directory) throws IOException {
+        Path marks = layout.expected().mirror(directory);
+        for (String name : copier.list(marks)) {
+            Path file = directory.resolve(ExpectedFileMarkers.fileName(name));
+            if (disk.isDirectory(marks.resolve(name))) {
+                takeMarksOfLost(file);
+            } else if (!copier.has(file) && !disk.exists(file) && copier.take(marks.resolve(name))) {
+                // Storage removes a mark before it deletes the file.
+                copier.damaged(file + " has disappeared");
+            }
+        }
+    }
+}

@@ -1,0 +1,369 @@
+package io.openwit.admin.console.flow;
+
+import static io.openwit.admin.console.flow.UnitFormat.about;
+import static io.openwit.admin.console.flow.UnitFormat.duration;
+import static io.openwit.admin.console.flow.UnitFormat.percent;
+
+import io.openwit.admin.console.flow.FlowFigures.FollowerFlow;
+import io.openwit.admin.console.flow.FlowFigures.GatewayFlow;
+import io.openwit.admin.console.flow.FlowFigures.Load;
+import io.openwit.admin.console.flow.FlowFigures.StorageFlow;
+import io.openwit.admin.console.flow.FlowFigures.TenantFlow;
+import io.openwit.admin.console.flow.FlowFigures.WalFlow;
+import io.openwit.admin.console.flow.FlowVerdict.Grade;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Metrics;
+import io.openwit.follower.FollowerDescription;
+import io.openwit.follower.copy.WalCopyWriter;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.ToDoubleFunction;
+import org.jspecify.annotations.Nullable;
+
+/// Finds the verdict for the operator: a pure function of the figures.
+///
+/// The first rule that applies gives the sentence. A stage that is held up blocks the stages before it, so the rules go
+/// from the end of the write path to its beginning, and the culprit is the last stage that has a problem of its own.
+final class BottleneckFinder {
+    /// A stage is saturated from this share of busy time on.
+    private static final double SATURATED = 0.85;
+
+    /// A stage is held up from this share of blocked time on.
+    private static final double HELD_UP = 0.5;
+
+    /// A follower is slow from this age of its oldest row on.
+    static final double SLOW_SECONDS = 5;
+
+    /// A WAL that fills sooner is an emergency.
+    private static final double SOON_SECONDS = 15 * 60;
+
+    /// The WAL's writer forces whatever waits, so it is busy all the time long before its limit. It is the bottleneck
+    /// only if this many bytes wait for it, or if clients are refused.
+    private static final long LONG_QUEUE_BYTES = 8 << 20;
+
+    /// One of several tenants floods the node if it has this share of the refusals, or of the rows.
+    private static final double FLOOD_SHARE = 0.8;
+
+    private static final int MAX_NAMED_ALARMS = 2;
+
+    /// The reasons for which a client with wrong settings is refused.
+    private static final Set<String> CLIENT_MISTAKES = Set.of(
+            "unauthenticated", "forbidden", "malformed", "too_large", "unsupported", "not_found", "origin");
+
+    private static final String RETRY = "clients are throttled";
+
+    private final FlowFigures flow;
+
+    private BottleneckFinder(FlowFigures flow) {
+        this.flow = flow;
+    }
+
+    static FlowVerdict of(FlowFigures flow) {
+        BottleneckFinder rules = new BottleneckFinder(flow);
+        // The copy holds up every answer, whatever the stages behind it do.
+        return rules.badOn(Alarm.WAL_COPY_FAILING, WalCopyWriter.NAME, "The copy of the WAL is behind, so " + RETRY)
+                .or(() -> rules.failing(true))
+                .or(() -> rules.badOn(
+                        Alarm.STORAGE_WRITE_FAILED, "storage", "Storage cannot write, so it accepts no batches"))
+                .or(() -> rules.slow(true).filter(verdict -> verdict.level() == Grade.BAD))
+                .or(() -> rules.badOn(Alarm.WAL_FULL, "wal", "The WAL or its volume is full, so " + RETRY))
+                .or(() -> rules.badOn(Alarm.NO_FREE_INGEST_NODE, null, "No ingest node is free to take rows"))
+                .or(rules::unreachableIngestNode)
+                .or(rules::notReady)
+                .or(rules::overload)
+                .or(rules::unanswered)
+                .or(() -> rules.slow(true))
+                .or(() -> rules.failing(false))
+                .or(() -> rules.slow(false))
+                .or(rules::parquetBehind)
+                .or(rules::alarms)
+                .or(rules::quota)
+                .or(rules::rejections)
+                .or(rules::clientMistakes)
+                .orElseGet(rules::calm);
+    }
+
+    private Optional<FlowVerdict> badOn(Alarm alarm, @Nullable String stage, String words) {
+        return stands(alarm) ? verdict(Grade.BAD, words + ".", stage) : Optional.empty();
+    }
+
+    /// @param isVital whether to look at the followers that can fill the WAL, or at the others
+    private Optional<FlowVerdict> failing(boolean isVital) {
+        return furthestBehind(isVital, follower -> follower.failure().isPresent()).map(follower -> {
+            FollowerDescription part = follower.part();
+            boolean isStorageInside = part.isToStorage() && stands(Alarm.STORAGE_WRITE_FAILED);
+            String cause = isStorageInside ? "Storage cannot write" : failure(part, follower.failure().orElseThrow());
+            return new FlowVerdict(
+                    isVital ? Grade.BAD : Grade.WARN,
+                    "failing " + part.name(),
+                    cause + (follower.lagRows() == 0 ? "" : ", so " + backlog(follower)) + outlook(follower) + ".",
+                    isStorageInside ? "storage" : part.name());
+        });
+    }
+
+    private Optional<FollowerFlow> furthestBehind(boolean isVital, Predicate<FollowerFlow> wanted) {
+        return flow.followers().stream()
+                .filter(follower -> follower.part().holdsWal() == isVital && wanted.test(follower))
+                .max(Comparator.comparingLong(FollowerFlow::lagBytes));
+    }
+
+    private static String failure(FollowerDescription part, Alarm alarm) {
+        Map<Alarm, String> verbs = Map.of(
+                Alarm.STORAGE_UNREACHABLE, " is unreachable",
+                Alarm.POSTGRES_UNREACHABLE, " is unreachable",
+                Alarm.STALE_SENDER, " rejects this node",
+                Alarm.POSTGRES_REFUSES_NODE, " rejects this node",
+                Alarm.EMBEDDED_POSTGRES, " did not start",
+                Alarm.BATCH_REFUSED, " rejects a batch",
+                Alarm.HANDOFF_CANNOT_READ, " gets no rows because the WAL's disk fails",
+                Alarm.ARCHIVE_FULL, " is full",
+                Alarm.ARCHIVE_FAILING, " cannot write");
+        return part.receiver() + verbs.getOrDefault(alarm, " takes no rows");
+    }
+
+    private static String backlog(FollowerFlow follower) {
+        long rows = follower.lagRows();
+        String bound = follower.part().kind().equals(FollowerDescription.OUTPUT) ? "up to " : "";
+        return bound + about((double) rows, "row") + (rows == 1 ? " waits" : " wait") + " in the WAL";
+    }
+
+    /// The end of a sentence about a backlog; empty if there is no forecast.
+    private String outlook(FollowerFlow follower) {
+        boolean holdsWal = follower.part().holdsWal();
+        if (holdsWal && stands(Alarm.WAL_FULL)) {
+            return "; the WAL is short of room, and " + RETRY;
+        }
+        if (holdsWal && isRefusing()) {
+            return ", and " + RETRY;
+        }
+        if (holdsWal && follower.growth() > 0 && secondsUntilFull().isPresent()) {
+            return ", which will be full in " + duration(secondsUntilFull().getAsDouble());
+        }
+        OptionalDouble catchUp = follower.secondsToCatchUp();
+        return catchUp.isPresent() ? "; the backlog will be gone in " + duration(catchUp.getAsDouble()) : "";
+    }
+
+    private Optional<FlowVerdict> slow(boolean isVital) {
+        return furthestBehind(isVital, follower -> follower.ageSeconds() >= SLOW_SECONDS).map(follower -> {
+            FollowerDescription part = follower.part();
+            Optional<Load> storage = flow.storage()
+                    .map(StorageFlow::load)
+                    .filter(load -> part.isToStorage() && load.busy() >= SATURATED);
+            String cause = storage.map(load -> "Storage is " + percent(load.busy()) + " busy")
+                    .orElseGet(() -> slowness(follower));
+            return new FlowVerdict(
+                    isVital && endangersWal(follower) ? Grade.BAD : Grade.WARN,
+                    "slow " + part.name(),
+                    cause + ", so " + backlog(follower) + outlook(follower) + ".",
+                    storage.isPresent() ? "storage" : part.name());
+        });
+    }
+
+    private static String slowness(FollowerFlow follower) {
+        String receiver = follower.part().receiver();
+        if (follower.load().blocked() >= HELD_UP) {
+            return receiver + (follower.rowsPerSecond() == 0 ? " does not answer" : " answers slowly");
+        }
+        return follower.load().busy() >= SATURATED
+                ? "The WAL reader `" + follower.part().name() + "` is " + percent(follower.load().busy()) + " busy"
+                : receiver + " is " + duration(follower.ageSeconds()) + " behind";
+    }
+
+    /// A backlog is the cause of refusals only if it takes a large part of the WAL. The largest of several tenants is
+    /// refused at about half.
+    private boolean endangersWal(FollowerFlow follower) {
+        WalFlow wal = flow.wal().orElseThrow();
+        boolean isLarge = follower.lagBytes() >= wal.maxBytes() / 4;
+        boolean fillsSoon = follower.growth() > 0 && secondsUntilFull().orElse(Double.MAX_VALUE) < SOON_SECONDS;
+        return fillsSoon || (isLarge && (stands(Alarm.WAL_FULL) || isRefusing()));
+    }
+
+    private Optional<FlowVerdict> unreachableIngestNode() {
+        String prefix = Alarm.INGEST_NODE_UNREACHABLE.label("");
+        return flow.alarms().keySet().stream()
+                .filter(name -> name.startsWith(prefix))
+                .findFirst()
+                .map(name -> new FlowVerdict(
+                        isRefusing() ? Grade.BAD : Grade.WARN,
+                        name,
+                        "The ingest node at " + name.substring(prefix.length()) + " is unreachable"
+                                + (isRefusing() ? ", so " + RETRY : "") + ".",
+                        null));
+    }
+
+    private Optional<FlowVerdict> notReady() {
+        long waiting = flow.followers().stream().mapToLong(FollowerFlow::lagRows).max().orElse(0);
+        String rest = waiting == 0 ? "." : "; its WAL readers have " + about((double) waiting, "row") + " left.";
+        return switch (flow.state()) {
+            case READY -> Optional.empty();
+            case JOINING -> alarms().or(() -> verdict(Grade.IDLE, "The node is starting.", null));
+            case DRAINING -> Optional.of(new FlowVerdict(
+                    Grade.WARN,
+                    "drain",
+                    "The node is drained, and takes no new work until `openwit undrain`" + rest,
+                    null));
+            case LEAVING -> Optional.of(new FlowVerdict(Grade.WARN, "stop", "The node is stopping" + rest, null));
+        };
+    }
+
+    /// A saturated WAL or gateway, refusals for lack of room, and the tenant that causes them.
+    private Optional<FlowVerdict> overload() {
+        Optional<WalFlow> wal = flow.wal().filter(this::isSaturated);
+        Optional<Load> gateway = flow.gateway().map(GatewayFlow::load).filter(load -> load.busy() >= SATURATED);
+        if (wal.isEmpty() && gateway.isEmpty() && !isRefusing()) {
+            return Optional.empty();
+        }
+        boolean hangs = wal.filter(busy -> busy.bytesPerSecond() == 0).isPresent();
+        if (hangs) {
+            return verdict(Grade.BAD, "The WAL's disk does not answer, so no row is acknowledged.", "wal");
+        }
+        String limit = wal.map(busy -> "the WAL's writer is " + percent(busy.load().busy()) + " busy")
+                .or(() -> gateway.map(load -> "the gateway is " + percent(load.busy()) + " busy"))
+                .orElseGet(this::lackOfRoom);
+        Optional<TenantFlow> flooder = flooder(wal.isPresent() || gateway.isPresent());
+        String sentence = flooder
+                .map(tenant -> "Tenant " + tenant.name() + " floods the node with "
+                        + about(tenant.rates().received(), "row") + " a second: " + limit
+                        + (isRefusing() ? ", and its " + RETRY : ""))
+                .orElseGet(() -> "T" + limit.substring(1) + (isRefusing() ? ", so " + RETRY : ""));
+        return Optional.of(new FlowVerdict(
+                isRefusing() ? Grade.BAD : Grade.WARN,
+                "overload " + flooder.map(TenantFlow::name).orElse(""),
+                sentence + ".",
+                wal.isPresent() ? "wal" : "gateway"));
+    }
+
+    private boolean isSaturated(WalFlow wal) {
+        return wal.load().busy() >= SATURATED
+                && (wal.queueBytes() >= LONG_QUEUE_BYTES || wal.bytesPerSecond() == 0 || isRefusing());
+    }
+
+    /// Rows are refused after the gateway has decoded them, and whole requests before.
+    private String lackOfRoom() {
+        if (flow.gateway().filter(gateway -> gateway.rates().refused() > 0).isEmpty()) {
+            return "the gateway has no room for more requests";
+        }
+        return flow.wal().isPresent() ? "the WAL has no room for more batches" : "the ingest nodes have no room";
+    }
+
+    /// A tenant is to blame if the node serves others beside it, or refuses it because a stage is saturated. A node
+    /// that refuses all tenants while its stages have time has another problem, such as full ingest nodes. The tenants
+    /// that share a label may be thousands of small ones, so their sum is no flood.
+    private Optional<TenantFlow> flooder(boolean isSaturated) {
+        Collection<TenantFlow> tenants = flow.tenants().values();
+        ToDoubleFunction<TenantFlow> amount = isRefusing() ? TenantFlow::overload : tenant -> tenant.rates().received();
+        double all = tenants.stream().mapToDouble(amount).sum();
+        return tenants.stream()
+                .filter(tenant -> all > 0 && amount.applyAsDouble(tenant) >= FLOOD_SHARE * all)
+                .filter(tenant -> tenant.rates().received() > 0 && !tenant.name().equals(Metrics.OTHER_TENANTS))
+                .filter(tenant -> (isSaturated && isRefusing()) || servesOthers(tenant))
+                .findFirst();
+    }
+
+    private boolean servesOthers(TenantFlow suspect) {
+        return flow.tenants().values().stream()
+                .filter(tenant -> !tenant.name().equals(suspect.name()))
+                .anyMatch(tenant -> tenant.rates().accepted() > 0 && tenant.overload() == 0);
+    }
+
+    /// An ingest node that hangs refuses nothing, and has no alarm until its connection or a call times out.
+    private Optional<FlowVerdict> unanswered() {
+        if (flow.overdueRows() == 0) {
+            return Optional.empty();
+        }
+        String sentence = "Clients wait, because at least " + about((double) flow.overdueRows(), "row")
+                + " got no answer from an ingest node within " + duration(FlowMeter.WINDOW) + ".";
+        return Optional.of(new FlowVerdict(Grade.WARN, "unanswered", sentence, null));
+    }
+
+    private Optional<FlowVerdict> parquetBehind() {
+        return flow.storage()
+                .filter(storage -> storage.staging().blocked() >= HELD_UP)
+                .map(storage -> new FlowVerdict(
+                        Grade.WARN,
+                        "parquet",
+                        "Storage writes Parquet more slowly than rows arrive, so new batches wait.",
+                        "storage"));
+    }
+
+    private Optional<FlowVerdict> alarms() {
+        List<String> names = flow.alarms().keySet().stream().map(name -> "`" + name + "`").toList();
+        if (names.isEmpty()) {
+            return Optional.empty();
+        }
+        String sentence = names.size() == 1
+                ? "The alarm " + names.getFirst() + " needs attention."
+                : names.size() + " alarms need attention" + (names.size() > MAX_NAMED_ALARMS ? ", among them " : ": ")
+                        + String.join(" and ", names.subList(0, MAX_NAMED_ALARMS)) + ".";
+        return Optional.of(new FlowVerdict(Grade.WARN, "alarms", sentence, null));
+    }
+
+    private Optional<FlowVerdict> quota() {
+        return flow.tenants().values().stream()
+                .filter(tenant -> !tenant.quotaRefusals().isEmpty())
+                .max(Comparator.comparingDouble(tenant -> tenant.refusals().getOrDefault("quota", 0.0)))
+                .flatMap(TenantVerdicts::quota);
+    }
+
+    private Optional<FlowVerdict> rejections() {
+        return flow.gateway()
+                .filter(gateway -> TenantVerdicts.rejectsMany(gateway.rates()))
+                .flatMap(gateway -> gateway.tenants().values().stream()
+                        .max(Comparator.comparingDouble(tenant -> tenant.rates().rejected())))
+                .flatMap(TenantVerdicts::rejections);
+    }
+
+    /// Applies only while no row arrives, because a stray client is no reason to worry about a node that works.
+    private Optional<FlowVerdict> clientMistakes() {
+        return flow.gateway()
+                .filter(gateway -> gateway.rates().received() == 0)
+                .flatMap(gateway -> gateway.refusals().entrySet().stream()
+                        .filter(refusal -> refusal.getValue() > 0 && CLIENT_MISTAKES.contains(refusal.getKey()))
+                        .max(Map.Entry.comparingByValue()))
+                .flatMap(refusal -> verdict(
+                        Grade.WARN,
+                        "No rows arrive, because requests are rejected as `" + refusal.getKey() + "`.",
+                        "gateway"));
+    }
+
+    private FlowVerdict calm() {
+        if (flow.gateway().isEmpty() && flow.wal().isEmpty() && flow.storage().isEmpty()) {
+            return new FlowVerdict(Grade.IDLE, "idle", "No rows pass through a control node.", null);
+        }
+        // Other gateways may send to the WAL of this process, and other ingest nodes to its storage.
+        double rate = Math.max(
+                flow.gateway().map(gateway -> gateway.rates().received()).orElse(0.0),
+                flow.wal().map(WalFlow::rowsPerSecond)
+                        .or(() -> flow.storage().map(StorageFlow::rowsPerSecond))
+                        .orElse(0.0));
+        long rows = flow.gateway().map(gateway -> gateway.balance().received()).orElse(0L)
+                + flow.wal().map(WalFlow::rows).or(() -> flow.storage().map(StorageFlow::rows)).orElse(0L);
+        return TenantVerdicts.calm(flow, rows, rate);
+    }
+
+    /// Whether clients are told to retry for lack of room. Refusals by a quota do not count.
+    private boolean isRefusing() {
+        return flow.gateway()
+                .filter(gateway -> gateway.rates().refused() + gateway.refusals().getOrDefault("overload", 0.0) > 0)
+                .isPresent();
+    }
+
+    private OptionalDouble secondsUntilFull() {
+        return flow.wal().map(WalFlow::secondsUntilFull).orElse(OptionalDouble.empty());
+    }
+
+    private boolean stands(Alarm alarm) {
+        return flow.alarms().containsKey(alarm.label());
+    }
+
+    /// A verdict whose sentence has no figures, and can therefore stand for its cause.
+    private static Optional<FlowVerdict> verdict(Grade level, String sentence, @Nullable String stage) {
+        return Optional.of(new FlowVerdict(level, sentence, sentence, stage));
+    }
+}

@@ -1,0 +1,134 @@
+package io.openwit.admin.console.flow;
+
+import io.openwit.admin.console.flow.FlowFigures.RowRates;
+import io.openwit.admin.console.flow.FlowHistory.SeriesId;
+import io.openwit.base.job.Job;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.MemberState;
+import io.openwit.base.telemetry.Telemetry;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Samples the metrics once a second, and keeps the latest figures, their verdicts and an hour of history. Viewers only
+/// read what it has kept, so their number does not change its cost.
+///
+/// One thread steps its [#job], and any thread may read it.
+public final class FlowSampler {
+    /// A follower with a younger backlog only waits for its next round.
+    public static final double BEHIND_SECONDS = 2;
+
+    static final long SAMPLE_NANOS = 1_000_000_000L;
+
+    /// The series of [#history] for a gateway, and of [#tenantHistory].
+    static final List<String> RATES = List.of("accepted", "duplicate", "rejected", "refused");
+
+    /// The owners of the series in [#history].
+    static final String NODE = "node";
+
+    static final String BACKLOG = "backlog";
+
+    /// Limits the wait for the first sample, and the age of the latest. An older verdict could hide an alarm.
+    private static final long STALE_NANOS = 30 * SAMPLE_NANOS;
+
+    final PipelineStages parts;
+    final FlowHistory history = new FlowHistory(5);
+
+    /// Coarser, so that a thousand tenants take less than 4 MB.
+    final FlowHistory tenantHistory = new FlowHistory(15);
+
+    private final Supplier<MemberState> state;
+    private final Clocks clocks;
+    private final FlowMeter meter;
+    private final SampledAlarms alarms;
+    private final VerdictDebouncer ofNode = new VerdictDebouncer();
+    private final VerdictDebouncer ofUnknownTenant = new VerdictDebouncer();
+    private final Map<String, VerdictDebouncer> ofTenants = new HashMap<>();
+    private final CountDownLatch hasSampled = new CountDownLatch(1);
+    private volatile @Nullable Sample latest;
+
+    /// @param nanos by the monotonic clock; `time` is the same moment
+    /// @param unknownTenant the verdict for a tenant that is not in `tenants`
+    record Sample(
+            long nanos,
+            Instant time,
+            FlowFigures figures,
+            FlowVerdict verdict,
+            Map<String, FlowVerdict> tenants,
+            FlowVerdict unknownTenant) {}
+
+    public FlowSampler(PipelineStages parts, Supplier<MemberState> state, Clocks clocks, Telemetry telemetry) {
+        this.parts = parts;
+        this.state = state;
+        this.clocks = clocks;
+        meter = new FlowMeter(parts, telemetry);
+        alarms = new SampledAlarms(clocks, telemetry.alarms());
+    }
+
+    public Job job() {
+        return Job.every(Duration.ofNanos(SAMPLE_NANOS), clocks, this::sample);
+    }
+
+    private void sample() {
+        long now = clocks.monotonicNanos();
+        FlowFigures figures = meter.read(now, state.get());
+        alarms.look(figures);
+        remember(now, figures);
+        Map<String, FlowVerdict> verdicts = new HashMap<>();
+        figures.tenants().forEach((name, tenant) -> verdicts.put(
+                name,
+                ofTenants.computeIfAbsent(name, _ -> new VerdictDebouncer())
+                        .next(TenantVerdicts.of(Optional.of(tenant), figures))));
+        latest = new Sample(
+                now,
+                Instant.EPOCH.plusNanos(clocks.wallNanos()),
+                figures,
+                ofNode.next(BottleneckFinder.of(figures)),
+                verdicts,
+                ofUnknownTenant.next(TenantVerdicts.of(Optional.empty(), figures)));
+        hasSampled.countDown();
+    }
+
+    /// Waits for the first sample.
+    ///
+    /// @throws IOException there is no recent sample
+    Sample latest() throws IOException {
+        try {
+            Sample sample = hasSampled.await(STALE_NANOS, TimeUnit.NANOSECONDS) ? latest : null;
+            if (sample != null && clocks.monotonicNanos() - sample.nanos < STALE_NANOS) {
+                return sample;
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+        throw new IOException("the node has no recent sample of its metrics; /health/ready shows its alarms");
+    }
+
+    private void remember(long now, FlowFigures figures) {
+        Map<SeriesId, Double> ofAll = new HashMap<>();
+        figures.gateway().ifPresent(gateway -> put(ofAll, NODE, gateway.rates()));
+        figures.followers()
+                .forEach(each -> ofAll.put(new SeriesId(BACKLOG, each.part().name()), (double) each.lagRows()));
+        history.add(now, ofAll);
+        Map<SeriesId, Double> ofEach = new HashMap<>();
+        figures.tenants().forEach((name, tenant) -> put(ofEach, name, tenant.rates()));
+        tenantHistory.add(now, ofEach);
+    }
+
+    private static void put(Map<SeriesId, Double> values, String owner, RowRates rates) {
+        double[] inOrder = {rates.accepted(), rates.duplicate(), rates.rejected(), rates.refused()};
+        for (int index = 0; index < inOrder.length; index++) {
+            if (inOrder[index] > 0) {
+                values.put(new SeriesId(owner, RATES.get(index)), inOrder[index]);
+            }
+        }
+    }
+}

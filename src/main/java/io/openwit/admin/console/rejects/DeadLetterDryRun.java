@@ -1,0 +1,93 @@
+package io.openwit.admin.console.rejects;
+
+import io.openwit.admin.api.DeadLetterContent;
+import io.openwit.admin.console.ConsoleRow;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
+import io.openwit.base.model.Outcome.Accepted;
+import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.config.RuleDraft;
+import io.openwit.config.rules.GatewayLimits;
+import io.openwit.config.rules.RowRulesReader;
+import io.openwit.gateway.DryRun;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/// Shows what a redrive of one dead letter would store if the node had the rules of a draft.
+final class DeadLetterDryRun {
+    /// An answer names only the first mistakes of a draft.
+    private static final int MAX_MISTAKES = 5;
+
+    record Page(long accepted, long rejected, List<String> notes, List<ConsoleRow.Fields> rows) {}
+
+    private DeadLetterDryRun() {}
+
+    /// Why rules cannot be tried on a letter; empty if they can.
+    static Optional<String> obstacle(DeadLetterContent letter) {
+        if (letter.batch() != null) {
+            return Optional.of("a batch is sent again as it is, without rules");
+        }
+        if (letter.request().isEmpty()) {
+            return Optional.of("the dead letter has no content, or does not name its tenant and signal");
+        }
+        return letter.value().length > DryRun.MAX_BYTES
+                ? Optional.of("the dead letter has more than " + DryRun.MAX_BYTES + " bytes, the limit for a dry run")
+                : Optional.empty();
+    }
+
+    /// The answer of `/api/rules/try`.
+    ///
+    /// @param present the node's configuration, with the rules that are in force
+    /// @throws IllegalArgumentException the draft has a mistake, or the letter has an [#obstacle]
+    static Page of(DeadLetterContent letter, String draft, Config present, DryRun dryRun) throws IOException {
+        Optional<String> obstacle = obstacle(letter);
+        if (obstacle.isPresent()) {
+            throw new IllegalArgumentException("no rules can be tried: " + obstacle.get());
+        }
+        Config drafted = read(draft, present);
+        DryRunPreview rows = new DryRunPreview(letter);
+        DryRun.Result result = dryRun.with(GatewayLimits.of(drafted), RowRulesReader.book(drafted)).run(
+                DeadLetterPreview.tenantOf(letter),
+                letter.request().orElseThrow(),
+                letter.value(),
+                letter.value().length,
+                rows,
+                Function.identity());
+        List<String> notes = verdicts(result);
+        if (letter.hasHashes()) {
+            notes.add("The dead letter was kept without the values that the rules hide. No draft brings them"
+                    + " back.");
+        }
+        present.differences(drafted).stream()
+                .filter(key -> !RowRulesReader.isReloaded(key))
+                .forEach(key -> notes.add("A change of `" + key + "` takes effect after a restart."));
+        List<ConsoleRow.Fields> shown = rows.after(result.outcome());
+        return result.outcome() instanceof Accepted accepted
+                ? new Page(accepted.rows(), accepted.rejected(), notes, shown)
+                : new Page(0, 0, notes, shown);
+    }
+
+    private static Config read(String draft, Config present) {
+        try {
+            return RuleDraft.apply(draft, present);
+        } catch (ConfigException e) {
+            throw new IllegalArgumentException(
+                    e.mistakes().stream().limit(MAX_MISTAKES).collect(Collectors.joining("; ")), e);
+        }
+    }
+
+    private static List<String> verdicts(DryRun.Result result) {
+        List<String> notes = new ArrayList<>();
+        if (result.outcome() instanceof Rejected rejected) {
+            notes.add("Rejected as a whole: " + rejected.detail() + ".");
+        }
+        result.reasons().forEach(reason -> notes.add("Rejected: " + reason + "."));
+        result.corrected().forEach((reason, rows) -> notes
+                .add("Corrected in " + rows + (rows == 1 ? " row: " : " rows: ") + reason.text() + "."));
+        return notes;
+    }
+}

@@ -1,0 +1,72 @@
+package io.openwit.admin.console.tail;
+
+import io.openwit.admin.AdminRequest;
+import io.openwit.admin.console.ConsoleRow.Length;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.wal.WalTailReader.Seen;
+import java.util.Optional;
+
+/// The checked parameters of one call.
+///
+/// @param wantsEvery whether rows beyond the limit wait for the next call; otherwise the newest rows are shown
+record TailRequest(
+        Optional<String> after,
+        Optional<TenantId> tenant,
+        Optional<Signal> signal,
+        Optional<String> service,
+        Optional<String> grep,
+        int limit,
+        boolean wantsEvery,
+        Length length) {
+    private static final int DEFAULT_LIMIT = 100;
+    private static final int MAX_LIMIT = 1000;
+    private static final int MAX_TEXT_CHARS = 256;
+
+    /// @throws IllegalArgumentException a parameter is malformed, or names a tenant that the viewer may not see
+    static TailRequest of(AdminRequest question) {
+        Optional<TenantId> named = question.parameter("tenant").map(TenantId::new);
+        Optional<TenantId> own = question.viewer().tenant();
+        if (named.isPresent() && !question.viewer().maySee(named.get())) {
+            throw new IllegalArgumentException("this token sees only the tenant " + own.orElseThrow());
+        }
+        return new TailRequest(
+                question.parameter("after"),
+                own.or(() -> named),
+                question.parameter("signal").map(Signal::ofLabel),
+                text(question, "service"),
+                text(question, "grep"),
+                question.parameter("limit").map(TailRequest::limit).orElse(DEFAULT_LIMIT),
+                flag(question, "every"),
+                flag(question, "whole") ? Length.WHOLE : Length.SHORT);
+    }
+
+    private static Optional<String> text(AdminRequest question, String name) {
+        if (question.parameter(name).orElse("").length() > MAX_TEXT_CHARS) {
+            throw new IllegalArgumentException(name + " may have at most " + MAX_TEXT_CHARS + " characters");
+        }
+        return question.parameter(name);
+    }
+
+    private static int limit(String text) {
+        if (!text.matches("\\d{1,4}") || Integer.parseInt(text) > MAX_LIMIT) {
+            throw new IllegalArgumentException("limit must be 0 to " + MAX_LIMIT);
+        }
+        return Integer.parseInt(text);
+    }
+
+    private static boolean flag(AdminRequest question, String name) {
+        return switch (question.parameter(name).orElse("false")) {
+            case "true" -> true;
+            case "false" -> false;
+            default -> throw new IllegalArgumentException(name + " must be true or false");
+        };
+    }
+
+    /// Whether the batch can have matching rows, by its head. Rows that the WAL does not have match no text.
+    boolean selects(Seen batch) {
+        return tenant.map(batch.tenant()::equals).orElse(true)
+                && signal.map(batch.signal()::equals).orElse(true)
+                && (batch.rowBytes() > 0 || (service.isEmpty() && grep.isEmpty()));
+    }
+}

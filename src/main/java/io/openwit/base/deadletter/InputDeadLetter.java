@@ -1,0 +1,206 @@
+package io.openwit.base.deadletter;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import io.openwit.base.model.BatchHeader.SourceRange;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// Input that was refused because of its content: a whole Kafka record, or the rejected rows of a request.
+///
+/// @param source where the input came from: `grpc`, `http` or `kafka`
+/// @param tenant null if unknown
+/// @param signal null if unknown
+/// @param reason the reason, in one line
+/// @param rows number of rejected rows; 0 for a whole record
+/// @param record position of the record, if the input came from Kafka
+/// @param recordMillis time of the record, since 1970; 0 if it is unknown or not needed
+public record InputDeadLetter(
+        Instant at,
+        String source,
+        @Nullable TenantId tenant,
+        @Nullable Signal signal,
+        String reason,
+        long rows,
+        @Nullable SourceRange record,
+        long recordMillis,
+        Payload payload) {
+    /// Room for what a line usually has besides its payload in base64.
+    private static final int FIELDS_BYTES = 2 << 10;
+
+    private static final Pattern CONTROLS = Pattern.compile("\\p{Cntrl}+");
+    private static final JsonFactory JSON = new JsonFactory();
+
+    /// The refused content.
+    ///
+    /// @param encoding encoding of the value, in the gateway's terms; null if the configuration of the record's topic
+    ///     determines it
+    /// @param key key of the record; null if there is none
+    /// @param headers headers of the record, in their order
+    /// @param value value of the record, or a request that contains only the rejected rows, as far as they could be
+    ///     kept; null if there is none
+    public record Payload(
+            @Nullable String encoding,
+            byte @Nullable [] key,
+            List<Map.Entry<String, byte[]>> headers,
+            byte @Nullable [] value) {
+        static final Payload NONE = new Payload(null, null, List.of(), null);
+
+        /// Approximate size on the heap.
+        public long bytes() {
+            long bytes = (key == null ? 0 : key.length) + (value == null ? 0 : value.length);
+            for (Map.Entry<String, byte[]> header : headers) {
+                bytes += header.getKey().length() + header.getValue().length;
+            }
+            return bytes;
+        }
+    }
+
+    public InputDeadLetter {
+        reason = CONTROLS.matcher(reason).replaceAll(" ");
+    }
+
+    /// Creates a letter without the time of a record.
+    public InputDeadLetter(
+            Instant at,
+            String source,
+            @Nullable TenantId tenant,
+            @Nullable Signal signal,
+            String reason,
+            long rows,
+            @Nullable SourceRange record,
+            Payload payload) {
+        this(at, source, tenant, signal, reason, rows, record, 0, payload);
+    }
+
+    /// The letter as a line of JSON, with the head of a [DeadLetterLine].
+    byte[] line() throws IOException {
+        // A buffer that had to grow would hold a large payload three times.
+        ByteArrayOutputStream text = new ByteArrayOutputStream(Math.toIntExact(payload.bytes() / 3 * 4 + FIELDS_BYTES));
+        text.writeBytes(new byte[DeadLetterLine.HEAD_BYTES - 1]);
+        try (JsonGenerator json = JSON.createGenerator(text)) {
+            json.writeStartObject();
+            json.writeStringField("at", at.toString());
+            json.writeStringField("source", source);
+            json.writeStringField("tenant", tenant == null ? null : tenant.value());
+            json.writeStringField("signal", signal == null ? null : signal.label());
+            json.writeNumberField("rows", rows);
+            json.writeStringField("reason", reason);
+            if (record != null) {
+                json.writeStringField("topic", record.topic());
+                json.writeNumberField("partition", record.partition());
+                json.writeNumberField("offset", record.first());
+                json.writeNumberField("record_millis", recordMillis);
+            }
+            write(json);
+            json.writeEndObject();
+        }
+        text.write('\n');
+        byte[] line = text.toByteArray();
+        // The last byte of the header replaces the opening brace of the JSON object.
+        DeadLetterLine.putHead(line);
+        return line;
+    }
+
+    private void write(JsonGenerator json) throws IOException {
+        json.writeStringField("encoding", payload.encoding);
+        writeBytes(json, "key", payload.key);
+        json.writeArrayFieldStart("headers");
+        for (Map.Entry<String, byte[]> header : payload.headers) {
+            json.writeStartArray();
+            json.writeString(header.getKey());
+            json.writeBinary(header.getValue());
+            json.writeEndArray();
+        }
+        json.writeEndArray();
+        writeBytes(json, "value", payload.value);
+    }
+
+    private static void writeBytes(JsonGenerator json, String name, byte @Nullable [] bytes) throws IOException {
+        if (bytes == null) {
+            json.writeNullField(name);
+        } else {
+            json.writeBinaryField(name, bytes);
+        }
+    }
+
+    /// @param text contains an intact line from `from` to `to`, without its line break
+    /// @param whole whether to read the payload too
+    /// @throws IOException the line is not a letter
+    static InputDeadLetter parse(byte[] text, int from, int to, boolean whole) throws IOException {
+        Map<String, String> fields = new HashMap<>();
+        Payload payload = Payload.NONE;
+        try (JsonParser json = JSON.createParser(text, from, to - from)) {
+            json.nextToken();
+            while (json.nextToken() == JsonToken.FIELD_NAME) {
+                String name = json.currentName();
+                if (name.equals("encoding")) {
+                    payload = whole ? readPayload(json) : payload;
+                    break;
+                }
+                if (json.nextToken() != JsonToken.VALUE_NULL) {
+                    fields.put(name, json.getText());
+                }
+            }
+        }
+        try {
+            return of(fields, payload);
+        } catch (IllegalArgumentException | DateTimeException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private static InputDeadLetter of(Map<String, String> fields, Payload payload) {
+        String tenant = fields.get("tenant");
+        String signal = fields.get("signal");
+        String topic = fields.get("topic");
+        long offset = Long.parseLong(fields.getOrDefault("offset", "0"));
+        return new InputDeadLetter(
+                Instant.parse(fields.getOrDefault("at", "")),
+                fields.getOrDefault("source", ""),
+                tenant == null ? null : new TenantId(tenant),
+                signal == null ? null : Signal.ofLabel(signal),
+                fields.getOrDefault("reason", ""),
+                Long.parseLong(fields.getOrDefault("rows", "0")),
+                topic == null
+                        ? null
+                        : new SourceRange(
+                                topic, Integer.parseInt(fields.getOrDefault("partition", "0")), offset, offset),
+                Long.parseLong(fields.getOrDefault("record_millis", "0")),
+                payload);
+    }
+
+    /// Reads the payload fields, in the order of [#write]. The parser is at the name of the first one.
+    private static Payload readPayload(JsonParser json) throws IOException {
+        String encoding = json.nextTextValue();
+        json.nextToken();
+        byte[] key = readBytes(json);
+        List<Map.Entry<String, byte[]>> headers = new ArrayList<>();
+        json.nextToken();
+        json.nextToken();
+        while (json.nextToken() == JsonToken.START_ARRAY) {
+            String name = json.nextTextValue();
+            json.nextToken();
+            headers.add(Map.entry(name, json.getBinaryValue()));
+            json.nextToken();
+        }
+        json.nextToken();
+        return new Payload(encoding, key, headers, readBytes(json));
+    }
+
+    private static byte @Nullable [] readBytes(JsonParser json) throws IOException {
+        return json.nextToken() == JsonToken.VALUE_NULL ? null : json.getBinaryValue();
+    }
+}

@@ -1,0 +1,433 @@
+package io.openwit.base.deadletter;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
+import io.openwit.base.disk.PacedScrub;
+import io.openwit.base.model.FailureText;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// Stores input that was refused because of its content, until it is dealt with. Thread-safe.
+///
+/// ```
+/// DATA_DIR/deadletter/records-000012.jsonl    one letter per line, as JSON; bytes are in base64
+///   {"open":1,"done":0,"crc32c":"1f3a77c0","at":"2026-12-17T18:00:00Z","source":"kafka",…,
+///       "topic":"otlp_logs","partition":0,"offset":99,…,"value":"…"}
+/// ```
+///
+/// A new file begins at every start and after 1 MiB. A letter that has been dealt with is marked in place
+/// ([DeadLetterLine]). A file is deleted when all of its letters are done. An operator may move files away at any time.
+/// A line without a line break was cut off by a crash and is ignored: its sender was never told that it was stored.
+///
+/// A damaged letter is kept but never sent, and alarm `dead-letters-damaged` names its file. A file that becomes
+/// shorter while the node runs gets a line break at its end, so that its last line counts as damaged after a start too.
+public final class InputDeadLetterStore implements PacedScrub.Check {
+    private static final long FILE_BYTES = 1 << 20;
+
+    /// A file counts as at least this many bytes, which also limits the number of files.
+    private static final long MIN_BYTES = 4 << 10;
+
+    private static final String WRONG_CHECKSUM = "the line is cut off, or its checksum is wrong";
+    private static final Pattern ID = Pattern.compile("([a-z]+)-(\\d{1,18})-(\\d{1,9})");
+
+    private final Disk disk;
+    private final Path directory;
+    private final Kind kind;
+    private final long maxBytes;
+    private final Telemetry telemetry;
+    private final Pattern fileName;
+
+    /// The existing files, with their lengths by number.
+    private final TreeMap<Long, Long> files = new TreeMap<>();
+
+    /// The files with damage, each with a description of the first one.
+    private final TreeMap<Long, String> damaged = new TreeMap<>();
+
+    /// How often letters of a file were marked as done or erased since the start.
+    private final Map<Long, Integer> edits = new HashMap<>();
+
+    /// The file that [#checkNext] has checked last; -1 before a round.
+    private long checked = -1;
+
+    /// The file that is being written; 0 if the next letter begins a new one.
+    private long current;
+
+    /// The highest file number used so far. Numbers are not reused, so an id always means the same letter.
+    private long highest;
+
+    /// The two kinds of letters. They are stored separately, so that one kind cannot use up the room of the other.
+    public enum Kind {
+        /// Kafka records and rows from them. Alarm `dead-records` is active while there are any, because the sender of
+        /// a Kafka record gets no answer.
+        RECORDS,
+        /// Rejected rows of requests. Their clients were told.
+        ROWS;
+
+        private String label() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /// A stored letter with its position.
+    public record Kept(long file, int at, InputDeadLetter letter) {}
+
+    /// The state of a file. A file has the same open letters for as long as its stamp is equal.
+    public record Stamp(long bytes, int edits, boolean isDamaged) {}
+
+    /// @param directory created with the first letter
+    /// @param maxBytes limit for all files together; letters above it are not stored
+    public InputDeadLetterStore(Disk disk, Path directory, Kind kind, long maxBytes, Telemetry telemetry) throws IOException {
+        this.disk = disk;
+        this.directory = directory;
+        this.kind = kind;
+        this.maxBytes = maxBytes;
+        this.telemetry = telemetry;
+        fileName = Pattern.compile(kind.label() + "-(\\d{6,18})\\.jsonl");
+        for (long number : files()) {
+            deleteIfDone(number);
+        }
+        look();
+    }
+
+    /// Checks which files exist, and updates the alarm.
+    public synchronized void look() throws IOException {
+        Set<Long> there = new TreeSet<>();
+        for (String name : disk.exists(directory) ? disk.list(directory) : List.<String>of()) {
+            Matcher matcher = fileName.matcher(name);
+            if (matcher.matches()) {
+                long number = Long.parseLong(matcher.group(1));
+                there.add(number);
+                if (!files.containsKey(number)) {
+                    files.put(number, disk.size(path(number)));
+                }
+            }
+        }
+        files.keySet().retainAll(there);
+        damaged.keySet().retainAll(there);
+        edits.keySet().retainAll(there);
+        reportDamage();
+        highest = files.isEmpty() ? highest : Math.max(highest, files.lastKey());
+        if (kind == Kind.RECORDS && files.isEmpty()) {
+            telemetry.alarms().clear(Alarm.DEAD_RECORDS);
+        } else if (kind == Kind.RECORDS) {
+            telemetry
+                    .alarms()
+                    .raise(Alarm.DEAD_RECORDS,
+                            "Kafka records, or rows in them, were rejected; see `openwit deadletter ls`");
+        }
+    }
+
+    private void reportDamage() {
+        String remedy = kind == Kind.RECORDS ? "produce the record again from Kafka" : "send its rows again";
+        telemetry.alarms().set(Alarm.DEAD_LETTERS_DAMAGED, toString(), damaged.values().stream().findFirst()
+                .map(first -> first
+                        + (damaged.size() == 1 ? "" : ", and " + (damaged.size() - 1) + " more files are damaged")
+                        + "; the dead letter is not sent: replace the file by its copy from a backup, or " + remedy
+                        + ", redrive the other dead letters and move the file away"));
+    }
+
+    private Path path(long number) {
+        return directory.resolve(String.format("%s-%06d.jsonl", kind.label(), number));
+    }
+
+    /// Number of bytes that are still free.
+    public synchronized long room() {
+        return maxBytes - files.values().stream().mapToLong(bytes -> Math.max(MIN_BYTES, bytes)).sum();
+    }
+
+    /// Stores a letter. It is durable when this returns `true`.
+    ///
+    /// @return whether there was room
+    /// @throws IOException the disk has failed; store the letter again
+    public boolean keep(InputDeadLetter letter) throws IOException {
+        return keep(List.of(letter), true).get(0);
+    }
+
+    /// Stores letters with one write. If a letter does not fit, smaller ones after it can still be stored.
+    ///
+    /// @param force whether the letters must be durable when this returns
+    /// @return the indexes in `letters` of those that were stored
+    /// @throws IOException the disk has failed; store all of the letters again
+    public synchronized BitSet keep(List<InputDeadLetter> letters, boolean force) throws IOException {
+        look();
+        long room = room();
+        List<ByteBuffer> lines = new ArrayList<>();
+        BitSet kept = new BitSet();
+        for (int i = 0; i < letters.size(); i++) {
+            byte[] line = letters.get(i).line();
+            if (Math.max(MIN_BYTES, line.length) <= room) {
+                lines.add(ByteBuffer.wrap(line));
+                room -= line.length;
+                kept.set(i);
+            }
+        }
+        if (!kept.isEmpty()) {
+            append(lines, force);
+            kept.stream().mapToObj(letters::get).forEach(letter -> telemetry
+                    .metrics()
+                    .deadLetters
+                    .labelValues(letter.source(), letter.rows() == 0 ? "unreadable" : "rejected")
+                    .inc());
+            look();
+        }
+        return kept;
+    }
+
+    private void append(List<ByteBuffer> lines, boolean force) throws IOException {
+        long bytes = lines.stream().mapToLong(ByteBuffer::remaining).sum();
+        boolean goesOn = files.getOrDefault(current, FILE_BYTES) < FILE_BYTES && checkLength(current);
+        long number = goesOn ? current : ++highest;
+        long end = files.getOrDefault(number, 0L);
+        // If the write fails, the end of the file is unknown, so nothing more is appended to it.
+        current = 0;
+        files.remove(number);
+        disk.createDirectories(directory);
+        try (DiskFile file = goesOn ? disk.open(path(number)) : disk.create(path(number))) {
+            file.write(lines.toArray(ByteBuffer[]::new), lines.size(), end);
+            if (force) {
+                file.force();
+            }
+        }
+        if (!goesOn) {
+            disk.syncDirectory(directory);
+        }
+        files.put(number, end + bytes);
+        current = number;
+    }
+
+    /// Compares a file with its known length, and ends it with a damaged line if it has become shorter.
+    ///
+    /// @return whether the length is unchanged
+    private boolean checkLength(long number) throws IOException {
+        long size = disk.size(path(number));
+        long known = files.getOrDefault(number, size);
+        if (size == known) {
+            return true;
+        }
+        if (size < known) {
+            try (DiskFile file = disk.open(path(number))) {
+                file.write(new ByteBuffer[] {ByteBuffer.wrap(new byte[] {'\n'})}, 1, size++);
+                file.force();
+            }
+        }
+        files.put(number, size);
+        current = number == current ? 0 : current;
+        return false;
+    }
+
+    @Override
+    public String toString() {
+        return path(0).getParent() + "/" + kind.label() + "-*.jsonl";
+    }
+
+    // --- reading
+
+    public String id(Kept kept) {
+        return id(kept.file, kept.at);
+    }
+
+    /// The id of the letter that begins at this offset of a file.
+    public String id(long file, int at) {
+        return kind.label() + "-" + file + "-" + at;
+    }
+
+    /// Lists open letters, newest first.
+    ///
+    /// @param tenants selects the tenants; null stands for letters with an unknown tenant
+    /// @return the letters, without their payloads
+    public List<Kept> newest(Predicate<@Nullable TenantId> tenants, int limit) throws IOException {
+        List<Kept> newest = new ArrayList<>();
+        for (long number : files().reversed()) {
+            for (Kept kept : read(number, false).reversed()) {
+                if (newest.size() == limit) {
+                    return newest;
+                }
+                if (tenants.test(kept.letter.tenant())) {
+                    newest.add(kept);
+                }
+            }
+        }
+        return newest;
+    }
+
+    /// The numbers of the files, oldest first.
+    public synchronized List<Long> files() throws IOException {
+        look();
+        return List.copyOf(files.keySet());
+    }
+
+    /// The numbers of the files that these ids name, oldest first.
+    public List<Long> filesOf(Collection<String> ids) {
+        return ids.stream()
+                .map(ID::matcher)
+                .filter(Matcher::matches)
+                .map(id -> Long.parseLong(id.group(2)))
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    /// The stamps of the newest files, by their numbers.
+    public synchronized NavigableMap<Long, Stamp> stamps(int limit) throws IOException {
+        look();
+        NavigableMap<Long, Stamp> stamps = new TreeMap<>();
+        files.descendingMap().entrySet().stream().limit(limit).forEach(file -> stamps.put(
+                file.getKey(),
+                new Stamp(file.getValue(), edits.getOrDefault(file.getKey(), 0), damaged.containsKey(file.getKey()))));
+        return stamps;
+    }
+
+    /// The open letters of a file, oldest first; none if the file no longer exists. A damaged letter has neither tenant
+    /// nor payload.
+    public synchronized List<Kept> read(long number, boolean whole) throws IOException {
+        byte[] text = text(number);
+        List<Kept> letters = new ArrayList<>();
+        for (DeadLetterLine line : lines(number, text)) {
+            switch (line.state()) {
+                case OPEN -> letters.add(new Kept(number, line.from(), letter(number, text, line, whole)));
+                case DAMAGED -> letters.add(new Kept(number, line.from(), damaged(number, line, WRONG_CHECKSUM)));
+                case DONE -> {}
+            }
+        }
+        return letters;
+    }
+
+    /// Finds the lines of a file, and updates the alarm.
+    private List<DeadLetterLine> lines(long number, byte[] text) {
+        List<DeadLetterLine> lines = DeadLetterLine.all(text);
+        damaged.remove(number);
+        lines.stream()
+                .filter(line -> line.state() == DeadLetterLine.State.DAMAGED)
+                .findFirst()
+                .ifPresent(line -> damaged.put(number, damaged(number, line, WRONG_CHECKSUM).reason()));
+        reportDamage();
+        return lines;
+    }
+
+    /// Checks the next file.
+    @Override
+    public synchronized OptionalLong checkNext() {
+        Long number = files.higherKey(checked);
+        checked = number == null ? -1 : number;
+        if (number == null) {
+            return OptionalLong.empty();
+        }
+        try {
+            byte[] text = text(number);
+            lines(number, text);
+            return OptionalLong.of(text.length);
+        } catch (IOException e) {
+            damaged.put(number, path(number) + " cannot be read: " + FailureText.of(e));
+            reportDamage();
+            return OptionalLong.of(0);
+        }
+    }
+
+    private byte[] text(long number) throws IOException {
+        if (!disk.exists(path(number))) {
+            return new byte[0];
+        }
+        checkLength(number);
+        return disk.readUpTo(path(number), Long.MAX_VALUE);
+    }
+
+    private InputDeadLetter letter(long number, byte[] text, DeadLetterLine line, boolean whole) {
+        try {
+            return InputDeadLetter.parse(text, line.from(), line.to(), whole);
+        } catch (IOException e) {
+            return damaged(number, line, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private InputDeadLetter damaged(long number, DeadLetterLine line, String why) {
+        String what = "damaged: " + path(number) + " at " + line.from() + ": " + why;
+        return new InputDeadLetter(Instant.EPOCH, "", null, null, what, 0, null, InputDeadLetter.Payload.NONE);
+    }
+
+    /// @param id an id in the format of [#id]
+    /// @param whole whether to read the payload too
+    /// @return the letter; empty if there is none, or if it is done
+    public synchronized Optional<Kept> find(String id, boolean whole) throws IOException {
+        Matcher matcher = ID.matcher(id);
+        if (!matcher.matches() || !matcher.group(1).equals(kind.label())) {
+            return Optional.empty();
+        }
+        int at = Integer.parseInt(matcher.group(3));
+        long number = Long.parseLong(matcher.group(2));
+        // A redrive looks up many letters of one file, so an intact letter is read without the others.
+        byte[] text = text(number);
+        Optional<DeadLetterLine> open = DeadLetterLine.openAt(text, at);
+        if (open.isPresent()) {
+            return Optional.of(new Kept(number, at, letter(number, text, open.get(), whole)));
+        }
+        return read(number, whole).stream().filter(kept -> kept.at == at).findFirst();
+    }
+
+    // --- marking letters as done
+
+    /// Marks letters as done, durably.
+    ///
+    /// @param done letters of one file
+    public synchronized void remove(Collection<Kept> done) throws IOException {
+        if (done.isEmpty()) {
+            return;
+        }
+        long number = done.iterator().next().file;
+        edits.merge(number, 1, Integer::sum);
+        if (disk.exists(path(number))) {
+            try (DiskFile file = disk.open(path(number))) {
+                for (Kept kept : done) {
+                    byte[] head = new byte[DeadLetterLine.HEAD_BYTES];
+                    file.read(ByteBuffer.wrap(head), kept.at);
+                    file.write(new ByteBuffer[] {ByteBuffer.wrap(DeadLetterLine.doneMarks(head))}, 1, kept.at);
+                }
+                file.force();
+            }
+            deleteIfDone(number);
+        }
+        look();
+    }
+
+    /// Removes the content of a tenant's letters from a file, durably, also of those that are done.
+    ///
+    /// @param until later letters stay
+    public synchronized void erase(long number, TenantId tenant, Instant until) throws IOException {
+        byte[] text = text(number);
+        if (new TenantDeadLetterFinder(tenant, until).blank(text)) {
+            edits.merge(number, 1, Integer::sum);
+            disk.replace(path(number), ByteBuffer.wrap(text));
+            deleteIfDone(number);
+            look();
+        }
+    }
+
+    private void deleteIfDone(long number) throws IOException {
+        if (lines(number, text(number)).stream().anyMatch(line -> line.state() != DeadLetterLine.State.DONE)) {
+            return;
+        }
+        disk.delete(path(number));
+        disk.syncDirectory(directory);
+    }
+}

@@ -1,0 +1,70 @@
+package io.openwit.base.stepper;
+
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+
+/// Keeps the rounds of a follower apart, so that each round finds many batches. The first batch after a quiet time
+/// does not wait. Owned by one thread.
+///
+/// While small rounds follow each other, the interval doubles up to a limit. A large round or a quiet time resets it.
+///
+/// Design note: a follower that wakes for each group of the WAL spends more on waking, on system calls and on cold
+/// caches than on the batches.
+public final class FollowerPacer {
+    /// A round with this many bytes of the WAL is worth its cost.
+    static final long LARGE_ROUND_BYTES = 256 << 10;
+
+    private final long shortestNanos;
+    private final long longestNanos;
+    private long intervalNanos;
+    private long nextRoundNanos;
+    private long roundBytes;
+    private boolean hasRested;
+
+    /// @param nowNanos the monotonic clock
+    public FollowerPacer(Duration shortest, Duration longest, long nowNanos) {
+        shortestNanos = shortest.toNanos();
+        longestNanos = longest.toNanos();
+        intervalNanos = shortestNanos;
+        nextRoundNanos = nowNanos;
+    }
+
+    /// Notes a step that has found batches. All steps between two rests are one round.
+    public void worked(long nowNanos, long bytes) {
+        boolean wasQuiet = nowNanos - nextRoundNanos >= longestNanos;
+        if (hasRested || wasQuiet) {
+            intervalNanos = Math.min(2 * intervalNanos, longestNanos);
+            roundBytes = 0;
+        }
+        roundBytes += bytes;
+        if (wasQuiet || roundBytes >= LARGE_ROUND_BYTES) {
+            intervalNanos = shortestNanos;
+        }
+        nextRoundNanos = nowNanos + intervalNanos;
+        hasRested = false;
+    }
+
+    /// The time for which batches gather at present.
+    public long intervalNanos() {
+        return intervalNanos;
+    }
+
+    /// Whether a [#rest] has ended before the next round is due. A follower whose rounds are further apart than its
+    /// thread sleeps at a time asks this before it reads.
+    public boolean isResting(long nowNanos) {
+        return hasRested && nextRoundNanos - nowNanos > 0;
+    }
+
+    /// Sleeps until the next round is due, for at most `maxNanos`.
+    ///
+    /// @return false if the round is due already; the caller then waits for the next batch
+    public boolean rest(long nowNanos, long maxNanos) {
+        long left = nextRoundNanos - nowNanos;
+        if (left <= 0) {
+            return false;
+        }
+        hasRested = true;
+        LockSupport.parkNanos(this, Math.min(left, maxNanos));
+        return true;
+    }
+}

@@ -1,0 +1,97 @@
+package io.openwit.base.stepper;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/// Lets other threads use the state of a [Stepper]: their tasks run on its thread, between two of its steps. A task
+/// ends the stepper's wait for work.
+public final class TaskMailbox implements Stepper {
+    /// A task that has not begun after this time is withdrawn.
+    private static final long MAX_WAIT_SECONDS = 5;
+
+    private final String owner;
+    private final Stepper stepper;
+
+    /// Has at most one task of each calling thread.
+    private final Queue<FutureTask<?>> waiting = new ConcurrentLinkedQueue<>();
+
+    /// The thread of the last step; null before the first.
+    private volatile @Nullable Thread stepping;
+
+    /// Work for the stepper's thread.
+    public interface Task<T> {
+        T run() throws IOException;
+    }
+
+    /// @param owner names the stepper in messages
+    public TaskMailbox(String owner, Stepper stepper) {
+        this.owner = owner;
+        this.stepper = stepper;
+    }
+
+    /// Runs a task on the stepper's thread, and waits for its result.
+    ///
+    /// @throws IOException the task has failed, or it will never run because the stepper's thread is busy
+    public <T> T call(Task<T> task) throws IOException {
+        if (Thread.currentThread().equals(stepping)) {
+            return task.run(); // a simulation steps all components on one thread
+        }
+        FutureTask<T> errand = new FutureTask<>(task::run);
+        waiting.add(errand);
+        LockSupport.unpark(stepping);
+        try {
+            return await(errand);
+        } catch (InterruptedException _) {
+            waiting.remove(errand);
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the wait for " + owner + " was interrupted");
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof IOException failure) {
+                throw failure;
+            }
+            throw new IllegalStateException("a task for " + owner + " has failed", e.getCause());
+        }
+    }
+
+    private <T> T await(FutureTask<T> errand) throws IOException, InterruptedException, ExecutionException {
+        try {
+            return errand.get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
+        } catch (TimeoutException e) {
+            if (waiting.remove(errand)) {
+                throw new IOException(owner + " has been busy for " + MAX_WAIT_SECONDS + " seconds", e);
+            }
+            return errand.get();
+        }
+    }
+
+    @Override
+    public boolean step() {
+        stepping = Thread.currentThread();
+        FutureTask<?> errand = waiting.poll();
+        if (errand != null) {
+            errand.run();
+        }
+        return stepper.step() || errand != null;
+    }
+
+    @Override
+    public boolean polls() {
+        return stepper.polls();
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        // A lock within the step may have used up the permit that the task gave to this thread.
+        if (waiting.isEmpty()) {
+            stepper.awaitWork(maxNanos);
+        }
+    }
+}

@@ -1,0 +1,116 @@
+package io.openwit.cli;
+
+import io.openwit.base.keys.ConfigException;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.process.CommandException;
+import io.openwit.cli.bench.BenchNode;
+import io.openwit.cli.bench.DiscardingFlightServer;
+import io.openwit.cli.demo.RandomLoad;
+import io.openwit.cli.load.LoadOptions;
+import io.openwit.cli.load.LoadOptions.Protocol;
+import io.openwit.cli.load.LoadReport;
+import io.openwit.cli.load.LoadRun;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.logging.Logger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/// The run from which the JVM makes the AOT cache. It sends each kind of request to a node that hands off over Flight
+/// and has an OTLP output, and to one with storage inside. All ports are free ones of loopback.
+///
+/// The amounts are counts and not times, because the JVM keeps the profile of a method only after enough calls.
+///
+/// Source: JEP 483 and JEP 515.
+final class AotTrainingRun {
+    private static final Logger LOG = Logger.getLogger(AotTrainingRun.class.getName());
+
+    /// Generous, because the machine may be busy.
+    private static final Duration ROUND_LIMIT = Duration.ofMinutes(5);
+
+    private static final List<TenantId> TENANTS =
+            IntStream.range(0, 4).mapToObj(number -> new TenantId("tenant" + number)).toList();
+
+    /// Each round goes through both sources at once, with all signals in turn.
+    private static final List<Round> TO_FLIGHT = List.of(
+            new Round(100, 30, 2, options -> options.gzip(true).duplicates(0.2).tenants(TENANTS)),
+            new Round(1_000, 120, 4, options -> options),
+            new Round(10, 600, 32, options -> options));
+
+    private static final List<Round> TO_STORAGE = List.of(
+            new Round(1_000, 30, 4, options -> options),
+            new Round(50, 60, 8, options -> options.duplicates(0.05)));
+
+    /// @param requests for each source
+    private record Round(int rowsPerRequest, int requests, int connections, UnaryOperator<LoadOptions> more) {}
+
+    private AotTrainingRun() {}
+
+    /// Returns when both nodes have stopped.
+    ///
+    /// @param directory for the data of the nodes; the caller deletes it
+    /// @param commands runs commands against the admin port with this URL
+    /// @throws CommandException a node did not take all rows
+    static void run(Path directory, Consumer<String> commands)
+            throws CommandException, ConfigException, IOException, InterruptedException {
+        try (DiscardingFlightServer endpoint = new DiscardingFlightServer();
+                BenchNode node = node(
+                        directory.resolve("flight"),
+                        DiscardingFlightServer.asStorage(endpoint.port()),
+                        DiscardingFlightServer.asOutput(endpoint.port()))) {
+            train(node, TO_FLIGHT);
+        }
+        try (BenchNode node = node(directory.resolve("storage"), "storage_node.parquet.flush_rows=20000")) {
+            train(node, TO_STORAGE);
+            commands.accept("http://" + node.runtime().ports().get("admin"));
+        }
+    }
+
+    private static BenchNode node(Path directory, String... settings) throws ConfigException {
+        // A written ceiling keeps the plan from being refused in a small container.
+        Stream<String> common =
+                Stream.of("memory.max_memory_gb=2", "processing.wal.segment_bytes=16MiB", "shutdown.timeout_ms=2000");
+        return new BenchNode(directory, Stream.concat(Stream.of(settings), common).toList());
+    }
+
+    private static void train(BenchNode node, List<Round> rounds)
+            throws CommandException, IOException, InterruptedException {
+        node.runtime().start();
+        for (Round round : rounds) {
+            try (LoadRun http = load(node, Protocol.HTTP, round); LoadRun grpc = load(node, Protocol.GRPC, round)) {
+                awaitAcknowledged(http, round);
+                awaitAcknowledged(grpc, round);
+            }
+        }
+        try {
+            node.runtime().awaitEmbeddedPostgres();
+        } catch (CommandException e) {
+            // For example as root in the build of a container image. The cache is still worth having.
+            LOG.warning("the cache lacks the code for Postgres: " + e.getMessage());
+        }
+    }
+
+    private static LoadRun load(BenchNode node, Protocol protocol, Round round) {
+        LoadOptions options = node.loadOver(protocol)
+                .rowsPerRequest(round.rowsPerRequest())
+                .maxRequests(round.requests())
+                .connections(round.connections())
+                .duration(ROUND_LIMIT);
+        return RandomLoad.start(round.more().apply(options));
+    }
+
+    private static void awaitAcknowledged(LoadRun load, Round round) throws CommandException, InterruptedException {
+        LoadReport report = load.awaitReport();
+        long rows = report.total().rowsAcknowledged();
+        LOG.info("round ended: rows=" + rows + " seconds=" + report.elapsed().toMillis() / 1e3);
+        if (rows < (long) round.rowsPerRequest() * round.requests()) {
+            throw CommandException.failed(
+                    "the node of the training took only " + rows + " rows: " + report.firstRefusal()
+                            + report.lastTrouble());
+        }
+    }
+}

@@ -1,0 +1,180 @@
+package io.openwit.cli.bench;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.base.process.CommandException;
+import io.openwit.base.system.OperatingSystem;
+import io.openwit.cli.bench.BenchedProgram.Ports;
+import io.openwit.cli.load.LoadOptions;
+import io.openwit.cli.load.LoadOptions.Protocol;
+import io.openwit.config.SettingVariables;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/// One process of a [BenchedProgram], on free ports. Closing it ends the process, its children and its Postgres, and
+/// removes its files. Not thread-safe.
+final class BenchedProcess implements AutoCloseable {
+    private static final Duration START_LIMIT = Duration.ofMinutes(2);
+    private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
+    private static final Duration LOOK = Duration.ofMillis(5);
+    private static final int LOG_TAIL_CHARS = 600;
+
+    private final BenchedProgram contender;
+    private final Path directory;
+    private final Ports ports;
+    private final long startedNanos;
+    private final Process process;
+
+    /// CPU time in user and system mode.
+    ///
+    /// @param nanos of the process, its children and its Postgres
+    /// @param postgresNanos the part of Postgres
+    record CpuTime(long nanos, long postgresNanos) {}
+
+    /// Starts the process, and does not wait for it.
+    ///
+    /// @param directory must not exist
+    BenchedProcess(BenchedProgram contender, Path directory, int sinkPort) throws IOException {
+        this.contender = contender;
+        this.directory = Files.createDirectory(directory);
+        try (ServerSocket http = freePort(); ServerSocket grpc = freePort(); ServerSocket admin = freePort()) {
+            ports = new Ports(http.getLocalPort(), grpc.getLocalPort(), admin.getLocalPort(), sinkPort);
+        }
+        ProcessBuilder builder = new ProcessBuilder(contender.prepare(Files.createDirectory(data()), ports))
+                .redirectErrorStream(true)
+                .redirectOutput(log().toFile());
+        // The settings of the user's own node must not change the node that is measured.
+        builder.environment().keySet().removeAll(SettingVariables.in(System.getenv()).keySet());
+        startedNanos = System.nanoTime();
+        process = builder.start();
+    }
+
+    private static ServerSocket freePort() throws IOException {
+        return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+    }
+
+    Optional<BenchedProgram.RowCounter> storedRows() {
+        return contender.storedRows(ports);
+    }
+
+    /// Waits until the source of this protocol accepts a connection.
+    ///
+    /// @return the time since the command
+    Duration awaitSource(Protocol protocol) throws CommandException, IOException, InterruptedException {
+        while (true) {
+            try (var _ = new Socket(InetAddress.getLoopbackAddress(), port(protocol))) {
+                return Duration.ofNanos(System.nanoTime() - startedNanos);
+            } catch (ConnectException _) {
+                requireAlive();
+                if (System.nanoTime() - startedNanos > START_LIMIT.toNanos()) {
+                    throw failure("did not open its port within " + START_LIMIT.toSeconds() + " s");
+                }
+                Thread.sleep(LOOK);
+            }
+        }
+    }
+
+    /// Begins the options of a load to the HTTP or gRPC source.
+    LoadOptions loadOver(Protocol protocol) {
+        return LoadOptions.to("127.0.0.1:" + port(protocol) + contender.pathPrefix(), protocol);
+    }
+
+    int port(Protocol protocol) {
+        return protocol == Protocol.GRPC ? ports.grpc() : ports.http();
+    }
+
+    void requireAlive() throws CommandException, IOException {
+        if (!process.isAlive()) {
+            throw failure("ended with exit code " + process.exitValue());
+        }
+    }
+
+    /// An exception with the name of the program, what has happened, and the end of its log.
+    CommandException failure(String what) throws IOException {
+        String log = new String(Files.readAllBytes(log()), UTF_8).strip();
+        String tail = log.substring(Math.max(0, log.length() - LOG_TAIL_CHARS));
+        return CommandException.failed(
+                contender.name() + " " + what + (tail.isEmpty() ? "" : "; its log ends with: " + tail));
+    }
+
+    CpuTime cpuTime() {
+        List<ProcessHandle> postgres = postgres();
+        long postgresNanos = postgres.stream().mapToLong(LinuxProcess::cpuNanos).sum();
+        // Postgres is a descendant only while it starts.
+        long ownNanos = family(process.toHandle())
+                .filter(each -> !postgres.contains(each))
+                .mapToLong(LinuxProcess::cpuNanos)
+                .sum();
+        return new CpuTime(ownNanos + postgresNanos, postgresNanos);
+    }
+
+    /// The most memory that the process and its children have occupied since the start, and what Postgres has now.
+    long peakResidentBytes() {
+        return family(process.toHandle()).mapToLong(LinuxProcess::peakResidentBytes).sum()
+                + postgres().stream().mapToLong(LinuxProcess::proportionalBytes).sum();
+    }
+
+    private static Stream<ProcessHandle> family(ProcessHandle parent) {
+        return Stream.concat(Stream.of(parent), parent.descendants());
+    }
+
+    /// The processes of the embedded Postgres, which detaches itself from the node. Empty while none runs.
+    private List<ProcessHandle> postgres() {
+        return postmaster().stream().flatMap(BenchedProcess::family).toList();
+    }
+
+    private Optional<ProcessHandle> postmaster() {
+        Path cluster = data().resolve("postgres/data");
+        try {
+            String pid = Files.readString(cluster.resolve("postmaster.pid")).lines().findFirst().orElse("");
+            // The file of a server that was killed may name another process.
+            Optional<ProcessHandle> named =
+                    pid.matches("[0-9]{1,10}") ? ProcessHandle.of(Long.parseLong(pid)) : Optional.empty();
+            return named.isPresent() && OperatingSystem.CURRENT.runs(named.get(), "postgres", cluster)
+                    ? named
+                    : Optional.empty();
+        } catch (IOException _) {
+            // The file or the process does not exist.
+            return Optional.empty();
+        }
+    }
+
+    private Path data() {
+        return directory.resolve("data");
+    }
+
+    private Path log() {
+        return directory.resolve("output.log");
+    }
+
+    @Override
+    public void close() throws IOException {
+        // The process stops its own children and Postgres, unless it has to be killed.
+        family(process.toHandle()).toList().forEach(BenchedProcess::end);
+        postgres().forEach(BenchedProcess::end);
+        BenchDirectory.remove(directory);
+    }
+
+    /// Ignores interrupts, so that Ctrl-C leaves no process behind.
+    private static void end(ProcessHandle handle) {
+        handle.destroy();
+        awaitExit(handle);
+        if (handle.destroyForcibly()) {
+            awaitExit(handle);
+        }
+    }
+
+    private static void awaitExit(ProcessHandle handle) {
+        handle.onExit().completeOnTimeout(handle, STOP_LIMIT.toNanos(), TimeUnit.NANOSECONDS).join();
+    }
+}

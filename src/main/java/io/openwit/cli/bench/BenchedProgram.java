@@ -1,0 +1,154 @@
+package io.openwit.cli.bench;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// A program that `bench peers` measures, and how it is started.
+public sealed interface BenchedProgram {
+    /// The ports of one process, all on loopback.
+    ///
+    /// @param sink the port of the benchmark's endpoint, which counts rows
+    record Ports(int http, int grpc, int admin, int sink) {}
+
+    /// A counter of stored rows on a page `/metrics`.
+    record RowCounter(int port, String metric) {}
+
+    default String name() {
+        return getClass().getSimpleName();
+    }
+
+    /// Writes the configuration, if the program needs a file, and returns the command.
+    ///
+    /// @param directory empty; for all files of the process
+    List<String> prepare(Path directory, Ports ports) throws IOException;
+
+    /// Where the program counts the rows that it has stored. Empty if it sends them to the sink.
+    default Optional<RowCounter> storedRows(Ports ports) {
+        return Optional.empty();
+    }
+
+    /// The path before `/v1/logs`.
+    default String pathPrefix() {
+        return "";
+    }
+
+    /// A standalone node with its defaults and its embedded Postgres.
+    ///
+    /// @param script the script `openwit`
+    record OpenWit(Path script, PeersPlan plan) implements BenchedProgram {
+        @Override
+        public List<String> prepare(Path directory, Ports ports) {
+            List<String> settings = new ArrayList<>(BenchNode.place("bench", directory, ports));
+            if (plan.forwards()) {
+                settings.addAll(List.of(DiscardingFlightServer.asOutput(ports.sink()), "handoff.enabled=false"));
+            } else if (!plan.stores()) {
+                settings.add(DiscardingFlightServer.asStorage(ports.sink()));
+            }
+            return Stream.concat(Stream.of(script.toString(), "run"), settings.stream().map("--set="::concat)).toList();
+        }
+
+        @Override
+        public Optional<RowCounter> storedRows(Ports ports) {
+            return plan.stores()
+                    ? Optional.of(new RowCounter(ports.admin(), "openwit_storage_rows_total"))
+                    : Optional.empty();
+        }
+    }
+
+    /// An OpenTelemetry Collector that keeps its queue in memory, or in a file that it forces before each answer.
+    ///
+    /// A full queue blocks the clients instead of refusing them, so the measured rate is one that the Collector
+    /// sustains. Its own metrics are off, because they would open a fixed port.
+    record Collector(Path program, boolean hasFileQueue) implements BenchedProgram {
+        private static final String CONFIGURATION = """
+                receivers:
+                  otlp:
+                    protocols:
+                      http:
+                        endpoint: 127.0.0.1:%d
+                      grpc:
+                        endpoint: 127.0.0.1:%d
+                exporters:
+                  otlp:
+                    endpoint: 127.0.0.1:%d
+                    compression: none
+                    tls:
+                      insecure: true
+                    sending_queue:
+                      block_on_overflow: true
+                      sizer: items
+                      queue_size: 100000
+                      batch:
+                        sizer: items
+                        min_size: 4000
+                        flush_timeout: 200ms
+                service:
+                  telemetry:
+                    logs:
+                      level: warn
+                    metrics:
+                      level: none
+                  pipelines:
+                    logs: &forward
+                      receivers: [otlp]
+                      exporters: [otlp]
+                    traces: *forward
+                    metrics: *forward
+                """;
+
+        /// The Collector merges this file into the first one.
+        private static final String FILE_QUEUE = """
+                extensions:
+                  file_storage:
+                    directory: '%s'
+                    create_directory: true
+                    fsync: true
+                    timeout: 10s
+                exporters:
+                  otlp:
+                    sending_queue:
+                      storage: file_storage
+                      sizer: bytes
+                      queue_size: 268435456
+                service:
+                  extensions: [file_storage]
+                """;
+
+        @Override
+        public List<String> prepare(Path directory, Ports ports) throws IOException {
+            Path file = Files.writeString(
+                    directory.resolve("collector.yaml"),
+                    BenchTable.format(CONFIGURATION, ports.http(), ports.grpc(), ports.sink()));
+            if (!hasFileQueue) {
+                return List.of(program.toString(), "--config=" + file);
+            }
+            String queue = directory.resolve("queue").toString().replace("'", "''");
+            Path more = Files.writeString(directory.resolve("queue.yaml"), BenchTable.format(FILE_QUEUE, queue));
+            return List.of(program.toString(), "--config=" + file, "--config=" + more);
+        }
+    }
+
+    /// A single VictoriaLogs with its defaults. It takes only logs, and only over HTTP.
+    record VictoriaLogs(Path program) implements BenchedProgram {
+        @Override
+        public List<String> prepare(Path directory, Ports ports) {
+            return List.of(
+                    program.toString(), "-storageDataPath=" + directory, "-httpListenAddr=127.0.0.1:" + ports.http());
+        }
+
+        @Override
+        public Optional<RowCounter> storedRows(Ports ports) {
+            return Optional.of(new RowCounter(ports.http(), "vl_rows_ingested_total"));
+        }
+
+        @Override
+        public String pathPrefix() {
+            return "/insert/opentelemetry";
+        }
+    }
+}

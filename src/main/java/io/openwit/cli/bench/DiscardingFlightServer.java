@@ -1,0 +1,112 @@
+package io.openwit.cli.bench;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.Signal;
+import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.FlightMessage;
+import io.openwit.wire.flight.FlightPut;
+import io.openwit.wire.flight.PutMessage;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
+
+/// A Flight endpoint that stores nothing and answers each batch with its id. Benchmarks use it to measure only the
+/// sender. It also takes OTLP/gRPC, and counts the rows of both.
+///
+/// Source: Apache Arrow, `Flight.proto`; docs/flight.md.
+public final class DiscardingFlightServer implements AutoCloseable {
+    private static final int MAX_MESSAGE_BYTES = 256 << 20;
+    private static final int WINDOW_BYTES = 8 << 20;
+
+    /// The endpoint's own threads, so that the sender's use of the processor can be told apart.
+    private final EventLoopGroup threads =
+            new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("endpoint", true), NioIoHandler.newFactory());
+
+    private final LongAdder rows = new LongAdder();
+    private final Server server;
+
+    /// Opens the endpoint on a free port of the loopback interface.
+    public DiscardingFlightServer() throws IOException {
+        server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+                .directExecutor()
+                .bossEventLoopGroup(threads)
+                .workerEventLoopGroup(threads)
+                .channelType(NioServerSocketChannel.class)
+                .flowControlWindow(WINDOW_BYTES)
+                .maxInboundMessageSize(MAX_MESSAGE_BYTES)
+                .addService(ServerServiceDefinition.builder(FlightPut.SERVICE)
+                        .addMethod(FlightPut.METHOD, (call, _) -> answering(call))
+                        .build())
+                .addServices(Stream.of(Signal.values()).map(each -> ExportCounter.service(each, rows::add)).toList())
+                .build()
+                .start();
+    }
+
+    /// The setting with which a node hands off to the endpoint on this port.
+    public static String asStorage(int port) {
+        return "handoff.flight.endpoint=grpc://127.0.0.1:" + port;
+    }
+
+    /// The setting with which a node sends to the endpoint on this port over OTLP/gRPC, without compression.
+    public static String asOutput(int port) {
+        return "outputs=[{name: sink, otlp: {endpoint: 'http://127.0.0.1:" + port
+                + "', protocol: grpc, compression: none}}]";
+    }
+
+    public int port() {
+        return server.getPort();
+    }
+
+    /// The rows that have arrived. A row that was sent twice counts twice.
+    long rows() {
+        return rows.sum();
+    }
+
+    private ServerCall.Listener<PutMessage> answering(ServerCall<PutMessage, byte[]> call) {
+        call.sendHeaders(new Metadata());
+        call.request(1);
+        return new ServerCall.Listener<>() {
+            @Override
+            public void onMessage(PutMessage message) {
+                try (message) {
+                    // Only record batches have metadata.
+                    if (message instanceof FlightMessage flight && flight.appMetadata().length > 0) {
+                        BatchMetadata metadata = BatchMetadata.parse(flight.appMetadata());
+                        rows.add(metadata.rows());
+                        call.sendMessage(metadata.id().toString().getBytes(UTF_8));
+                    }
+                } catch (IOException | MalformedBatchException e) {
+                    throw new IllegalStateException("the sender sent no batch", e);
+                }
+                call.request(1);
+            }
+
+            @Override
+            public void onHalfClose() {
+                call.close(Status.OK, new Metadata());
+            }
+        };
+    }
+
+    @Override
+    public void close() {
+        server.shutdownNow();
+        threads.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+    }
+}

@@ -1,0 +1,100 @@
+package io.openwit.cli.files;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.base.Utf8;
+import com.google.common.hash.Hashing;
+import io.openwit.base.model.Signal;
+import io.openwit.base.process.CommandException;
+import io.openwit.cli.load.LoadRequest;
+import io.openwit.wire.encoding.ByteSink;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// Packs the rows of one file into requests, and names each with an `Idempotency-Key`. Not thread-safe.
+///
+/// The cuts depend only on the rows, so another run makes the same requests. A key covers the file's name and all
+/// requests of its kind so far. Equal rows therefore match only at the same place of the same file.
+final class ImportRequestPacker {
+    /// Half of the lowest limit that a node can have. A change makes a repeated import store its rows again.
+    static final int BYTES = 512 << 10;
+
+    /// Empty for a pipe, until its first request is sent.
+    private String name;
+
+    private final Optional<Signal> expected;
+    private final FileImport.Target target;
+    private final Map<Kind, Chunk> open = new LinkedHashMap<>();
+
+    private record Kind(Signal signal, boolean isLines) {}
+
+    private final class Chunk {
+        final ByteArrayOutputStream body = new ByteArrayOutputStream();
+        String key = "";
+
+        /// The line of the file for each position of the body where a log line or an OTLP request begins.
+        NavigableMap<Integer, Long> lines = new TreeMap<>();
+    }
+
+    ImportRequestPacker(String name, Optional<Signal> expected, FileImport.Target target) {
+        this.name = name;
+        this.expected = expected;
+        this.target = target;
+    }
+
+    /// @param text has a character for each byte
+    void addLine(String text, long line) throws IOException, CommandException {
+        // The node would reject each line of an invalid object on its own.
+        byte[] bytes = (text.replace('\n', ' ') + '\n').getBytes(ISO_8859_1);
+        if (!Utf8.isWellFormed(bytes)) {
+            target.warn(line, "invalid UTF-8 becomes U+FFFD in this row and others like it; convert the file to UTF-8");
+            bytes = new String(bytes, UTF_8).getBytes(UTF_8);
+        }
+        add(new Kind(Signal.LOGS, true), bytes, bytes.length, line);
+    }
+
+    /// Requests in protobuf that follow each other are one request.
+    void addRequest(Signal signal, ByteSink protobuf, long line) throws IOException, CommandException {
+        add(new Kind(signal, false), protobuf.array(), protobuf.length(), line);
+    }
+
+    private void add(Kind kind, byte[] bytes, int length, long line) throws IOException, CommandException {
+        if (kind.signal != expected.orElse(kind.signal)) {
+            throw new IOException("line " + line + " has " + kind.signal.label() + ", which --signal does not name");
+        }
+        Chunk chunk = open.computeIfAbsent(kind, _ -> new Chunk());
+        if (chunk.body.size() + length > BYTES) {
+            send(kind, chunk);
+        }
+        chunk.lines.put(chunk.body.size(), line);
+        chunk.body.write(bytes, 0, length);
+    }
+
+    void finish() throws IOException, CommandException {
+        for (Map.Entry<Kind, Chunk> entry : open.entrySet()) {
+            send(entry.getKey(), entry.getValue());
+        }
+    }
+
+    private void send(Kind kind, Chunk chunk) throws IOException, CommandException {
+        byte[] body = chunk.body.toByteArray();
+        NavigableMap<Integer, Long> lines = chunk.lines;
+        chunk.body.reset();
+        chunk.lines = new TreeMap<>();
+        if (body.length > 0) {
+            name = name.isEmpty() ? PipeImportName.of(kind.signal, kind.isLines, body, target) : name;
+            String before = name + '\0' + chunk.key;
+            chunk.key = Hashing.sha256().newHasher().putString(before, UTF_8).putBytes(body).hash().toString();
+            Optional<String> key = Optional.of("import-" + chunk.key);
+            target.send(new LoadRequest(kind.signal, Optional.empty(), ByteBuffer.wrap(body), false, kind.isLines, key),
+                    lines);
+        }
+    }
+}

@@ -1,0 +1,174 @@
+package io.openwit.cli.files;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.stepper.Backoff;
+import io.openwit.cli.load.LoadRequest;
+import io.openwit.cli.load.SendResult;
+import io.openwit.cli.load.Sender;
+import io.openwit.wire.loglines.TimeWarning;
+import io.openwit.wire.otlp.answer.FirstRejections;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+
+/// Sends the requests of an import one after the other, each until it is acknowledged, and counts their rows. One
+/// thread uses it; any thread may ask for the [#summary].
+public final class ImportUploader implements FileImport.Target {
+    /// A cluster recognises a retry at another ingest node for this long.
+    private static final Duration RETRY_TIME = Duration.ofMinutes(5);
+
+    /// Applies until the first answer, because the address is probably wrong.
+    private static final Duration FIRST_RETRY_TIME = Duration.ofSeconds(3);
+
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
+
+    private static final String CHECK_URL = "; --url needs the HTTP port, usually 4318, and https if that has TLS";
+
+    /// The most rejections that are printed for one file. Warnings and unknown zones each have the same limit.
+    private static final int MAX_MESSAGES = 10;
+
+    private final Sender sender;
+    private final String url;
+    private final Optional<TenantId> tenant;
+    private final Clocks clocks;
+    private final Consumer<String> messages;
+    private final AtomicLong accepted = new AtomicLong();
+    private final AtomicLong duplicate = new AtomicLong();
+    private final AtomicLong rejected = new AtomicLong();
+    private final Set<String> warnings = new HashSet<>();
+    private final Set<TimeWarning> doubts = new HashSet<>();
+    private volatile boolean isCounted = true;
+    private boolean hasAnswered;
+    private String file = "";
+    private long rejections;
+
+    public ImportUploader(Sender sender, String url, Optional<TenantId> tenant, Clocks clocks, Consumer<String> messages) {
+        this.sender = sender;
+        this.url = url;
+        this.tenant = tenant;
+        this.clocks = clocks;
+        this.messages = messages;
+    }
+
+    /// Names the file for the next messages.
+    public void begin(String label) {
+        file = label;
+        rejections = 0;
+        warnings.clear();
+        doubts.clear();
+    }
+
+    @Override
+    public void send(LoadRequest request, NavigableMap<Integer, Long> lines) throws CommandException {
+        long line = lines.firstEntry().getValue();
+        long start = clocks.monotonicNanos();
+        for (int failures = 0;; failures++) {
+            switch (attempt(request, line)) {
+                case SendResult.Acknowledged answer -> {
+                    count(answer, lines, request.isLines() ? "" : "in the OTLP request that begins here: ");
+                    return;
+                }
+                case SendResult.Refused(String why, boolean isTooLarge) -> {
+                    // Only a single row makes a request this large.
+                    if (!isTooLarge || request.body().remaining() <= 2 * ImportRequestPacker.BYTES) {
+                        throw stopped(line, why);
+                    }
+                    reject(line, "a row is larger than the server allows for a request");
+                    return;
+                }
+                case SendResult.Again again -> {
+                    hasAnswered |= again.throttled();
+                    long pause = Math.max(again.delayNanos(), Backoff.USUAL.pauseNanos(failures));
+                    Duration limit = hasAnswered ? RETRY_TIME : FIRST_RETRY_TIME;
+                    if (clocks.monotonicNanos() - start + pause > limit.toNanos()) {
+                        throw stopped(line, again.why() + (hasAnswered ? "" : CHECK_URL));
+                    }
+                    warn(line, "trying again: " + again.why());
+                    clocks.pause(pause);
+                }
+            }
+        }
+    }
+
+    private SendResult attempt(LoadRequest request, long line) throws CommandException {
+        try {
+            LoadRequest own = new LoadRequest(request.signal(), tenant, request.body(), false, request.isLines(), request.key());
+            return sender.send(own, REQUEST_TIMEOUT.toNanos());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw stopped(line, "interrupted");
+        }
+    }
+
+    private CommandException stopped(long line, String why) {
+        return CommandException.failed(file + ':' + line + ": cannot send to " + url + ": " + why);
+    }
+
+    /// @param where precedes the reason of each row that the node names
+    private void count(SendResult.Acknowledged answer, NavigableMap<Integer, Long> lines, String where) {
+        hasAnswered = true;
+        answer.taken().ifPresentOrElse(rows -> {
+            accepted.addAndGet(rows.accepted());
+            duplicate.addAndGet(rows.duplicate());
+        }, () -> isCounted = false);
+        List<FirstRejections.Row> named = answer.first().rows();
+        named.forEach(row -> reject(lines.floorEntry(row.position()).getValue(), where + row.reason()));
+        long first = lines.firstEntry().getValue();
+        String why = named.isEmpty() ? answer.why() : answer.first().corrections();
+        String notice = "at or after this line: " + why;
+        if (!why.isEmpty() && (answer.rejected() == 0 || !named.isEmpty())) {
+            warn(first, notice);
+        }
+        if (answer.rejected() > named.size()) {
+            // The node names only the first rows of a request, and another server names none.
+            rejections = named.isEmpty() ? rejections : Math.max(rejections, MAX_MESSAGES);
+            rejected.addAndGet(answer.rejected() - named.size() - 1);
+            reject(first, notice);
+        }
+    }
+
+    @Override
+    public void reject(long line, String why) {
+        rejected.incrementAndGet();
+        if (++rejections <= MAX_MESSAGES) {
+            messages.accept(file + ':' + line + ": rejected: " + why);
+        } else if (rejections == MAX_MESSAGES + 1) {
+            messages.accept(file + ": further rejected rows are only counted");
+        }
+    }
+
+    @Override
+    public void warn(long line, String what) {
+        if (warnings.size() < MAX_MESSAGES && warnings.add(what)) {
+            messages.accept(file + ':' + line + ": " + what);
+        }
+    }
+
+    @Override
+    public void doubt(long line, TimeWarning doubt) {
+        boolean hasRoom = doubts.size() < MAX_MESSAGES || doubt.kind() != TimeWarning.Kind.UNKNOWN_ZONE;
+        if (doubt.kind() != TimeWarning.Kind.NONE && hasRoom && doubts.add(doubt)) {
+            messages.accept(file + ':' + line + ": " + doubt.warning());
+        }
+    }
+
+    public boolean hasRejected() {
+        return rejected.get() > 0;
+    }
+
+    public String summary() {
+        return isCounted
+                ? String.format(Locale.ROOT, "rows: %,d accepted, %,d duplicate, %,d rejected",
+                        accepted.get(), duplicate.get(), rejected.get())
+                : String.format(Locale.ROOT, "rows: %,d rejected; the server does not count accepted and duplicate"
+                        + " rows, and may store a repeated import again", rejected.get());
+    }
+}

@@ -1,0 +1,158 @@
+package io.openwit.config.rules;
+
+import static io.openwit.gateway.rules.RuleSettings.DROP;
+import static io.openwit.gateway.rules.RuleSettings.HASH;
+import static io.openwit.gateway.rules.RuleSettings.HASH_KEY_FILE;
+import static io.openwit.gateway.rules.RuleSettings.KEYS;
+import static io.openwit.gateway.rules.RuleSettings.NESTED;
+import static io.openwit.gateway.rules.RuleSettings.REDACT_EXCEPT;
+import static io.openwit.gateway.rules.RuleSettings.REDACT_FIND;
+import static io.openwit.gateway.rules.RuleSettings.REDACT_PATTERNS;
+import static io.openwit.gateway.rules.RuleSettings.REDACT_WITH;
+import static io.openwit.gateway.rules.RuleSettings.RENAME;
+import static io.openwit.gateway.rules.RuleSettings.SCHEMAS;
+import static io.openwit.gateway.rules.RuleSettings.SEMANTIC_CONVENTIONS;
+import static io.openwit.gateway.rules.RuleSettings.TYPE_CONFLICTS;
+
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.reload.InvalidFileException;
+import io.openwit.config.RedactRules;
+import io.openwit.config.RenameRules;
+import io.openwit.gateway.rules.RowRuleSet;
+import io.openwit.gateway.rules.RuleSettings;
+import io.openwit.gateway.rules.RuleSettings.OnConflict;
+import io.openwit.gateway.rules.StableAttributeNames;
+import io.openwit.wire.redact.UserPattern;
+import io.openwit.wire.rules.Normalisation;
+import io.openwit.wire.rules.Redaction;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/// Makes the gateway's rules for rows from the configuration.
+public final class RowRulesReader {
+    /// The keys that take effect when the file changes. All others need a restart.
+    static final Set<ConfigKey<?>> KEYS_OF_RULES =
+            Set.of(SCHEMAS, TYPE_CONFLICTS, DROP, HASH, NESTED, RENAME, SEMANTIC_CONVENTIONS, KEYS, HASH_KEY_FILE,
+                    REDACT_FIND, REDACT_PATTERNS, REDACT_WITH, REDACT_EXCEPT);
+
+    private RowRulesReader() {}
+
+    /// Whether a changed value of this key takes effect without a restart.
+    public static boolean isReloaded(String name) {
+        return KEYS_OF_RULES.stream().anyMatch(key -> key.matches(name));
+    }
+
+    /// @throws IllegalArgumentException the key of hashes has become unreadable since the configuration was checked
+    public static RowRuleSet book(Config config) {
+        try {
+            return read(config);
+        } catch (InvalidFileException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
+    }
+
+    static RowRuleSet read(Config config) throws InvalidFileException {
+        Normalisation all = normalisation(config).with(RedactRules.readKey(config), redaction(config));
+        return new RowRuleSet(
+                config.get(SCHEMAS), config.get(TYPE_CONFLICTS) == OnConflict.REJECT, all);
+    }
+
+    static List<String> mistakes(Config config) {
+        try {
+            RedactRules.readKey(config);
+            return List.of();
+        } catch (InvalidFileException e) {
+            return List.of(config.about(HASH_KEY_FILE) + ": " + e.getMessage());
+        }
+    }
+
+    static Redaction redaction(Config config) {
+        List<String> except = new ArrayList<>(config.get(REDACT_EXCEPT));
+        if (config.get(SEMANTIC_CONVENTIONS)) {
+            addOtherNames(except);
+        }
+        SortedMap<String, UserPattern> patterns = new TreeMap<>();
+        config.all(REDACT_PATTERNS).forEach((name, written) -> patterns.put(name, UserPattern.of(written)));
+        boolean hashes = config.get(REDACT_WITH) == RuleSettings.Replacement.HASH;
+        return new Redaction(Set.copyOf(config.get(REDACT_FIND)), patterns, hashes, except);
+    }
+
+    /// Whether one configuration keeps a value out of storage that the other may store, or hash without a key.
+    static boolean hidesMore(Config one, Config other) {
+        Set<String> keys = secretKeys(one);
+        return !secretKeys(other).containsAll(keys)
+                || (one.get(NESTED) && !other.get(NESTED) && !keys.isEmpty())
+                || (one.get(HASH_KEY_FILE).isPresent() && other.get(HASH_KEY_FILE).isEmpty())
+                || redaction(one).hidesMoreThan(redaction(other));
+    }
+
+    private static Set<String> secretKeys(Config config) {
+        Set<String> keys = new HashSet<>(config.get(DROP));
+        keys.addAll(config.get(HASH));
+        return keys;
+    }
+
+    /// The rules that go by keys.
+    static Normalisation normalisation(Config config) {
+        List<String> drop = new ArrayList<>(config.get(DROP));
+        List<String> hash = new ArrayList<>(config.get(HASH));
+        Map<String, String> rename = new HashMap<>(config.all(RENAME));
+        if (config.get(SEMANTIC_CONVENTIONS)) {
+            addStableNames(drop, hash, rename);
+        }
+        return new Normalisation(drop, hash, rename, config.get(KEYS), config.get(NESTED));
+    }
+
+    static List<String> warnings(Config config) {
+        List<String> warnings = new ArrayList<>(aboutNested(config));
+        if (!config.get(HASH).isEmpty() && config.get(HASH_KEY_FILE).isEmpty()) {
+            warnings.add(config.about(HASH) + " has no key, so a list of likely values reverses its hashes: set "
+                    + HASH_KEY_FILE.name());
+        }
+        return warnings;
+    }
+
+    /// Says what `drop` and `hash` leave in, unless the operator has decided that with `nested`.
+    private static List<String> aboutNested(Config config) {
+        ConfigKey<List<String>> set = config.get(DROP).isEmpty() ? HASH : DROP;
+        if (config.get(set).isEmpty() || !config.where(NESTED).isEmpty()) {
+            return List.of();
+        }
+        return List.of(config.where(set) + "normalisation.nested is not set, so drop and hash leave in the keys inside"
+                + " nested values, inside arrays and inside a body that is a map: set it to true to reach them, or to"
+                + " false to keep them");
+    }
+
+    /// Adds the old names of the semantic conventions. What the operator wrote for a stable name applies to its old
+    /// names as well, and the reverse. Otherwise storage would keep the value that a client sends as `http.url`
+    /// although `url.full` is dropped.
+    private static void addStableNames(List<String> drop, List<String> hash, Map<String, String> rename) {
+        addOtherNames(drop);
+        addOtherNames(hash);
+        Map<String, String> written = Map.copyOf(rename);
+        StableAttributeNames.BY_OLD_NAME.forEach((old, stable) -> {
+            String name = written.getOrDefault(stable, stable);
+            if (!name.equals(old)) {
+                rename.putIfAbsent(old, name);
+            }
+        });
+    }
+
+    private static void addOtherNames(List<String> entries) {
+        StableAttributeNames.BY_OLD_NAME.forEach((old, stable) -> addIfListed(old, stable, entries));
+        StableAttributeNames.BY_OLD_NAME.forEach((old, stable) -> addIfListed(stable, old, entries));
+    }
+
+    private static void addIfListed(String name, String otherName, List<String> entries) {
+        if (RenameRules.matching(name, entries).isPresent() && RenameRules.matching(otherName, entries).isEmpty()) {
+            entries.add(otherName);
+        }
+    }
+}

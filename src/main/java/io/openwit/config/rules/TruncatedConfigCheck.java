@@ -1,0 +1,65 @@
+package io.openwit.config.rules;
+
+import io.openwit.base.keys.Config;
+import java.util.Optional;
+
+/// Recognises a configuration file whose writer has stopped before the end. The beginning of a YAML file is usually
+/// valid YAML, so the parser finds no mistake.
+///
+/// Design note: an operator may delete the last rules on purpose. So a file without [#END] is suspected only if it
+/// would let secrets through, and if it ends in a way that is unusual for an edit.
+final class TruncatedConfigCheck {
+    /// The line that ends a document. Source: YAML 1.2, section 9.1.2.
+    static final String END = "...";
+
+    private TruncatedConfigCheck() {}
+
+    /// One content of the file, and the configuration that it gives.
+    record Content(String text, Config config) {
+        /// The last line that is neither blank nor a comment; empty if there is none.
+        private String lastLine() {
+            return text.lines()
+                    .map(line -> line.replaceFirst("(^|\\s)#.*", "").stripTrailing())
+                    .filter(line -> !line.isEmpty())
+                    .reduce("", (_, later) -> later);
+        }
+
+        /// How many keys other than rules are set, even if they are set to their defaults.
+        private long otherKeys() {
+            return config.settings().stream()
+                    .filter(setting -> !setting.origin().equals(Config.DEFAULT))
+                    .filter(setting -> !RowRulesReader.KEYS_OF_RULES.contains(setting.key()))
+                    .count();
+        }
+    }
+
+    /// Says why the changed content seems to be cut off; empty if it seems complete.
+    static Optional<String> sign(Content inForce, Content changed) {
+        if (changed.lastLine().equals(END)) {
+            return Optional.empty();
+        }
+        if (inForce.lastLine().equals(END)) {
+            return Optional.of("it has lost its last line");
+        }
+        if (!RowRulesReader.hidesMore(inForce.config, changed.config)) {
+            return Optional.empty();
+        }
+        return unusualEnd(inForce, changed).map(end -> "it drops, hashes or redacts less than before, and " + end);
+    }
+
+    private static Optional<String> unusualEnd(Content inForce, Content changed) {
+        if (changed.lastLine().endsWith(":")) {
+            return Optional.of("its last key has no value");
+        }
+        String unfinished = changed.text.substring(changed.text.lastIndexOf('\n') + 1);
+        if (!unfinished.isEmpty()
+                && inForce.text.endsWith("\n")
+                && inForce.text.lines().anyMatch(line -> line.startsWith(unfinished))) {
+            return Optional.of("it ends within a line");
+        }
+        if (inForce.text.startsWith(changed.text) && changed.otherKeys() < inForce.otherKeys()) {
+            return Optional.of("it has lost its end with other keys");
+        }
+        return Optional.empty();
+    }
+}

@@ -1,0 +1,103 @@
+package io.openwit.follower;
+
+import io.openwit.base.erase.Eraser;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.process.ShutdownDeadline;
+import io.openwit.base.process.ShutdownSteps;
+import io.openwit.wal.FollowerCursor;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// Takes all followers of a node through the phases of [FollowerService], in the order of their list.
+public final class FollowerLifecycle {
+    private static final Logger LOG = Logger.getLogger(FollowerLifecycle.class.getName());
+    private static final long LOOK_NANOS = 5_000_000L;
+
+    private final List<FollowerService> all;
+    private final ShutdownDeadline stopWatch;
+    private final Clocks clocks;
+
+    /// For each cursor, whether a stop waits for it at this moment. Empty before [#takeOver].
+    private final Map<FollowerCursor, BooleanSupplier> awaited = new LinkedHashMap<>();
+
+    public FollowerLifecycle(List<FollowerService> all, ShutdownDeadline stopWatch, Clocks clocks) {
+        this.all = List.copyOf(all);
+        this.stopWatch = stopWatch;
+        this.clocks = clocks;
+    }
+
+    /// Joins what each follower has, such as its [FollowerService#parts].
+    public <T> List<T> collect(Function<FollowerService, List<T>> ofOne) {
+        return all.stream().flatMap(each -> ofOne.apply(each).stream()).toList();
+    }
+
+    /// Bytes of the WAL that the slowest follower has not processed yet.
+    public long lagBytes() {
+        return collect(FollowerService::cursors).stream().mapToLong(FollowerCursor::lagBytes).max().orElse(0);
+    }
+
+    /// Whether all followers are done with the whole WAL.
+    public boolean areDrained() {
+        return lagBytes() == 0 && all.stream().allMatch(FollowerService::flush);
+    }
+
+    public void start(Consumer<Eraser> places) {
+        for (FollowerService each : all) {
+            each.eraser().ifPresent(places);
+            each.start();
+        }
+    }
+
+    public void takeOver() throws InterruptedException {
+        for (FollowerService each : all) {
+            for (FollowerCursor cursor : each.cursors()) {
+                ShutdownDeadline.Peer peer = stopWatch.watch(
+                        "follower " + cursor.name(), () -> cursor.lagBytes() > 0 && each.needsPeer(),
+                        cursor::doneBytes, () -> {});
+                awaited.put(cursor, () -> cursor.lagBytes() > 0 && each.isWorthWaitingFor(cursor, peer.isGivenUp()));
+            }
+            each.takeOver();
+        }
+    }
+
+    /// @param mayCatchUp whether to wait first while the cursors make progress
+    /// @return whether all threads that use the WAL have ended
+    public boolean stop(boolean mayCatchUp) {
+        all.forEach(FollowerService::beginStop);
+        if (mayCatchUp) {
+            catchUp();
+        }
+        boolean haveEnded = true;
+        for (FollowerService each : all) {
+            haveEnded &= each.stop();
+        }
+        return haveEnded;
+    }
+
+    /// Closes the followers and then the WAL. A failure is logged, and keeps no other follower from storing its position.
+    public void close(ShutdownSteps.Step closeWal) {
+        ShutdownSteps steps = new ShutdownSteps();
+        steps.add("followers", () -> all.forEach(FollowerService::finish));
+        steps.add("ingest node", closeWal);
+        all.forEach(each -> steps.add("follower", each::close));
+        steps.run();
+    }
+
+    private void catchUp() {
+        while (awaited.values().stream().anyMatch(BooleanSupplier::getAsBoolean)
+                && stopWatch.timeToFlush().isPositive() && !Thread.currentThread().isInterrupted()) {
+            clocks.pause(LOOK_NANOS);
+        }
+        awaited.keySet().stream()
+                .filter(cursor -> cursor.lagBytes() > 0)
+                .forEach(cursor -> LOG.log(
+                        Level.INFO, "WAL reader continues at the next start: follower={0} lag_bytes={1}",
+                        new Object[] {cursor.name(), cursor.lagBytes()}));
+    }
+}

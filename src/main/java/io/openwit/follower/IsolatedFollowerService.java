@@ -1,0 +1,23 @@
+package io.openwit.follower;
+
+import io.openwit.wal.FollowerCursor;
+import io.openwit.wal.Wal;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/// The followers that `run --isolated` has cut off. The WAL keeps rows only for open cursors, so theirs stay open and
+/// never move.
+public record IsolatedFollowerService(List<FollowerCursor> cursors) implements FollowerService {
+    /// Opens each cursor of the WAL that none of the running followers has.
+    public static IsolatedFollowerService besides(List<FollowerService> running, Wal wal) throws IOException {
+        List<String> open = running.stream().flatMap(each -> each.cursors().stream()).map(FollowerCursor::name).toList();
+        List<FollowerCursor> others = new ArrayList<>();
+        for (String name : wal.followers().positions().keySet()) {
+            if (!open.contains(name)) {
+                others.add(wal.follower(name, true));
+            }
+        }
+        return new IsolatedFollowerService(others);
+    }
+}

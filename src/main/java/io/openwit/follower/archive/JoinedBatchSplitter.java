@@ -1,0 +1,110 @@
+package io.openwit.follower.archive;
+
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.Signal;
+import io.openwit.follower.archive.CatalogueEntry.Archived;
+import io.openwit.wire.columnar.BatchSealer;
+import io.openwit.wire.columnar.read.RowCopy;
+import io.openwit.wire.columnar.read.RowOpener;
+import io.openwit.wire.columnar.read.SealedRows;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.SequencedMap;
+import org.jspecify.annotations.Nullable;
+
+/// Reads the batches of streams or packs, each as if it had been archived alone ([JoinedBatchHeader]). Owned by one
+/// thread.
+public final class JoinedBatchSplitter {
+    /// A restore reads the streams in turns. The batches that overlap in time were held together by [SmallBatchJoiner].
+    private static final int MAX_KEPT_BYTES = 2 * SmallBatchJoiner.MAX_HELD_BYTES;
+
+    /// The members that were cut out and not read yet, the oldest first.
+    private final SequencedMap<Archived, Single> members = new LinkedHashMap<>();
+    private long keptBytes;
+
+    private final BatchSealer sealer = new BatchSealer();
+
+    /// @param noted the notes and messages of the batch, from position to limit; unchecked
+    public record Single(Archived entry, ByteBuffer noted) {}
+
+    public interface Source {
+        /// Reads the bytes that an entry covers.
+        ByteBuffer read(Archived entry) throws IOException, MalformedBatchException;
+    }
+
+    /// The entry whose bytes have the rows of a batch.
+    ///
+    /// @param all the batches of its stream or pack, in their order
+    public static Archived carrier(List<Archived> all, Archived batch) {
+        if (!batch.isJoined()) {
+            return batch;
+        }
+        int at = Collections.binarySearch(all, batch, Comparator.comparingLong(each -> each.offset() + each.length()));
+        while (at > 0 && all.get(at).isJoined()) {
+            at--;
+        }
+        return all.get(at);
+    }
+
+    /// @param all as for [#carrier]
+    /// @throws MalformedBatchException the data differs from what was written
+    public Single read(Signal signal, List<Archived> all, Archived batch, Source source)
+            throws IOException, MalformedBatchException {
+        if (!members.containsKey(batch)) {
+            while (keptBytes > MAX_KEPT_BYTES) {
+                take(members.firstEntry().getKey());
+            }
+            Archived carrier = carrier(all, batch);
+            ByteBuffer noted = source.read(carrier);
+            ArchivedBatchHeader.Found found = ArchivedBatchHeader.at(noted);
+            ByteBuffer rest = noted.duplicate().position(noted.position() + found.noteBytes());
+            Optional<JoinedBatchHeader> joined = JoinedBatchHeader.read(rest);
+            if (joined.isEmpty()) {
+                return new Single(batch, noted);
+            }
+            found.messages(noted);
+            found.checkNote(signal, noted);
+            cut(signal, carrier, joined.get(), rest);
+        }
+        Single single = take(batch);
+        if (single == null) {
+            throw new MalformedBatchException("the catalogue has batch " + batch.id() + " with " + batch.rows()
+                    + " rows here, but the file has other ones");
+        }
+        return single;
+    }
+
+    private @Nullable Single take(Archived batch) {
+        Single single = members.remove(batch);
+        keptBytes -= single == null ? 0 : single.entry.length();
+        return single;
+    }
+
+    private void cut(Signal signal, Archived carrier, JoinedBatchHeader joined, ByteBuffer sealed)
+            throws MalformedBatchException {
+        SealedRows rows = new RowOpener(2L * JoinedBatchHeader.MAX_MEMBERS * SmallBatchJoiner.MAX_OPENED_BYTES).open(signal, sealed);
+        Iterator<Archived> entries =
+                joined.entries(carrier.file(), carrier.offset(), (int) carrier.length()).iterator();
+        int from = 0;
+        for (JoinedBatchHeader.Member member : joined.members()) {
+            RowCopy copy = new RowCopy();
+            copy.add(rows, from, from + member.note().rows());
+            from += member.note().rows();
+            ByteBuffer own = copy.seal(sealer);
+            ByteBuffer origin = ArchivedBatchOrigin.message(signal, member.origin());
+            ArchivedBatchHeader note = member.note().withBytes(origin.remaining() + own.remaining());
+            byte[] head = note.message(signal, origin, own);
+            ByteBuffer noted = ByteBuffer.allocate(head.length + note.bytes()).put(head).put(origin).put(own).flip();
+            Archived entry = entries.next();
+            take(entry);
+            keptBytes += noted.remaining();
+            members.put(entry, new Single(note.entry(carrier.file(), carrier.offset(), head.length), noted));
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package io.openwit.follower.archive;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.function.Consumer;
+import java.util.logging.Logger;
+
+/// Changes the catalogue of a day that no [ArchiveDay] has open. Used by the archive's thread.
+final class PastDayCatalogue {
+    private static final Logger LOG = Logger.getLogger(PastDayCatalogue.class.getName());
+
+    private PastDayCatalogue() {}
+
+    /// Reads a catalogue, after it has truncated a torn last entry, or rebuilt a damaged catalogue.
+    ///
+    /// @param dir the day's directory
+    /// @param damage receives a one-line description of each damage found
+    static DayCatalogue repair(Disk disk, Path dir, Consumer<String> damage) throws IOException {
+        Path path = dir.resolve(CatalogueFormat.NAME);
+        DayCatalogue.Read read = DayCatalogue.read(disk, path, DayCatalogue.SUMS);
+        if (!read.whole() || read.catalogue().isCutShort(disk, dir)) {
+            if (!read.whole() && read.tornMerge(disk, dir)) {
+                LOG.info("archive catalogue truncated after its last valid entry: file=" + path + " from="
+                        + read.fileBytes() + " to=" + read.wholeBytes());
+                try (DiskFile catalogue = disk.open(path)) {
+                    catalogue.truncate(read.wholeBytes());
+                    catalogue.force();
+                }
+            } else {
+                damage.accept(path + " is damaged or missing; it is rebuilt from the files of the day");
+                CatalogueRebuild.run(disk, dir, null, damage);
+            }
+            read = DayCatalogue.read(disk, path, DayCatalogue.SUMS);
+        }
+        return read.catalogue();
+    }
+
+    /// Appends an entry to an intact catalogue, and forces it.
+    static void append(Disk disk, Path dir, CatalogueEntry entry) throws IOException {
+        try (DiskFile catalogue = disk.open(dir.resolve(CatalogueFormat.NAME))) {
+            catalogue.write(new ByteBuffer[] {CatalogueFormat.encode(entry)}, 1, catalogue.size());
+            catalogue.force();
+        }
+    }
+}

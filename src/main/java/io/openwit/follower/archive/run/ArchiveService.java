@@ -1,0 +1,210 @@
+package io.openwit.follower.archive.run;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.PacedScrub;
+import io.openwit.base.erase.Eraser;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.model.FailureText;
+import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.process.ShutdownDeadline;
+import io.openwit.base.process.StepperThreads;
+import io.openwit.base.process.Wiring;
+import io.openwit.base.stepper.TaskMailbox;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.FollowerDescription;
+import io.openwit.follower.FollowerService;
+import io.openwit.follower.ReportedPosition;
+import io.openwit.follower.archive.Archive;
+import io.openwit.follower.archive.ArchiveConfig;
+import io.openwit.follower.archive.ArchiveIndex;
+import io.openwit.follower.archive.ArchiveScrub;
+import io.openwit.follower.archive.ArchiveSettings;
+import io.openwit.follower.archive.bucket.ArchiveUploadConfig;
+import io.openwit.follower.archive.bucket.ArchiveUploader;
+import io.openwit.follower.metastore.ArchiveTables;
+import io.openwit.wal.BadSectorDisk;
+import io.openwit.wal.FollowerCursor;
+import io.openwit.wal.Wal;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.logging.Logger;
+
+/// The archive of this ingest node: its follower, its scrub, its index in Postgres, and its copy in a bucket.
+public final class ArchiveService implements FollowerService {
+    private static final Logger LOG = Logger.getLogger(ArchiveService.class.getName());
+
+    private static final long LOOK_NANOS = 5_000_000L;
+
+    private final Wiring wiring;
+    private final Disk disk;
+    private final Path directory;
+    private final FollowerCursor follower;
+    private final Archive archive;
+    private final TaskMailbox archiving;
+    private final ArchiveTables index;
+    private final StepperThreads.Group writing;
+    private final StepperThreads.Group shipping;
+    private final StepperThreads.Group upkeep;
+
+    /// Empty without `archive.url`.
+    private final Optional<ArchiveUploader> shipper;
+
+    /// With `archive.enabled: false` the WAL keeps nothing for the archive, and only erasures reach its files.
+    ///
+    /// @param walBytes the limit of the WAL
+    public static FollowerService open(
+            Wiring wiring, Disk disk, Wal wal, long walBytes, Optional<ObjectStore> bucket, ArchiveTables index)
+            throws IOException {
+        if (wiring.get(ArchiveSettings.ARCHIVE_ENABLED)) {
+            return new ArchiveService(wiring, disk, wal, walBytes, bucket, index);
+        }
+        wal.followers().release(Archive.NAME);
+        return new FollowerService() {
+            @Override
+            public Optional<Eraser> eraser() {
+                Consumer<String> damage = what -> wiring.telemetry().alarms().raise(Alarm.ARCHIVE_DAMAGED, what);
+                return Optional.of(new ArchiveEraser(
+                        disk, directory(wiring), (files, day) -> files.erase(day, damage), Optional.empty(),
+                        Optional.empty()));
+            }
+        };
+    }
+
+    public static Path directory(Wiring wiring) {
+        return wiring.directory().resolve("archive");
+    }
+
+    private ArchiveService(
+            Wiring wiring, Disk disk, Wal wal, long walBytes, Optional<ObjectStore> bucket, ArchiveTables index)
+            throws IOException {
+        this.wiring = wiring;
+        this.disk = disk;
+        this.index = index;
+        writing = wiring.threads();
+        shipping = wiring.threads();
+        upkeep = wiring.threads();
+        directory = directory(wiring);
+        try {
+            Archive.leaveMissed(directory, wal.followers(), disk, wiring.clocks());
+        } catch (IOException e) {
+            LOG.warning("the batches that the archive missed while it was off cannot be recorded as skipped: "
+                    + FailureText.of(e));
+        }
+        follower = wal.follower(Archive.NAME, true);
+        long volume = Files.getFileStore(wiring.directory().path()).getTotalSpace();
+        ArchiveConfig config = ArchiveSettings.read(wiring.config(), directory, volume, walBytes);
+        archive = new Archive(config, follower, disk, wiring.clocks(), wiring.randomOfOneThread(), wiring.telemetry());
+        archiving = new TaskMailbox("the archive", archive);
+        shipper = bucket.map(this::shipper);
+    }
+
+    private ArchiveUploader shipper(ObjectStore store) {
+        ArchiveUploadConfig config = new ArchiveUploadConfig(
+                directory, wiring.directory().resolve("tmp"), wiring.get(ArchiveSettings.ARCHIVE_URL).orElseThrow(),
+                wiring.get(NodeSettings.NODE_ID_KEY), wiring.get(ArchiveSettings.ARCHIVE_DAYS),
+                ArchiveUploadConfig.DEFAULT_PACK_BYTES);
+        ArchiveUploader own = new ArchiveUploader(
+                config, store, new BadSectorDisk(disk),
+                new ArchiveUploader.Followed(follower::doneBytes, follower::nowNanos, follower::clockSuspect), wiring.clocks(),
+                wiring.random(), wiring.telemetry());
+        archive.beforeDeletion(own::beforeDeletion);
+        return own;
+    }
+
+    @Override
+    public List<FollowerCursor> cursors() {
+        return List.of(follower);
+    }
+
+    @Override
+    public List<FollowerDescription> parts() {
+        boolean holdsWal = wiring.get(ArchiveSettings.ARCHIVE_ON_LAG) == ArchiveConfig.OnLag.BACKPRESSURE;
+        List<Alarm> failures = List.of(Alarm.ARCHIVE_FULL, Alarm.ARCHIVE_FAILING);
+        return List.of(new FollowerDescription(Archive.NAME, "archive", "The archive", null, holdsWal, failures, ""));
+    }
+
+    @Override
+    public List<ReportedPosition> positions() {
+        return List.of(new ReportedPosition(ReportedPosition.ARCHIVED, archive::archivedBytes));
+    }
+
+    @Override
+    public Optional<Eraser> eraser() {
+        return Optional.of(new ArchiveEraser(disk, directory, archive::erase, Optional.of(archiving), shipper));
+    }
+
+    @Override
+    public boolean flush() {
+        return shipper.map(ArchiveUploader::flush).orElse(true);
+    }
+
+    @Override
+    public List<String> laggards() {
+        return shipper.filter(own -> !own.isShipped()).map(_ -> "archive.url").stream().toList();
+    }
+
+    @Override
+    public void start() {
+        shipper.ifPresent(own -> shipping.start("archive-shipper", own));
+        writing.start("archive", archiving);
+        Telemetry telemetry = wiring.telemetry();
+        ArchiveScrub scrub = new ArchiveScrub(directory, disk, wiring.randomOfOneThread(), telemetry.alarms());
+        upkeep.start(
+                "archive-scrub", new PacedScrub(scrub, wiring.clocks(), telemetry.metrics().archiveBytesScrubbed::inc));
+    }
+
+    @Override
+    public void takeOver() {
+        upkeep.start("archive-index", new ArchiveIndex(directory, disk, index, wiring.clocks(), wiring.telemetry()));
+    }
+
+    /// A stalled archive needs an operator or the next day.
+    @Override
+    public boolean isWorthWaitingFor(FollowerCursor cursor, boolean isSilent) {
+        return !archive.isStalled();
+    }
+
+    @Override
+    public boolean needsPeer() {
+        return false;
+    }
+
+    @Override
+    public boolean stop() {
+        return writing.stop();
+    }
+
+    @Override
+    public void close() throws IOException {
+        archive.close();
+    }
+
+    @Override
+    public void finish() {
+        shipper.ifPresent(this::shipRest);
+        upkeep.stop();
+    }
+
+    /// Ships the rest while the bucket makes progress.
+    private void shipRest(ArchiveUploader own) {
+        ShutdownDeadline.Peer bucket =
+                wiring.stopWatch().watch("archive.url", () -> !own.isShipped(), own::progress, () -> {});
+        // The first failure may be that of an attempt which began before the stop.
+        long tooMany = own.failures() + 2;
+        while (!own.flush() && own.failures() < tooMany && !bucket.isGivenUp()
+                && wiring.stopWatch().timeToFlush().isPositive()) {
+            wiring.clocks().pause(LOOK_NANOS);
+        }
+        bucket.forget();
+        if (!own.isShipped()) {
+            LOG.warning("archive.url lacks batches until the next start, so keep this disk: dir=" + directory);
+        }
+        // A request that hangs is not worth the time that the other components need to end.
+        shipping.stop(ShutdownDeadline.CLOSING);
+    }
+}

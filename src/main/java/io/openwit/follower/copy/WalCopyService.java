@@ -1,0 +1,243 @@
+package io.openwit.follower.copy;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.process.StepperThreads;
+import io.openwit.base.process.Wiring;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
+import io.openwit.follower.FollowerDescription;
+import io.openwit.follower.FollowerService;
+import io.openwit.follower.copy.WalCopyRepair.Skipper;
+import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.handoff.Handoff;
+import io.openwit.follower.output.OutputDirectory;
+import io.openwit.follower.output.OutputService;
+import io.openwit.follower.output.StorageHandoffService;
+import io.openwit.wal.FollowerCursor;
+import io.openwit.wal.Wal;
+import io.openwit.wal.WalPosition;
+import io.openwit.wal.ingest.IngestNode;
+import io.openwit.wal.ingest.IngestSettings;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.logging.Logger;
+
+/// The copy of the WAL at `processing.wal.copy.url`, with its four threads.
+public final class WalCopyService implements FollowerService {
+    private static final Logger LOG = Logger.getLogger(WalCopyService.class.getName());
+    private static final String SKIPPED = "skipped";
+
+    /// Limits how long a start waits for the epochs that the store knows.
+    private static final Duration EPOCH_LIMIT = Duration.ofSeconds(2);
+
+    /// How long a stop waits for the last object, and for threads whose work the next start repeats.
+    private static final Duration STOP_LIMIT = Duration.ofSeconds(2);
+
+    private static final long LOOK_NANOS = 5_000_000L;
+
+    private final Wiring wiring;
+    private final FollowerCursor follower;
+    private final WalCopyWriter copy;
+    private final RecoveryTargets recovering;
+    private final WalCopyRecovery recovery;
+    private final WalCopySweeper sweeper;
+    private final LiveEpochProbe roll;
+    private final List<Skipper> skippers = new ArrayList<>();
+    private final StepperThreads.Group copying;
+    private final StepperThreads.Group upkeep;
+    private final StepperThreads.Group recoveries;
+    private boolean hasRecoveryEnded;
+
+    /// What the copy needs from the rest of the process.
+    ///
+    /// @param oldestStaging as in [DeletionGracePeriod]
+    public record Surroundings(ObjectStore store, Supplier<OptionalLong> oldestStaging) {}
+
+    /// The highest epoch of the node that the store knows; 0 if it does not answer. It is ahead of the clock after a
+    /// start with a wrong one.
+    public static long lastEpoch(Wiring wiring, Surroundings around) throws InterruptedException {
+        FutureTask<Long> ask = new FutureTask<>(() -> LiveEpochProbe.lastEpoch(around.store, urlOf(wiring)));
+        wiring.virtualThreads().execute(ask);
+        try {
+            return ask.get(EPOCH_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (ExecutionException | TimeoutException _) {
+            LOG.info("processing.wal.copy.url has not reported this node's last start,"
+                    + " so this start takes its number from the clock");
+            return 0;
+        }
+    }
+
+    private static ObjectUrl urlOf(Wiring wiring) {
+        return wiring.get(IngestSettings.WAL_COPY_URL).orElseThrow()
+                .resolve(wiring.get(NodeSettings.NODE_ID_KEY).value());
+    }
+
+    /// Lets a later start with the key begin at the backlog of that time.
+    private static void switchOff(Wiring wiring, Disk disk, Wal wal) throws IOException {
+        // A start without the key does not check this file against the WAL.
+        EarlierStartPositions.forget(disk, RecoveryTargets.keptStarts(wiring));
+        if (disk.exists(wal.followers().path(WalCopyWriter.NAME))) {
+            wal.followers().forget(WalCopyWriter.NAME);
+            LOG.warning("the WAL has no copy any more, because processing.wal.copy.url is not set; the objects of"
+                    + " earlier starts stay until you delete them");
+        }
+    }
+
+    /// Makes the node's answers wait for the copy. Call this before the writer's first step.
+    ///
+    /// @param around empty without `processing.wal.copy.url`, like the result
+    public static Optional<WalCopyService> open(
+            Wiring wiring, Disk disk, Optional<Surroundings> around, IngestNode node,
+            Optional<StorageHandoffService> handoff, OutputService outputs)
+            throws IOException {
+        if (around.isEmpty()) {
+            switchOff(wiring, disk, node.wal());
+            return Optional.empty();
+        }
+        return Optional.of(new WalCopyService(wiring, disk, around.get(), node, handoff, outputs));
+    }
+
+    private WalCopyService(
+            Wiring wiring, Disk disk, Surroundings around, IngestNode node, Optional<StorageHandoffService> handoff,
+            OutputService outputs)
+            throws IOException {
+        this.wiring = wiring;
+        copying = wiring.threads();
+        upkeep = wiring.threads();
+        recoveries = wiring.threads();
+        Wal wal = node.wal();
+        WalCopyDirectory place = new WalCopyDirectory(urlOf(wiring), node.epoch(), node.incarnation());
+        Path directory = wiring.directory().resolve(RecoveryTargets.DIRECTORY);
+        WalCopyRecipients recipients = new WalCopyRecipients(
+                handoff.map(StorageHandoffService::endpoints).orElse(List.of()),
+                frame -> handoff.flatMap(storage -> storage.endpointOf(frame)).map(Destination::name).orElse(""),
+                handoff.map(StorageHandoffService::cursors).orElse(List.of()).stream()
+                        .<LongSupplier>map(each -> each::doneBytes)
+                        .toList(),
+                outputs.doneBytes());
+        boolean wasOn = disk.exists(wal.followers().path(WalCopyWriter.NAME));
+        wal.followers().begin(WalCopyWriter.NAME, new WalPosition(Math.min(recipients.passed(), wal.durable().bytes())));
+        follower = wal.follower(WalCopyWriter.NAME, true);
+        SkippedRanges ofCopy = new SkippedRanges(disk, directory.resolve(SKIPPED), follower, wal.start());
+        copy = new WalCopyWriter(
+                place, around.store, follower, recipients, ofCopy,
+                node.awaitCopy()::copied, wiring.virtualThreads(), wiring.clocks(), wiring.randomOfOneThread(),
+                wiring.telemetry());
+        if (wasOn) {
+            copy.resumeBefore(wal.durable());
+        }
+        recovering = new RecoveryTargets(wiring, disk, wal, recipients.passed(), handoff, outputs);
+        for (Map.Entry<OutputDirectory, Handoff> output : outputs.handoffs().entrySet()) {
+            skippers.add(new Skipper.Output(output.getKey(), watch(disk, directory, output.getValue(), wal)));
+        }
+        for (StorageHandoffService.Sender sender : handoff.map(StorageHandoffService::senders).orElse(List.of())) {
+            skippers.add(new Skipper.Endpoint(sender.to(), watch(disk, directory, sender.handoff(), wal)));
+        }
+        Alarms alarms = wiring.telemetry().alarms();
+        recovery = new WalCopyRecovery(
+                around.store, recovering, new WalCopyRepair(place, skippers, ofCopy, alarms), wiring.virtualThreads(),
+                wiring.clocks(), wiring.telemetry());
+        LiveEpochProbe.Self self = new LiveEpochProbe.Self(
+                place, recovering.starts(place.node()), node.fencing()::hasEnded, disk, directory.resolve("foreign"));
+        roll = new LiveEpochProbe(around.store, self, alarms);
+        DeletionGracePeriod grace =
+                new DeletionGracePeriod(Duration.ofSeconds(wiring.get(IngestSettings.WAL_COPY_KEEP_SECONDS)), around.oldestStaging);
+        sweeper = new WalCopySweeper(
+                around.store, copy, recovery, roll, wal.durable(), grace, wiring.virtualThreads(), wiring.clocks(),
+                wiring.telemetry());
+        outputs.repairedBy(this::isRepairing);
+    }
+
+    private static SkippedRanges watch(Disk disk, Path directory, Handoff handoff, Wal wal) throws IOException {
+        SkippedRanges skipped = new SkippedRanges(disk, directory.resolve(SKIPPED), handoff.follower(), wal.start());
+        handoff.keepDamageIn(skipped);
+        return skipped;
+    }
+
+    /// Whether an output waits for batches that are damaged in the WAL. Thread-safe.
+    private boolean isRepairing(OutputDirectory output) {
+        return skippers.stream().anyMatch(
+                each -> each instanceof Skipper.Output its && its.files().equals(output) && !its.skipped().isEmpty());
+    }
+
+    public WalCopyRecovery recovery() {
+        return recovery;
+    }
+
+    public WalCopySweeper sweeper() {
+        return sweeper;
+    }
+
+    @Override
+    public List<FollowerCursor> cursors() {
+        return List.of(follower);
+    }
+
+    @Override
+    public List<FollowerDescription> parts() {
+        String url = wiring.get(IngestSettings.WAL_COPY_URL).orElseThrow().toString();
+        return List.of(new FollowerDescription(
+                WalCopyWriter.NAME, "copy", "The copy of the WAL", url, true, List.of(Alarm.WAL_COPY_FAILING), ""));
+    }
+
+    @Override
+    public boolean flush() {
+        return recovery.isDone();
+    }
+
+    @Override
+    public List<String> laggards() {
+        return recovery.isDone() ? List.of() : List.of("the recovery from the copy of the WAL");
+    }
+
+    @Override
+    public void start() {
+        copying.start(WalCopyWriter.NAME, copy);
+    }
+
+    @Override
+    public void takeOver() {
+        upkeep.start("copy-roll-call", roll.job(wiring.clocks()));
+        upkeep.start("copy-sweeper", sweeper);
+        recoveries.start("copy-recovery", recovery);
+    }
+
+    /// Stores how far the outputs have come, and ends the threads.
+    @Override
+    public boolean stop() {
+        sweeper.stop();
+        recovery.stop();
+        long end = wiring.clocks().monotonicNanos()
+                + Math.min(STOP_LIMIT.toNanos(), wiring.stopWatch().timeToFlush().toNanos());
+        while (follower.lagBytes() == 0 && !copy.flush() && wiring.clocks().monotonicNanos() - end < 0) {
+            wiring.clocks().pause(LOOK_NANOS);
+        }
+        boolean hasEnded = copying.stop();
+        upkeep.stop(STOP_LIMIT.dividedBy(2));
+        hasRecoveryEnded = recoveries.stop(STOP_LIMIT.dividedBy(2));
+        return hasEnded;
+    }
+
+    @Override
+    public void close() throws IOException {
+        copy.commit();
+        if (hasRecoveryEnded) {
+            recovering.close();
+        }
+    }
+}

@@ -1,0 +1,131 @@
+package io.openwit.follower.deadletter;
+
+import static java.util.Objects.requireNonNull;
+
+import io.openwit.base.deadletter.BatchDeadLetter;
+import io.openwit.base.deadletter.BatchDeadLetterStore;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.follower.handoff.BatchToResend;
+import io.openwit.follower.handoff.DeadLetterCodec;
+import io.openwit.follower.handoff.Resender;
+import io.openwit.follower.handoff.Resender.Answer;
+import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.resend.Resend;
+import io.openwit.follower.resend.ResendTarget;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// Sends dead letters to the endpoint again, each under its own batch id, so that the endpoint stores it once. A letter
+/// that is taken is removed, and one that is refused stays. An OTLP backend would store a repeat, so a letter of which
+/// it takes some rows shrinks to the others.
+public final class DeadLetterResender implements Resend.Listener {
+    private final BatchDeadLetterStore letters;
+    private final Map<BatchId, BatchDeadLetter> sent = new HashMap<>();
+    private final Result result = new Result(new ArrayList<>(), new ArrayList<>());
+
+    /// The result for each letter.
+    ///
+    /// @param refused a line for each that was not taken
+    public record Result(List<BatchId> stored, List<String> refused) {}
+
+    /// Sends letters and returns when all are answered. The connection cannot be used afterwards.
+    ///
+    /// @throws IOException the endpoint failed or is silent, or a disk failed; letters without an answer stay
+    public static Result of(Resender delivery, BatchDeadLetterStore letters, List<BatchDeadLetter> chosen)
+            throws IOException, InterruptedException {
+        DeadLetterResender redrive = new DeadLetterResender(letters);
+        // A letter has only selected rows, so none is left out when it is sent again.
+        ResendTarget to = new ResendTarget(Selection.ALL, () -> delivery);
+        new Resend(Optional.empty(), redrive).run(resend -> {
+            for (BatchDeadLetter letter : chosen) {
+                redrive.offer(letter.batch(), to, resend);
+            }
+        });
+        return redrive.result;
+    }
+
+    private DeadLetterResender(BatchDeadLetterStore letters) {
+        this.letters = letters;
+    }
+
+    private void offer(BatchId id, ResendTarget to, Resend resend) throws IOException, InterruptedException {
+        // Another redrive may have removed or shrunk the letter since it was chosen.
+        BatchDeadLetter letter = letters.find(id).orElse(null);
+        if (letter == null || !resend.wants(id)) {
+            result.stored.add(id);
+            return;
+        }
+        BatchToResend batch;
+        try {
+            batch = new BatchToResend(id, letter.origin(), letter.tenant(), letter.signal(), letter.rows(), rows(letter));
+        } catch (IOException | MalformedBatchException e) {
+            resend.damaged("batch " + id + " is not sent: " + e.getMessage());
+            return;
+        }
+        sent.put(id, letter);
+        try {
+            resend.send(to, batch, batch.sealed().remaining());
+        } catch (MalformedBatchException e) {
+            resend.damaged("batch " + id + " cannot be opened: " + e.getMessage());
+        }
+    }
+
+    private ByteBuffer rows(BatchDeadLetter letter) throws IOException, MalformedBatchException {
+        if (letter.stage().equals(BatchDeadLetter.READ)) {
+            throw new MalformedBatchException(letter.reason());
+        }
+        return DeadLetterCodec.messages(letters.rows(letter));
+    }
+
+    @Override
+    public void answered(Answer answer) throws IOException {
+        BatchId id = answer.batch().id();
+        switch (answer) {
+            case Answer.Taken _ -> {
+                letters.remove(id);
+                result.stored.add(id);
+            }
+            // The answer does not name the rejected rows, so a letter that stayed would repeat the others.
+            case Answer.TakenInPart _ -> {
+                letters.remove(id);
+                undelivered("batch " + id + " was taken only in part, and its dead letter is removed");
+            }
+            case Answer.Refused refusal -> {
+                undelivered(refusal.why());
+                shrink(refusal.batch(), refusal.taken());
+            }
+            case Answer.Unfinished rest -> shrink(rest.batch(), rest.taken());
+        }
+    }
+
+    @Override
+    public void damaged(String line) {
+        undelivered(line);
+    }
+
+    @Override
+    public void undelivered(String why) {
+        result.refused.add(why);
+    }
+
+    private void shrink(BatchToResend batch, BitSet taken) throws IOException {
+        if (taken.isEmpty()) {
+            return;
+        }
+        try {
+            BatchToResend rest = batch.without(taken);
+            letters.shrink(
+                    requireNonNull(sent.get(batch.id())), rest.rows(), DeadLetterCodec.of(rest.signal(), rest.sealed()));
+        } catch (IOException e) {
+            throw new IOException("the dead letter of batch " + batch.id() + " may still hold " + taken.cardinality()
+                    + " rows that were taken, and another redrive would duplicate them: " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,188 @@
+package io.openwit.follower.deadletter;
+
+import io.openwit.base.deadletter.BatchDeadLetter;
+import io.openwit.base.deadletter.BatchDeadLetterStore;
+import io.openwit.base.deadletter.RedriveResult;
+import io.openwit.base.disk.PacedScrub;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.process.StepperThreads;
+import io.openwit.base.telemetry.Metrics;
+import io.openwit.follower.handoff.Handoff;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.Resender;
+import io.openwit.follower.handoff.flight.FlightResender;
+import io.openwit.follower.handoff.otlp.OtlpResender;
+import io.openwit.follower.metastore.FailedBatch;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// The batches that storage or one output has refused. They are sent again by one redrive at a time. Thread-safe.
+public final class RecipientDeadLetters {
+    /// An operator's redrive waits this long for a letter that is being sent without an operator.
+    private static final Duration SENDING_LIMIT = HandoffConfig.DEFAULT_ANSWER_TIMEOUT.plusSeconds(5);
+
+    /// A redrive ends if an OTLP backend fails for this long.
+    private static final Duration PATIENCE = Duration.ofSeconds(5);
+
+    private final Optional<String> output;
+    private final Instant openedAt;
+    private final List<Handoff> handoffs = new CopyOnWriteArrayList<>();
+    private final BatchDeadLetterStore letters;
+    private final DeadLetterRoute route;
+    private final Clocks clocks;
+    private final Optional<TimedRedrive> timed;
+
+    /// Held while letters are sent, by an operator or without one.
+    private final Semaphore sending = new Semaphore(1, true);
+
+    private volatile @Nullable OtlpResender running;
+    private volatile boolean isStopped;
+
+    public RecipientDeadLetters(Optional<String> output, BatchDeadLetterStore letters, DeadLetterRoute route, Clocks clocks) {
+        this.letters = letters;
+        this.route = route;
+        this.clocks = clocks;
+        this.output = output;
+        openedAt = Instant.ofEpochSecond(0, clocks.wallNanos());
+        timed = route instanceof DeadLetterRoute.Flight flight
+                ? Optional.of(new TimedRedrive(letters, flight, sending, clocks))
+                : Optional.empty();
+    }
+
+    /// Empty for storage.
+    public Optional<String> output() {
+        return output;
+    }
+
+    /// Follows the batch in the id of a letter, and the names of the threads; empty for storage.
+    public String suffix() {
+        return output.map(name -> "@" + name).orElse("");
+    }
+
+    public List<Handoff> handoffs() {
+        return handoffs;
+    }
+
+    /// Adds a handoff that writes to these letters, and can therefore set batches aside.
+    public void takeFrom(Handoff handoff) {
+        handoffs.add(handoff);
+    }
+
+    public BatchDeadLetterStore letters() {
+        return letters;
+    }
+
+    /// The batches that the metastore shows as FAILED.
+    public List<FailedBatch> failed() {
+        List<FailedBatch> failed = new ArrayList<>(failed(letters.all(), output));
+        letters.damaged().forEach(
+                (batch, what) -> failed.add(new FailedBatch(batch, output, "unknown", what, openedAt)));
+        return failed;
+    }
+
+    /// @param output empty for storage
+    public static List<FailedBatch> failed(List<BatchDeadLetter> letters, Optional<String> output) {
+        return letters.stream()
+                .map(letter -> new FailedBatch(letter.batch(), output, letter.stage(), letter.reason(), letter.at()))
+                .toList();
+    }
+
+    /// Begins to check the files, and to send letters again without an operator if their route allows that.
+    void start(StepperThreads.Group threads, Metrics metrics) {
+        threads.start(
+                "dead-letter-scrub" + suffix(), new PacedScrub(letters, clocks, metrics.deadLetterBytesScrubbed::inc));
+        timed.ifPresent(redrive -> threads.start("dead-letter-sender" + suffix(), redrive));
+    }
+
+    /// Sends letters and waits for the answers. A letter counts as refused if any of its rows stays.
+    ///
+    /// @throws IOException another redrive is running
+    public RedriveResult send(List<BatchDeadLetter> chosen) throws IOException, InterruptedException {
+        if (chosen.isEmpty()) {
+            return new RedriveResult(0, 0, List.of());
+        }
+        if (!sending.tryAcquire(SENDING_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
+            throw new IOException("another redrive is running; try again when it has finished");
+        }
+        try {
+            List<String> reasons = switch (route) {
+                case DeadLetterRoute.Flight flight -> send(flight, chosen);
+                case DeadLetterRoute.Otlp otlp -> send(otlp, chosen);
+                case DeadLetterRoute.Closed(String why) -> List.of(why);
+            };
+            long refused = chosen.stream().filter(this::isKept).count();
+            return new RedriveResult(chosen.size() - refused, refused, reasons);
+        } finally {
+            sending.release();
+        }
+    }
+
+    private boolean isKept(BatchDeadLetter letter) {
+        return letters.find(letter.batch()).isPresent();
+    }
+
+    /// @return the reasons for the letters that stay
+    private List<String> send(DeadLetterRoute.Flight flight, List<BatchDeadLetter> chosen) throws InterruptedException {
+        Map<HandoffConfig, List<BatchDeadLetter>> byEndpoint = chosen.stream()
+                .filter(this::isKept)
+                .collect(Collectors.groupingBy(flight.connectionOf(), LinkedHashMap::new, Collectors.toList()));
+        List<String> reasons = new ArrayList<>();
+        for (Map.Entry<HandoffConfig, List<BatchDeadLetter>> of : byEndpoint.entrySet()) {
+            try (Resender delivery = new FlightResender(of.getKey(), clocks)) {
+                reasons.addAll(DeadLetterResender.of(delivery, letters, of.getValue()).refused());
+            } catch (IOException e) {
+                reasons.addFirst(String.valueOf(e.getMessage()));
+            }
+            of.getValue().stream().filter(letter -> !isKept(letter)).forEach(flight.onTaken());
+        }
+        return reasons;
+    }
+
+    private List<String> send(DeadLetterRoute.Otlp otlp, List<BatchDeadLetter> chosen) throws InterruptedException {
+        List<String> reasons = new ArrayList<>();
+        try (OtlpResender delivery = otlp.resenders().apply(PATIENCE)) {
+            running = delivery;
+            if (isStopped) {
+                delivery.abort();
+            }
+            try {
+                reasons.addAll(DeadLetterResender.of(delivery, letters, chosen).refused());
+            } catch (IOException e) {
+                reasons.add(e.getMessage() + "; the rows that were not taken stay in the dead letters");
+            }
+            delivery.results().rejectedBy(delivery.endpoint()).ifPresent(reasons::addFirst);
+        } finally {
+            running = null;
+        }
+        return reasons;
+    }
+
+    /// Ends the sending. Waits for a redrive to an OTLP backend, so that its letters lose the rows that were taken.
+    public void stop(Duration limit) {
+        isStopped = true;
+        timed.ifPresent(TimedRedrive::stop);
+        OtlpResender delivery = running;
+        if (delivery == null) {
+            return;
+        }
+        delivery.abort();
+        try {
+            if (sending.tryAcquire(limit.toMillis(), TimeUnit.MILLISECONDS)) {
+                sending.release();
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,171 @@
+package io.openwit.follower.deadletter;
+
+import io.openwit.base.deadletter.BatchDeadLetter;
+import io.openwit.base.deadletter.BatchDeadLetterStore;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.stepper.IdleStepper;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.flight.FlightResender;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Semaphore;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// Sends refused batches to their endpoint again, without an operator, until they are too old.
+///
+/// A letter is sent when its age is 1, 2, 4, 8, 16, 32 and 64 minutes, and then every hour. The age counts from the
+/// first refusal, which stands in the letter, so a restart changes nothing. After `giveUpAfter` the letter waits for an
+/// operator's redrive. A letter whose rows cannot be opened, or that an operator has set aside, waits for one from the
+/// beginning.
+///
+/// Letters are sent one by one, and the sender rests for four fifths of the time, so the endpoint and the network keep
+/// most of their capacity for new batches. The endpoint knows a batch by its id, so a letter that is sent twice is
+/// stored once.
+///
+/// Owned by the thread that steps it, except for [#stop].
+public final class TimedRedrive implements IdleStepper {
+    private static final Logger LOG = Logger.getLogger(TimedRedrive.class.getName());
+
+    private static final long MINUTE_NANOS = 60_000_000_000L;
+    private static final long HOUR_MINUTES = 60;
+    private static final long LAST_DOUBLED_MINUTES = 64;
+
+    /// After each letter, the pause is this many times as long as the sending took.
+    private static final int PAUSES_PER_SENDING = 4;
+
+    private static final long SHORTEST_PAUSE_NANOS = 50_000_000L;
+
+    /// The pause after the endpoint could not be reached.
+    private static final long AWAY_PAUSE_NANOS = 10_000_000_000L;
+
+    /// How often the sender looks for a first letter, which is due only after a minute.
+    private static final long LOOK_NANOS = 5_000_000_000L;
+
+    private final BatchDeadLetterStore letters;
+    private final DeadLetterRoute.Flight route;
+    private final Semaphore sending;
+    private final Clocks clocks;
+
+    /// When each letter is sent next, by the wall clock.
+    private final Map<BatchId, Long> dueNanos = new HashMap<>();
+
+    /// The letters that [#dueNanos] was made of.
+    private List<BatchDeadLetter> known = List.of();
+
+    private long restUntilNanos;
+    private volatile boolean stopped;
+    private volatile @Nullable FlightResender current;
+
+    /// @param sending one permit, held while letters are sent, also by an operator's redrive
+    public TimedRedrive(BatchDeadLetterStore letters, DeadLetterRoute.Flight route, Semaphore sending, Clocks clocks) {
+        this.letters = letters;
+        this.route = route;
+        this.sending = sending;
+        this.clocks = clocks;
+        restUntilNanos = clocks.monotonicNanos();
+    }
+
+    /// Ends the present sending, and lets no other begin. Thread-safe.
+    public void stop() {
+        stopped = true;
+        FlightResender delivery = current;
+        if (delivery != null) {
+            delivery.abort();
+        }
+    }
+
+    @Override
+    public boolean step() {
+        if (stopped || clocks.monotonicNanos() - restUntilNanos < 0) {
+            return false;
+        }
+        BatchDeadLetter next = firstDue(clocks.wallNanos());
+        if (next == null || !sending.tryAcquire()) {
+            return false;
+        }
+        long began = clocks.monotonicNanos();
+        long pause = SHORTEST_PAUSE_NANOS;
+        try {
+            send(next);
+        } catch (IOException e) {
+            LOG.fine(() -> "dead letter was not sent: batch=" + next.batch() + ": " + e.getMessage());
+            pause = AWAY_PAUSE_NANOS;
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        } finally {
+            current = null;
+            sending.release();
+        }
+        long now = clocks.monotonicNanos();
+        restUntilNanos = now + Math.max(pause, PAUSES_PER_SENDING * (now - began));
+        dueNanos.put(next.batch(), dueAfter(next, clocks.wallNanos()));
+        return true;
+    }
+
+    @Override
+    public Rest rest() {
+        return known.isEmpty() ? new Rest(LOOK_NANOS) : Rest.POLL;
+    }
+
+    private void send(BatchDeadLetter letter) throws IOException, InterruptedException {
+        HandoffConfig config = route.connectionOf().apply(letter);
+        try (FlightResender delivery = new FlightResender(config, clocks)) {
+            current = delivery;
+            if (stopped) {
+                return;
+            }
+            if (!DeadLetterResender.of(delivery, letters, List.of(letter)).stored().isEmpty()) {
+                route.onTaken().accept(letter);
+                LOG.info("dead letter was taken: batch=" + letter.batch() + " endpoint=" + config.endpoint());
+            }
+        }
+    }
+
+    /// The letter that should have been sent first; null if none is due.
+    private @Nullable BatchDeadLetter firstDue(long wallNanos) {
+        learn(wallNanos);
+        BatchDeadLetter first = null;
+        long firstNanos = wallNanos;
+        for (BatchDeadLetter letter : known) {
+            long due = dueNanos.getOrDefault(letter.batch(), Long.MAX_VALUE);
+            if (due <= firstNanos) {
+                first = letter;
+                firstNanos = due;
+            }
+        }
+        return first;
+    }
+
+    private void learn(long wallNanos) {
+        List<BatchDeadLetter> present = letters.all();
+        if (present == known) {
+            return;
+        }
+        known = present;
+        Map<BatchId, Long> before = Map.copyOf(dueNanos);
+        dueNanos.clear();
+        for (BatchDeadLetter letter : present) {
+            Long due = before.get(letter.batch());
+            dueNanos.put(letter.batch(), due == null ? dueAfter(letter, wallNanos) : due);
+        }
+    }
+
+    /// When a letter is sent next, after a time of the wall clock; `Long.MAX_VALUE` if it waits for an operator.
+    private long dueAfter(BatchDeadLetter letter, long wallNanos) {
+        long first = letter.at().getEpochSecond() * 1_000_000_000L + letter.at().getNano();
+        long due = first + nextAgeMinutes(Math.max(0, wallNanos - first) / MINUTE_NANOS) * MINUTE_NANOS;
+        long giveUpAfterNanos = route.giveUpAfter().toNanos();
+        return letter.stage().equals(BatchDeadLetter.TRANSFER) && due - first <= giveUpAfterNanos ? due : Long.MAX_VALUE;
+    }
+
+    /// The next age at which a letter is sent.
+    static long nextAgeMinutes(long ageMinutes) {
+        return ageMinutes < LAST_DOUBLED_MINUTES
+                ? Math.max(1, Long.highestOneBit(ageMinutes) * 2)
+                : (ageMinutes / HOUR_MINUTES + 1) * HOUR_MINUTES;
+    }
+}

@@ -1,0 +1,5 @@
+/// Keeps the batches that storage or an output has refused, and sends them again.
+@NullMarked
+package io.openwit.follower.deadletter;
+
+import org.jspecify.annotations.NullMarked;

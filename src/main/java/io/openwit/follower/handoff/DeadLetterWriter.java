@@ -1,0 +1,114 @@
+package io.openwit.follower.handoff;
+
+import io.openwit.base.deadletter.BatchDeadLetter;
+import io.openwit.base.deadletter.BatchDeadLetterStore;
+import io.openwit.base.model.BatchId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.function.LongConsumer;
+import java.util.logging.Logger;
+
+/// Moves batches to the dead letters. A letter is written on another thread, because that waits for the disk several
+/// times.
+///
+/// Owned by the handoff's thread.
+public final class DeadLetterWriter {
+    private static final Logger LOG = Logger.getLogger(DeadLetterWriter.class.getName());
+
+    /// More batches than this are not written at the same time, as each has its rows in memory.
+    private static final int MAX_WRITING = 8;
+
+    private final BatchDeadLetterStore letters;
+    private final Executor executor;
+    private final Runnable news;
+    private final Queue<LongConsumer> written = new ConcurrentLinkedQueue<>();
+    private int writing;
+
+    /// Is told the result of writing a letter, on the handoff's thread.
+    public interface Listener {
+        /// @param whyNot empty if the letter is durable; otherwise words that follow "batch ID stays in the WAL"
+        void written(String whyNot, long now);
+    }
+
+    /// @param executor runs the writing
+    /// @param news called by the executor's threads when a letter was written, or could not be
+    DeadLetterWriter(BatchDeadLetterStore letters, Executor executor, Runnable news) {
+        this.letters = letters;
+        this.executor = executor;
+        this.news = news;
+    }
+
+    /// Whether another letter may be written now.
+    public boolean hasRoom() {
+        return writing < MAX_WRITING;
+    }
+
+    boolean isIdle() {
+        return writing == 0;
+    }
+
+    /// Begins to write a letter.
+    ///
+    /// @param rows dictionaries and a record batch; copied before this returns
+    void write(BatchDeadLetter letter, ByteBuffer rows, Listener listener) {
+        ByteBuffer stream = DeadLetterCodec.of(letter.signal(), rows);
+        writing++;
+        executor.execute(() -> {
+            String whyNot = "as its dead letter could not be written";
+            try {
+                whyNot = keep(letter, stream);
+            } finally {
+                String result = whyNot;
+                written.add(now -> listener.written(result, now));
+                news.run();
+            }
+        });
+    }
+
+    /// @return why the letter cannot be kept; empty if it is durable
+    private String keep(BatchDeadLetter letter, ByteBuffer stream) {
+        try {
+            if (!letters.keep(letter, stream)) {
+                return "as the dead letters are full: see deadletter.max_bytes";
+            }
+        } catch (IOException e) {
+            return "as the dead letters cannot be written: " + e.getMessage();
+        }
+        LOG.warning("batch failed: batch=" + letter.batch() + " endpoint=" + letter.endpoint() + " reason="
+                + letter.reason());
+        return "";
+    }
+
+    /// Deletes the letter of a batch that the recipient has taken. Such a letter exists if the node stopped after it
+    /// had written the letter, and before the WAL was done with the batch.
+    public void withdraw(BatchId batch) {
+        try {
+            if (letters.remove(batch)) {
+                LOG.info("dead letter was taken after all: batch=" + batch);
+            }
+        } catch (IOException e) {
+            LOG.warning("dead letter stays, though its batch was taken: batch=" + batch + ": " + e.getMessage());
+        }
+    }
+
+    /// Whether [#hear] has something to do.
+    boolean hasNews() {
+        return !written.isEmpty();
+    }
+
+    /// Tells the listeners of the letters that were written, or could not be.
+    ///
+    /// @return whether there were any
+    boolean hear(long now) {
+        boolean heard = false;
+        for (LongConsumer result = written.poll(); result != null; result = written.poll()) {
+            heard = true;
+            writing--;
+            result.accept(now);
+        }
+        return heard;
+    }
+}

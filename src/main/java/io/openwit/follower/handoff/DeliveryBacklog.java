@@ -1,0 +1,107 @@
+package io.openwit.follower.handoff;
+
+import io.openwit.base.deadletter.BatchDeadLetter;
+import io.openwit.base.deadletter.BatchDeadLetterStore;
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.stepper.Wakeup;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.wal.FollowerCursor;
+import io.openwit.wal.Frame;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// What a [Handoff] shares with its wire: the batches of the WAL that one recipient has not answered, the
+/// dead letters for those that it refuses, and the clocks, random numbers and telemetry of its thread.
+///
+/// Owned by the handoff's thread, except for [#news].
+///
+/// @param <D> what the wire keeps of a batch
+public final class DeliveryBacklog<D extends Delivery> {
+    public final FollowerCursor follower;
+    public final Recipient recipient;
+    public final BatchReader reader;
+    public final DeliveryWindow<D> window;
+    public final DeadLetterWriter letters;
+    public final Clocks clocks;
+    public final RandomGenerator random;
+    public final Telemetry telemetry;
+
+    private final Wakeup wakeup = new Wakeup();
+
+    /// @param follower of the WAL, with rows; owned by this from now on
+    /// @param maxBatches the size of the window
+    /// @param letterThreads write the letters, which waits for the disk several times
+    public DeliveryBacklog(
+            FollowerCursor follower, Recipient recipient, int maxBatches, BatchDeadLetterStore letters, Executor letterThreads,
+            Clocks clocks, RandomGenerator random, Telemetry telemetry) {
+        this.follower = follower;
+        this.recipient = recipient;
+        this.clocks = clocks;
+        this.random = random;
+        this.telemetry = telemetry;
+        reader = new BatchReader(follower);
+        window = new DeliveryWindow<>(maxBatches, follower);
+        this.letters = new DeadLetterWriter(letters, letterThreads, this::news);
+    }
+
+    /// Reads the next new batch. The caller passes it to [#enter].
+    ///
+    /// @return null if there is none yet, or if the window is full
+    /// @throws IOException the WAL cannot be read; the call may be repeated
+    public @Nullable Frame next() throws IOException {
+        return window.full() ? null : reader.next(recipient::takes);
+    }
+
+    /// Takes a new batch into the window.
+    ///
+    /// @return null if it need not be sent
+    public @Nullable D enter(Frame frame, Function<Frame, D> deliveryOf) {
+        if (frame.headerOnly() || frame.isErased() || window.find(frame.id()) != null) {
+            window.pass(frame.end());
+            return null;
+        }
+        if (!recipient.takes(frame)) {
+            BatchHeader header = frame.header();
+            recipient.count(header.signal(), Recipient.Result.LEFT_OUT, header.rows() - frame.duplicates());
+            window.pass(frame.end());
+            return null;
+        }
+        D delivery = deliveryOf.apply(frame);
+        window.add(delivery);
+        return delivery;
+    }
+
+    /// Begins to write a dead letter, and counts its rows as refused when it is durable.
+    ///
+    /// @param rows of the frame; copied before this returns
+    /// @param stage as in [BatchDeadLetter]
+    /// @param ageNanos the time since the first refusal
+    public void writeLetter(
+            Frame frame, SelectedRows rows, String stage, String why, long ageNanos, DeadLetterWriter.Listener listener) {
+        BatchDeadLetter letter = new BatchDeadLetter(
+                frame.id(), frame.origin(), frame.header().tenant(), frame.header().signal(), rows.count(),
+                Instant.ofEpochSecond(0, clocks.wallNanos() - ageNanos), stage, recipient.endpoint(), why, 0, 0);
+        letters.write(letter, rows.sealed(), (whyNot, now) -> {
+            if (whyNot.isEmpty()) {
+                recipient.count(letter.signal(), Recipient.Result.REFUSED, letter.rows());
+            }
+            listener.written(whyNot, now);
+        });
+    }
+
+    /// Wakes the handoff's thread. Thread-safe.
+    public void news() {
+        wakeup.wake();
+        follower.wake();
+    }
+
+    /// Waits for [#news], whatever the WAL has.
+    void awaitNews(long maxNanos) {
+        wakeup.await(maxNanos);
+    }
+}

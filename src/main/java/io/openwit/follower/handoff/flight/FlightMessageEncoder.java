@@ -1,0 +1,44 @@
+package io.openwit.follower.handoff.flight;
+
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.LocalStorageConnection;
+import io.openwit.wire.columnar.read.SealedMessages;
+import io.openwit.wire.columnar.read.UncompressedRows;
+import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.LocalBatchMessage;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Makes messages of sealed rows. Not thread-safe.
+final class FlightMessageEncoder {
+    /// Null if the rows are sent as they were sealed.
+    private final @Nullable UncompressedRows plain;
+
+    private final Optional<LocalStorageConnection> inside;
+
+    FlightMessageEncoder(HandoffConfig config) {
+        inside = config.inside();
+        plain = switch (config.compression()) {
+            case LZ4 -> null;
+            case NONE -> new UncompressedRows();
+        };
+    }
+
+    /// @param rows from position to limit; the result may share their bytes
+    /// @throws MalformedBatchException the rows are not what was sealed
+    OutgoingBatch messages(ByteBuffer rows, BatchMetadata metadata) throws MalformedBatchException {
+        ByteBuffer sent = plain == null ? rows : plain.of(rows);
+        SealedMessages sealed = SealedMessages.of(sent);
+        if (inside.isPresent()) {
+            return new OutgoingBatch.Whole(new LocalBatchMessage(metadata, copyOf(sent), inside.get().isSealedHere(metadata)));
+        }
+        return new OutgoingBatch.Messages(sealed, ByteBuffer.wrap(metadata.json()));
+    }
+
+    /// Outside of the heap, from where storage writes the rows to its disk without another copy.
+    private static ByteBuffer copyOf(ByteBuffer rows) {
+        return ByteBuffer.allocateDirect(rows.remaining()).put(rows.duplicate()).flip();
+    }
+}

@@ -1,0 +1,312 @@
+package io.openwit.follower.handoff.flight;
+
+import io.openwit.base.deadletter.BatchDeadLetter;
+import io.openwit.base.fairness.FairTurnCounter;
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.telemetry.SpanAttribute;
+import io.openwit.base.telemetry.Stage;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.handoff.BatchReader;
+import io.openwit.follower.handoff.DeliveryBacklog;
+import io.openwit.follower.handoff.Recipient;
+import io.openwit.follower.handoff.Recipient.Result;
+import io.openwit.follower.handoff.SelectedRows;
+import io.openwit.follower.handoff.SetAsideResult;
+import io.openwit.wal.Frame;
+import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.SenderEpoch;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// Chooses the batch that is sent next, and makes messages of it. Batches that wait in a [SignalSendQueue] go before
+/// new ones from the WAL, and tenants take turns. A batch that cannot be opened, or that the endpoint has refused for
+/// good, goes to the dead letters.
+///
+/// Owned by the handoff's thread.
+final class NextBatchChooser {
+    private static final Logger LOG = Logger.getLogger(NextBatchChooser.class.getName());
+
+    /// New batches that are looked at for one that can be sent. The others wait in their lanes, or go elsewhere.
+    private static final int MAX_LOOKED_AT = 256;
+
+    /// If more batches than this wait to be sent alone, a suspect tenant's batches are sent with the others.
+    private static final int MAX_ALONE_WAITING = 64;
+
+    /// A batch that cannot be opened is read again after this time if too many letters are being written.
+    private static final long LETTER_PAUSE_NANOS = 1_000_000_000L;
+
+    private final DeliveryBacklog<FlightDelivery> backlog;
+    private final BatchReader reader;
+    private final Recipient recipient;
+    private final FlightMessageEncoder sentRows;
+    private final SenderEpoch start;
+    private final SignalSendQueues lanes;
+    private final RejectedBatchPolicy refusals;
+
+    private final FairTurnCounter turns = new FairTurnCounter();
+    private @Nullable Prepared prepared;
+    private boolean passedOver;
+
+    /// The batch that the next messages name in [BatchMetadata#settled].
+    private Optional<FlightDelivery> settled = Optional.empty();
+
+    /// A batch that is read and ready to be sent.
+    record Prepared(FlightDelivery delivery, SignalSendQueue lane, OutgoingBatch messages, int bytes, long sinceNanos) {}
+
+    NextBatchChooser(DeliveryBacklog<FlightDelivery> backlog, FlightMessageEncoder sentRows, SenderEpoch start, SignalSendQueues lanes, RejectedBatchPolicy refusals) {
+        this.backlog = backlog;
+        reader = backlog.reader;
+        recipient = backlog.recipient;
+        this.sentRows = sentRows;
+        this.start = start;
+        this.lanes = lanes;
+        this.refusals = refusals;
+    }
+
+    /// The batch that is ready to be sent; null if there is none.
+    @Nullable
+    Prepared prepared() {
+        return prepared;
+    }
+
+    /// Makes the next batch ready, if none is.
+    ///
+    /// @return null if no batch can be sent at present
+    /// @throws IOException the WAL cannot be read; it may be tried again
+    @Nullable
+    Prepared prepare(long now) throws IOException {
+        if (prepared == null) {
+            Prepared waiting = prepareWaiting(now);
+            prepared = waiting == null ? prepareNew(now) : waiting;
+        }
+        return prepared;
+    }
+
+    /// Forgets the prepared batch. The caller sends it before it calls this outbox again.
+    void sent() {
+        if (prepared != null) {
+            turns.began(prepared.delivery.turn);
+        }
+        prepared = null;
+        reader.release();
+    }
+
+    /// Lets the prepared batch wait in its lane again.
+    void putBack() {
+        Prepared before = prepared;
+        if (before != null) {
+            prepared = null;
+            reader.release();
+            before.lane.await(before.delivery);
+        }
+    }
+
+    /// Called after the follower's position was forced.
+    void committed() {
+        settled = Optional.ofNullable(backlog.window.lastStored());
+    }
+
+    /// Whether batches that go elsewhere were read since the last call. There may be more batches behind them.
+    boolean takePassedOver() {
+        boolean before = passedOver;
+        passedOver = false;
+        return before;
+    }
+
+    private @Nullable Prepared prepareWaiting(long now) throws IOException {
+        for (SignalSendQueue lane : lanes.inTurn(now)) {
+            FlightDelivery due = lane.firstDue(now);
+            if (due == null || !(due.history.finalRefusal == null ? hasStream(lane, now) : backlog.letters.hasRoom())) {
+                continue;
+            }
+            Frame frame = reader.again(due);
+            if (frame == null) {
+                lose(lane, due);
+                continue;
+            }
+            String refusal = due.history.finalRefusal;
+            if (refusal != null) {
+                giveUp(lane, due, frame, BatchDeadLetter.TRANSFER, refusal, new CompletableFuture<>());
+                continue;
+            }
+            SignalSendQueue better = lane.isAlone ? lane : laneFor(frame.header(), now);
+            if (better != lane) {
+                better.await(due);
+                continue;
+            }
+            Prepared again = prepare(lane, due, frame, now);
+            if (again != null) {
+                return again;
+            }
+        }
+        return null;
+    }
+
+    /// Whether a batch of the lane can be sent soon.
+    private boolean hasStream(SignalSendQueue lane, long now) {
+        if (lane.backingOff(now)) {
+            return false;
+        }
+        if (lane.taking() != null) {
+            return true;
+        }
+        if (!lane.mayOpen(now)) {
+            return false;
+        }
+        if (lane.isAlone) {
+            lanes.open(lane, now); // the batch waits until this stream is ready, and does not hold up others
+            return false;
+        }
+        return true;
+    }
+
+    private @Nullable Prepared prepareNew(long now) throws IOException {
+        for (int i = 0; i < MAX_LOOKED_AT; i++) {
+            Frame frame = backlog.next();
+            if (frame == null) {
+                return null;
+            }
+            FlightDelivery delivery = enter(frame);
+            if (delivery == null) {
+                continue;
+            }
+            SignalSendQueue lane = laneFor(frame.header(), now);
+            boolean mustWait = lane.isAlone || lane.readyBatches() > 0 || lane.backingOff(now);
+            // The batch waits also while it is prepared, so that it is not forgotten if that fails.
+            lane.await(delivery);
+            Prepared next = mustWait ? null : prepare(lane, delivery, frame, now);
+            if (next != null) {
+                return next;
+            }
+        }
+        return null;
+    }
+
+    /// Reads on in the WAL, whatever waits already. The next batch may then be that of a tenant whose batches stand
+    /// behind the flood of another tenant.
+    void lookAhead(int batches, long now) throws IOException {
+        for (int i = 0; i < batches; i++) {
+            // The rows are checked here, because a copy can replace damaged ones only when a batch is read first.
+            Frame frame = backlog.next();
+            if (frame == null) {
+                return;
+            }
+            FlightDelivery delivery = enter(frame);
+            if (delivery != null) {
+                laneFor(frame.header(), now).await(delivery);
+            }
+        }
+    }
+
+    /// Takes a new batch into the window.
+    ///
+    /// @return null if it need not be sent
+    private @Nullable FlightDelivery enter(Frame frame) {
+        FlightDelivery delivery = backlog.enter(frame, this::deliveryOf);
+        passedOver |= delivery == null;
+        return delivery;
+    }
+
+    private FlightDelivery deliveryOf(Frame frame) {
+        long bytes = frame.end().bytes() - frame.position().bytes();
+        return new FlightDelivery(frame, turns.next(frame.header().tenant(), bytes));
+    }
+
+    /// The lane for a batch. A batch is sent alone if the endpoint has refused others of its tenant and signal lately,
+    /// because each refusal ends a stream with all that is in flight on it.
+    private SignalSendQueue laneFor(BatchHeader header, long now) {
+        SignalSendQueue usual = lanes.usual(header.signal());
+        if (!refusals.isSuspect(header, now) || refusals.refusesAll(now)) {
+            return usual;
+        }
+        SignalSendQueue alone = lanes.alone(header.signal());
+        return alone.readyBatches() < MAX_ALONE_WAITING || refusals.refusesAllOf(header) ? alone : usual;
+    }
+
+    /// Reads the rows and makes messages of them.
+    ///
+    /// @return null if no row is selected, or if the rows cannot be opened and move to the dead letters
+    private @Nullable Prepared prepare(SignalSendQueue lane, FlightDelivery delivery, Frame frame, long now) throws IOException {
+        try (Telemetry.Timing _ = backlog.telemetry
+                .begin(Stage.PLAN)
+                .in(backlog.telemetry.spans().batch(delivery.origin, delivery.id, lane.signal))
+                .with(SpanAttribute.SIGNAL, lane.signal.label())) {
+            SelectedRows rows = reader.lend(frame, recipient.selection());
+            if (delivery.rows == 0) {
+                delivery.rows = rows.count();
+                recipient.count(lane.signal, Result.LEFT_OUT,
+                        frame.header().rows() - frame.duplicates() - rows.count());
+            }
+            if (rows.count() == 0) {
+                reader.release();
+                passedOver = true;
+                lane.take(delivery, new FlightDelivery.Skipped());
+                backlog.window.slide();
+                return null;
+            }
+            BatchMetadata metadata = new BatchMetadata(
+                    delivery.id, delivery.tenant, lane.signal, rows.count(), Optional.of(start.sender()), start.epoch(),
+                    settled.map(batch -> batch.id), frame.origin(), settled.flatMap(batch -> batch.origin));
+            OutgoingBatch outgoing = sentRows.messages(rows.sealed(), metadata);
+            lane.take(delivery, new FlightDelivery.Held());
+            delivery.history.wasSentAlone |= lane.isAlone;
+            return new Prepared(delivery, lane, outgoing, outgoing.bytes(), now);
+        } catch (MalformedBatchException e) {
+            if (backlog.letters.hasRoom()) {
+                String why = "its rows cannot be opened, and were not sent: " + e.getMessage();
+                giveUp(lane, delivery, frame, BatchDeadLetter.READ, why, new CompletableFuture<>());
+            } else {
+                lanes.alone(lane.signal).awaitUntil(delivery, now + LETTER_PAUSE_NANOS);
+            }
+            return null;
+        }
+    }
+
+    /// Begins to write a letter. The batch leaves its lane, and is sent again later if the dead letters cannot take it.
+    void giveUp(
+            SignalSendQueue lane,
+            FlightDelivery delivery,
+            Frame frame,
+            String stage,
+            String why,
+            CompletableFuture<SetAsideResult> result)
+            throws IOException {
+        SelectedRows rows = reader.forLetter(frame, frame.keep(), recipient.selection());
+        lane.take(delivery, new FlightDelivery.Leaving());
+        if (rows.count() == 0) {
+            leave(delivery, result);
+            return;
+        }
+        long ageNanos = delivery.history.nanosSinceRefusal(backlog.clocks.monotonicNanos());
+        backlog.writeLetter(frame, rows, stage, why, ageNanos, (whyNot, now) -> {
+            if (whyNot.isEmpty()) {
+                lanes.count("failed");
+                leave(delivery, result);
+            } else {
+                delivery.history.refusals = Math.max(delivery.history.refusals, RejectedBatchPolicy.MAX_REFUSALS);
+                refusals.postpone(lanes.alone(lane.signal), delivery, why, whyNot, now);
+                result.complete(new SetAsideResult.Refused(whyNot));
+            }
+        });
+    }
+
+    private void leave(FlightDelivery delivery, CompletableFuture<SetAsideResult> result) {
+        refusals.settle(delivery);
+        delivery.moveTo(new FlightDelivery.Skipped());
+        backlog.window.slide();
+        result.complete(new SetAsideResult.Done());
+    }
+
+    /// Passes over a batch that was damaged in the WAL after it was first read. The WAL has raised an alarm for it.
+    private void lose(SignalSendQueue lane, FlightDelivery delivery) {
+        LOG.warning("batch was damaged in the WAL before it was stored: batch=" + delivery.id + " position="
+                + delivery.position + " endpoint=" + recipient.endpoint());
+        lanes.count("lost");
+        lane.take(delivery, new FlightDelivery.Skipped());
+        backlog.window.slide();
+    }
+}

@@ -1,0 +1,424 @@
+package io.openwit.follower.handoff.flight;
+
+import static java.util.Objects.requireNonNull;
+
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.openwit.base.model.FailureText;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.Signal;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.SpanAttribute;
+import io.openwit.base.telemetry.Stage;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.handoff.DeliveryBacklog;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
+import io.openwit.follower.handoff.flight.FlightDelivery.InFlight;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/// The lanes to one endpoint. Opens their streams, sends batches, hears the answers, and breaks off streams that are
+/// silent. When a stream ends, the batches that were in flight on it wait in a [SignalSendQueue] again.
+///
+/// Owned by the handoff's thread.
+final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable {
+    /// A connection that cannot be made is given up after this many times the answer timeout, so that each address of
+    /// the endpoint gets its turn.
+    private static final int CONNECTING_TIMEOUTS = 4;
+
+    /// An endpoint that needs this many times the answer timeout to end a stream raises an alarm.
+    private static final int SLOW_TIMEOUTS = 10;
+
+    /// A connection that was idle for this long is not used again. Balancers and firewalls drop idle connections after
+    /// 4 minutes or more, often without telling the client, and the next batch would wait for its answer timeout.
+    private static final long IDLE_NANOS = 60_000_000_000L;
+
+    /// An output leaves an older connection, so that it follows a name that has got another address.
+    private static final long MAX_AGE_NANOS = 120_000_000_000L;
+
+    private final HandoffConfig config;
+    private final String endpoint;
+    private final String keys;
+    private final FlightConnection connection;
+    private final RejectedBatchPolicy refusals;
+    private final DeliveryBacklog<FlightDelivery> backlog;
+    private final Telemetry telemetry;
+
+    private final ConcurrentLinkedQueue<PutStream.Event<FlightDelivery>> events = new ConcurrentLinkedQueue<>();
+    private final Map<Signal, SignalSendQueue> usual = new EnumMap<>(Signal.class);
+    private final Map<Signal, SignalSendQueue> alone = new EnumMap<>(Signal.class);
+
+    /// The lanes for batches that are sent alone come first.
+    private final List<SignalSendQueue> lanes = new ArrayList<>();
+
+    private final StreamFailures failures;
+
+    /// Idle streams that were ended, the oldest first. They are cancelled if the endpoint does not end them too.
+    private final ArrayDeque<Retired> retired = new ArrayDeque<>();
+
+    private long inFlightBytes;
+
+    /// When the present attempts to connect began.
+    private long connectingSinceNanos;
+
+    /// When a batch was last sent, or the endpoint last said something.
+    private long usedAtNanos;
+
+    private long renewedAtNanos;
+    private boolean rested = true;
+    private boolean slow;
+
+    private record Retired(PutStream<FlightDelivery> stream, long sinceNanos) {}
+
+    /// @param connection to the endpoint; owned by this from now on
+    /// @param sender this node
+    SignalSendQueues(FlightConnection connection, DeliveryBacklog<FlightDelivery> backlog, RejectedBatchPolicy refusals, NodeId sender) {
+        this.connection = connection;
+        this.backlog = backlog;
+        this.refusals = refusals;
+        config = connection.config;
+        keys = backlog.recipient.flightKeys();
+        telemetry = backlog.telemetry;
+        endpoint = config.endpoint().toString();
+        long nowNanos = backlog.clocks.monotonicNanos();
+        connectingSinceNanos = nowNanos;
+        usedAtNanos = nowNanos;
+        renewedAtNanos = nowNanos;
+        for (Signal signal : Signal.values()) {
+            usual.put(signal, new SignalSendQueue(signal, false, backlog.random, nowNanos));
+            alone.put(signal, new SignalSendQueue(signal, true, backlog.random, nowNanos));
+        }
+        lanes.addAll(alone.values());
+        lanes.addAll(usual.values());
+        failures = new StreamFailures(config, backlog, this, refusals, sender);
+    }
+
+    /// The lanes for batches that are sent alone come first.
+    @Override
+    public Iterator<SignalSendQueue> iterator() {
+        return lanes.iterator();
+    }
+
+    /// The lanes in which batches wait, in the order in which they may send: first those for batches that are sent
+    /// alone, then the one with the lowest turn.
+    List<SignalSendQueue> inTurn(long now) {
+        List<SignalSendQueue> waiting = new ArrayList<>(lanes.size());
+        for (SignalSendQueue lane : lanes) {
+            if (lane.waiting() > 0) {
+                waiting.add(lane);
+            }
+        }
+        if (waiting.size() > 1) {
+            waiting.sort(Comparator.comparingLong(lane -> {
+                FlightDelivery due = lane.isAlone ? null : lane.firstDue(now);
+                return due == null ? -1 : due.turn;
+            }));
+        }
+        return waiting;
+    }
+
+    /// The lane whose stream has many batches in flight.
+    SignalSendQueue usual(Signal signal) {
+        return requireNonNull(usual.get(signal));
+    }
+
+    /// The lane that sends each batch alone.
+    SignalSendQueue alone(Signal signal) {
+        return requireNonNull(alone.get(signal));
+    }
+
+    // --- what the endpoint says
+
+    /// Whether the endpoint has said something that was not heard yet. Thread-safe.
+    boolean hasNews() {
+        return !events.isEmpty();
+    }
+
+    /// Hears what the endpoint has said.
+    ///
+    /// @return whether it has said anything
+    boolean hear(long now) {
+        boolean heard = false;
+        for (PutStream.Event<FlightDelivery> event = events.poll(); event != null; event = events.poll()) {
+            heard = true;
+            BatchStream stream = (BatchStream) event.stream();
+            if (stream.lane.streams().contains(stream)) { // else this stream was given up before
+                usedAtNanos = now;
+                hear(stream, event, now);
+            }
+        }
+        return heard;
+    }
+
+    private void hear(BatchStream stream, PutStream.Event<FlightDelivery> event, long now) {
+        List<FlightDelivery> taken;
+        try {
+            taken = stream.taken(event);
+        } catch (IOException e) {
+            count("unknown_answer");
+            breakOff(stream, now, e.getMessage() + noAnswers());
+            return;
+        }
+        taken.forEach(delivery -> answered(stream, delivery, now));
+        if (event instanceof PutStream.Event.Ended<FlightDelivery> ended) {
+            hearEnd(stream, ended.status(), now);
+        } else if (!taken.isEmpty() && stream.lane.isAlone && stream.inFlight().isEmpty()) {
+            stream.finish(now);
+        }
+    }
+
+    private void answered(BatchStream stream, FlightDelivery delivery, long now) {
+        stream.lane.recovered();
+        stream.answered(delivery, now);
+        endTransfer(delivery, "");
+        delivery.moveTo(new FlightDelivery.Stored());
+        count("answered");
+        telemetry.followed(backlog.follower.name(), delivery.id, delivery.arrivalNanos);
+        refusals.taken(stream.lane.signal, delivery, now);
+        failures.taken();
+        backlog.window.slide();
+    }
+
+    private void hearEnd(BatchStream stream, Status status, long now) {
+        SignalSendQueue lane = stream.lane;
+        lane.closed(stream);
+        List<FlightDelivery> unanswered = List.copyOf(stream.inFlight());
+        if (unanswered.isEmpty() && stream.sent() > 0) {
+            return; // the next batch opens another stream
+        }
+        String why = status.isOk() ? "it ended the stream with batches unanswered" : FlightConnection.words(status)
+                + FlightConnection.proxyOf(config).map(proxy -> "; sent through " + proxy).orElse("");
+        unanswered.forEach(delivery -> endTransfer(delivery, why));
+        failures.ended(lane, unanswered, status, why, now);
+    }
+
+    /// Breaks off the streams on which the endpoint owes something for too long, and leaves a connection that was idle
+    /// for too long.
+    void checkSilence(long now) {
+        boolean isSlow = false;
+        for (SignalSendQueue lane : lanes) {
+            for (int i = lane.streams().size() - 1; i >= 0; i--) {
+                isSlow |= checkSilence(lane.streams().get(i), now);
+            }
+        }
+        if (slow && !isSlow) {
+            telemetry.alarms().clear(Alarm.STORAGE_SLOW, endpoint);
+        }
+        slow = isSlow;
+        rest(now);
+        renew(now);
+    }
+
+    /// The streams on the old connection get their answers, so no batch is sent twice.
+    private void renew(long now) {
+        if (config.ofOutput().isPresent() && now - renewedAtNanos > MAX_AGE_NANOS) {
+            renewedAtNanos = now;
+            lanes.stream().flatMap(lane -> lane.streams().stream()).filter(stream -> stream.sent() > 0)
+                    .forEach(stream -> stream.finish(now));
+            connection.connectAnew();
+        }
+    }
+
+    /// @return whether the endpoint takes very long to end the stream
+    private boolean checkSilence(BatchStream stream, long now) {
+        Duration limit = config.answerTimeout();
+        long silent = stream.silentNanos(now);
+        if (config.acknowledge() == Acknowledge.PER_STREAM && !stream.inFlight().isEmpty()) {
+            // The endpoint may be about to commit these batches, and would store them twice if they came again.
+            // Keepalive ends the stream if the connection is dead.
+            boolean isSlow = silent > SLOW_TIMEOUTS * limit.toNanos();
+            if (isSlow && !slow) {
+                telemetry.alarms().raise(Alarm.STORAGE_SLOW, endpoint, endpoint + " has not ended a stream for "
+                        + silent / 1_000_000_000 + " s, though its connection is alive. " + stream.inFlight().size()
+                        + " batches wait for that, the first " + stream.inFlight().getFirst().id
+                        + "; if the server hangs, restart it");
+            }
+            return isSlow;
+        }
+        if (stream.overtakenNanos() > limit.toNanos()) {
+            breakOff(stream, now, "it has not answered batch " + stream.inFlight().getFirst().id
+                    + ", but one that was sent " + limit.toMillis() + " ms later");
+        } else if (silent > limit.toNanos()) {
+            if (stream.inFlight().isEmpty() && stream.sent() > 0) {
+                stream.cancel("the stream was ended and its end was not answered");
+                stream.lane.closed(stream);
+            } else {
+                breakOff(stream, now, "it has not responded for " + limit.toMillis() + " ms"
+                        + (stream.sent() > 0 ? noAnswers() : ""));
+            }
+        }
+        return false;
+    }
+
+    private String noAnswers() {
+        return "; for servers without answers set " + keys + ".acknowledge: per_stream";
+    }
+
+    private void breakOff(BatchStream stream, long now, String why) {
+        SignalSendQueue lane = stream.lane;
+        stream.cancel(why);
+        boolean connected = stream.sent() > 0;
+        if (!connected && lane.trouble().isEmpty()) {
+            connectingSinceNanos = now;
+        }
+        if (connected || now - connectingSinceNanos >= CONNECTING_TIMEOUTS * config.answerTimeout().toNanos()) {
+            connectingSinceNanos = now;
+            connection.connectAnew();
+        }
+        lane.closed(stream);
+        List<FlightDelivery> unanswered = List.copyOf(stream.inFlight());
+        unanswered.forEach(delivery -> endTransfer(delivery, why));
+        failures.broken(lane, unanswered, why, now);
+    }
+
+    /// Ends all streams, and leaves the connection, after [#IDLE_NANOS] without use.
+    private void rest(long now) {
+        while (!retired.isEmpty() && now - retired.getFirst().sinceNanos > config.answerTimeout().toNanos()) {
+            retired.removeFirst().stream.cancel("the stream was ended and its end was not answered");
+        }
+        if (rested || inFlightBytes > 0 || now - usedAtNanos <= IDLE_NANOS) {
+            return;
+        }
+        rested = true;
+        for (SignalSendQueue lane : lanes) {
+            for (BatchStream stream : List.copyOf(lane.streams())) {
+                stream.finish(now);
+                lane.closed(stream);
+                retired.add(new Retired(stream, now));
+            }
+        }
+        connection.connectAnew();
+    }
+
+    private void endTransfer(FlightDelivery delivery, String why) {
+        InFlight sent = delivery.inFlight();
+        inFlightBytes -= sent.bytes();
+        if (!why.isEmpty()) {
+            sent.transfer().failed(why);
+        }
+        sent.transfer().close();
+    }
+
+    /// Takes a batch back that is in flight. The others on its stream are sent again.
+    void recall(FlightDelivery delivery) {
+        for (SignalSendQueue lane : lanes) {
+            for (BatchStream stream : List.copyOf(lane.streams())) {
+                if (stream.inFlight().contains(delivery)) {
+                    String why = "batch " + delivery.id + " is set aside";
+                    stream.cancel(why);
+                    lane.closed(stream);
+                    stream.inFlight().forEach(sent -> {
+                        endTransfer(sent, why);
+                        lane.await(sent);
+                    });
+                }
+            }
+        }
+    }
+
+    // --- what is sent to it
+
+    /// Opens a stream for the lane. If that is impossible, the lane pauses.
+    void open(SignalSendQueue lane, long now) {
+        Metadata headers;
+        try {
+            headers = connection.headers();
+        } catch (IOException e) {
+            failures.unreachable(lane, now, keys + ".token_file " + config.tokenFile().orElseThrow()
+                    + " cannot be read: " + FailureText.of(e));
+            return;
+        }
+        if (lane.isFailing()) {
+            connection.retryNow(); // the lane's pause is over, and counts instead of gRPC's own
+        }
+        rested = false;
+        usedAtNanos = now;
+        lane.opened(new BatchStream(connection, headers, lane, events, backlog::news, now));
+    }
+
+    /// Whether nothing is in flight, and nothing may be sent at once.
+    boolean areIdle() {
+        return inFlightBytes == 0 && lanes.stream().allMatch(lane -> lane.readyBatches() == 0);
+    }
+
+    /// Whether a batch waits in any lane.
+    boolean haveWaiting() {
+        for (SignalSendQueue lane : lanes) {
+            if (lane.waiting() > 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// Whether so many more bytes may be in flight. One batch always may.
+    boolean haveRoom(int bytes) {
+        return inFlightBytes == 0 || inFlightBytes + bytes <= config.maxInFlightBytes();
+    }
+
+    /// Sends a batch on a stream that takes it.
+    ///
+    /// @param bytes of the messages
+    void send(BatchStream stream, FlightDelivery delivery, OutgoingBatch messages, int bytes, long now) {
+        SignalSendQueue lane = stream.lane;
+        stream.send(delivery, messages, now);
+        if (delivery.wasSent()) {
+            count("resent");
+        }
+        Telemetry.Timing transfer = telemetry
+                .begin(Stage.TRANSFER)
+                .in(telemetry.spans().batch(delivery.origin, delivery.id, lane.signal))
+                .with(SpanAttribute.SIGNAL, lane.signal.label())
+                .with(SpanAttribute.BYTES, bytes);
+        delivery.moveTo(new InFlight(now, bytes, transfer));
+        inFlightBytes += bytes;
+        usedAtNanos = now;
+        telemetry.metrics().handoffBytesSent.labelValues(endpoint).inc(bytes);
+        if (lane.isAlone || stream.sent() >= config.streamBatches()) {
+            askForAnswers(stream, now);
+        }
+    }
+
+    /// Passes the batches that were sent to the connection. Until then, those of a stream are gathered.
+    void flush() {
+        for (SignalSendQueue lane : lanes) {
+            for (BatchStream stream : lane.streams()) {
+                stream.flush();
+            }
+        }
+    }
+
+    /// Ends the streams of a lane, if their end is the answer.
+    void askForAnswers(SignalSendQueue lane, long now) {
+        lane.streams().forEach(stream -> askForAnswers(stream, now));
+    }
+
+    private void askForAnswers(BatchStream stream, long now) {
+        if (config.acknowledge() == Acknowledge.PER_STREAM && !stream.inFlight().isEmpty()) {
+            stream.finish(now);
+        }
+    }
+
+    /// Counts a batch with its result.
+    void count(String result) {
+        telemetry.metrics().handoffBatches.labelValues(endpoint, result).inc();
+    }
+
+    /// Ends the streams without waiting for answers.
+    @Override
+    public void close() {
+        for (SignalSendQueue lane : lanes) {
+            lane.streams().forEach(stream -> stream.cancel("the sender is stopping"));
+        }
+        connection.close();
+    }
+}

@@ -1,0 +1,355 @@
+package io.openwit.follower.handoff.otlp;
+
+import static java.util.Objects.requireNonNull;
+
+import io.openwit.base.deadletter.BatchDeadLetter;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.follower.handoff.DeliveryBacklog;
+import io.openwit.follower.handoff.Handoff;
+import io.openwit.follower.handoff.HandoffProtocol;
+import io.openwit.follower.handoff.Recipient;
+import io.openwit.follower.handoff.Recipient.Result;
+import io.openwit.follower.handoff.SelectedRows;
+import io.openwit.follower.handoff.SetAsideResult;
+import io.openwit.wal.Frame;
+import io.openwit.wire.columnar.read.SealedRows;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.BitSet;
+import java.util.LinkedHashSet;
+import java.util.SequencedSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// Gives the batches of the WAL to an [OtlpSender], and records their progress. The rows that the backend refuses become
+/// one dead letter for each batch.
+///
+/// Owned by the handoff's thread.
+public final class OtlpHandoff implements HandoffProtocol {
+    private static final Logger LOG = Logger.getLogger(OtlpHandoff.class.getName());
+
+    /// New batches and their bytes that are read at once. Their rows are read again when a request needs them.
+    private static final int MAX_AHEAD = 1024;
+
+    private static final long MAX_AHEAD_BYTES = 4 << 20;
+
+    /// While the dead letters have no room, one batch with refused rows is sent again in this time.
+    private static final long POSTPONED_NANOS = 1_000_000_000L;
+
+    /// A batch of this age is a part of an old backlog.
+    private static final long OLD_NANOS = 300_000_000_000L;
+
+    private final DeliveryBacklog<OtlpDelivery> backlog;
+    private final Recipient recipient;
+    private final ProgressFile progress;
+    private final Clocks clocks;
+    private final Telemetry telemetry;
+    private final OutputTelemetry report;
+    private final OtlpSender sender;
+
+    private final ArrayDeque<Refusal> refusals = new ArrayDeque<>();
+    private final SequencedSet<OtlpDelivery> postponed = new LinkedHashSet<>();
+
+    /// Batches of the window whose letter could not be kept.
+    private int refusedBatches;
+
+    private long nextPostponedNanos;
+    private long nextAheadNanos;
+
+    /// A batch whose letter is yet to be written.
+    ///
+    /// @param stage as in [BatchDeadLetter]
+    private record Refusal(OtlpDelivery delivery, String stage, String why) {}
+
+    /// @param client to the endpoint; owned by this from now on, like `progress`
+    public OtlpHandoff(OtlpEndpoint endpoint, OtlpClient client, DeliveryBacklog<OtlpDelivery> backlog, ProgressFile progress) {
+        this.backlog = backlog;
+        this.progress = progress;
+        clocks = backlog.clocks;
+        telemetry = backlog.telemetry;
+        recipient = backlog.recipient;
+        report = new OutputTelemetry(recipient, endpoint.separatesTenants(), clocks, telemetry);
+        long now = clocks.monotonicNanos();
+        nextPostponedNanos = now;
+        nextAheadNanos = now;
+        OtlpSender.Observer observer = (signal, rows, bytes) -> {
+            progress.write(clocks.monotonicNanos()); // before the request leaves, so that a kill cannot hide it
+            return report.began(signal, rows, bytes);
+        };
+        sender = new OtlpSender(
+                endpoint, client, OtlpSender.MAX_REFUSED_IN_A_ROW, observer, backlog.random, backlog::news, now);
+        progress.forgetBefore(backlog.follower.durable());
+    }
+
+    @Override
+    public boolean hear(long now) {
+        boolean heard = sender.hear(now);
+        progress.write(now);
+        report.update(sender, backlog.window.full(), now);
+        return heard;
+    }
+
+    @Override
+    public boolean send(long now) throws IOException {
+        boolean worked = writeLetters();
+        if (!postponed.isEmpty() && now - nextPostponedNanos >= 0) {
+            nextPostponedNanos = now + POSTPONED_NANOS;
+            begin(postponed.getFirst(), now);
+        }
+        // While rows wait, reading on only finds work for other queues, and moves the cursor away from these rows.
+        if (!sender.isBusy() || now - nextAheadNanos >= 0) {
+            nextAheadNanos = now + Handoff.LOOK_NANOS;
+            worked |= readAhead(now);
+        }
+        worked |= sender.send(now);
+        report.update(sender, backlog.window.full(), now);
+        return worked;
+    }
+
+    private boolean readAhead(long now) throws IOException {
+        long bytes = 0;
+        for (int i = 0; i < MAX_AHEAD && bytes < MAX_AHEAD_BYTES; i++) {
+            Frame frame = backlog.next();
+            if (frame == null) {
+                break;
+            }
+            bytes += frame.end().bytes() - frame.position().bytes();
+            OtlpDelivery delivery = backlog.enter(frame, OtlpDelivery::new);
+            if (delivery != null && progress.isDone(delivery)) {
+                end(delivery);
+            } else if (delivery != null) {
+                begin(delivery, now);
+            }
+        }
+        return bytes > 0;
+    }
+
+    private void begin(OtlpDelivery delivery, long now) {
+        InFlightBatch parcel = new WalBatch(delivery);
+        sender.add(parcel, now);
+        delivery.state = new OtlpDelivery.Sending(parcel);
+        postponed.remove(delivery);
+    }
+
+    private void end(OtlpDelivery delivery) {
+        progress.done(delivery);
+        leave(delivery);
+    }
+
+    private void leave(OtlpDelivery delivery) {
+        delivery.leave(new OtlpDelivery.Done());
+        postponed.remove(delivery);
+        if (delivery.isRefused && --refusedBatches == 0) {
+            telemetry.alarms().clear(Alarm.BATCH_REFUSED, recipient.subject());
+        }
+        backlog.window.slide();
+    }
+
+    /// Reads a batch again.
+    ///
+    /// @return null if it was damaged in the WAL meanwhile, which ends its delivery. The WAL has raised an alarm
+    private @Nullable Frame read(OtlpDelivery delivery) throws IOException {
+        Frame frame = backlog.reader.again(delivery);
+        if (frame == null) {
+            LOG.warning("batch was damaged in the WAL before it was sent: batch=" + delivery.id + " position="
+                    + delivery.position + " output=" + recipient.subject());
+            end(delivery);
+        }
+        return frame;
+    }
+
+    // --- dead letters
+
+    private boolean writeLetters() throws IOException {
+        boolean worked = false;
+        while (!refusals.isEmpty() && backlog.letters.hasRoom()) {
+            Refusal next = refusals.getFirst();
+            Frame frame = next.delivery.isDone() ? null : read(next.delivery);
+            if (frame != null) {
+                writeLetter(next, frame, new CompletableFuture<>());
+            }
+            refusals.removeFirst();
+            worked = true;
+        }
+        return worked;
+    }
+
+    /// The letter has all selected rows that the backend has not taken.
+    private void writeLetter(Refusal refusal, Frame frame, CompletableFuture<SetAsideResult> result) throws IOException {
+        OtlpDelivery delivery = refusal.delivery;
+        BitSet owed = frame.keep();
+        progress.removeTaken(delivery, owed);
+        SelectedRows rows = backlog.reader.forLetter(frame, owed, recipient.selection());
+        if (rows.count() == 0) {
+            end(delivery);
+            result.complete(new SetAsideResult.Done());
+            return;
+        }
+        delivery.leave(new OtlpDelivery.Leaving());
+        postponed.remove(delivery);
+        backlog.writeLetter(frame, rows, refusal.stage, refusal.why, 0, (whyNot, now) -> {
+            if (whyNot.isEmpty()) {
+                nextPostponedNanos = now;
+                end(delivery);
+                result.complete(new SetAsideResult.Done());
+            } else {
+                postpone(refusal, whyNot, now);
+                result.complete(new SetAsideResult.Refused(whyNot));
+            }
+        });
+    }
+
+    private void postpone(Refusal refusal, String whyNot, long now) {
+        OtlpDelivery delivery = refusal.delivery;
+        delivery.state = new OtlpDelivery.Postponed();
+        if (postponed.isEmpty()) {
+            nextPostponedNanos = now + POSTPONED_NANOS;
+        }
+        postponed.add(delivery);
+        refusedBatches += delivery.isRefused ? 0 : 1;
+        delivery.isRefused = true;
+        telemetry.alarms().raise(Alarm.BATCH_REFUSED, recipient.subject(), recipient + " rejects rows of batch "
+                + delivery.id + ": " + refusal.why + "; they stay in the WAL and are sent again, " + whyNot
+                + ". Batches that wait like this: " + refusedBatches);
+    }
+
+    @Override
+    public void setAside(Frame frame, CompletableFuture<SetAsideResult> result) throws IOException {
+        OtlpDelivery delivery = requireNonNull(backlog.window.find(frame.id()));
+        if (delivery.state instanceof OtlpDelivery.Leaving) {
+            result.complete(SetAsideResult.LEAVING);
+        } else {
+            writeLetter(new Refusal(delivery, BatchDeadLetter.SET_ASIDE, SetAsideResult.reason(null)), frame, result);
+        }
+    }
+
+    @Override
+    public void drop(BatchId batch) {
+        // The batch is not noted as done: a crash before the position is forced cancels the gap, and it is owed again.
+        leave(requireNonNull(backlog.window.find(batch)));
+    }
+
+    // --- state
+
+    @Override
+    public boolean hasNews() {
+        return sender.hasNews();
+    }
+
+    @Override
+    public boolean isBusy() {
+        return sender.isBusy() || !refusals.isEmpty();
+    }
+
+    /// Rows that wait make larger requests, so new batches can wait for the next reply too.
+    @Override
+    public boolean isCongested() {
+        return sender.isBusy();
+    }
+
+    @Override
+    public long nanosUntilDue(long now) {
+        return refusals.isEmpty() || !backlog.letters.hasRoom() ? sender.nanosUntilDue(now) : 0;
+    }
+
+    @Override
+    public long firstWaitingBytes() {
+        return sender.waiting()
+                .mapToLong(batch -> ((WalBatch) batch).delivery.position.bytes())
+                .min()
+                .orElse(Long.MAX_VALUE);
+    }
+
+    @Override
+    public void committed() {
+        progress.forgetBefore(backlog.follower.durable());
+    }
+
+    @Override
+    public void close() {
+        sender.close();
+        progress.write(clocks.monotonicNanos());
+        progress.close();
+    }
+
+    /// A batch of the WAL for the sender.
+    private final class WalBatch extends InFlightBatch {
+        private final OtlpDelivery delivery;
+
+        /// The rows that are no duplicates; set from [#sealed] until [#wanted].
+        private @Nullable BitSet unique;
+
+        private boolean isChosen;
+
+        WalBatch(OtlpDelivery delivery) {
+            super(delivery.id, delivery.origin, delivery.tenant, delivery.signal);
+            this.delivery = delivery;
+        }
+
+        @Override
+        boolean isOld() {
+            return delivery.oldestNanos < clocks.wallNanos() - OLD_NANOS;
+        }
+
+        @Override
+        @Nullable
+        ByteBuffer sealed() throws IOException {
+            Frame frame = read(delivery);
+            if (frame == null) {
+                return null;
+            }
+            unique = isChosen ? null : frame.keep();
+            return frame.lentRows();
+        }
+
+        @Override
+        BitSet wanted(SealedRows rows) {
+            BitSet wanted = requireNonNull(unique);
+            unique = null;
+            isChosen = true;
+            int before = wanted.cardinality();
+            recipient.selection().narrow(rows, wanted);
+            if (!delivery.isRefused) {
+                recipient.count(delivery.signal, Result.LEFT_OUT, before - wanted.cardinality());
+            }
+            progress.removeTaken(delivery, wanted);
+            return wanted;
+        }
+
+        @Override
+        void sending(BitSet rows) {
+            report.resent(progress.sending(delivery, rows));
+        }
+
+        @Override
+        void answered(BitSet rows, boolean isTaken) {
+            progress.answered(delivery, rows, isTaken);
+        }
+
+        @Override
+        void finished(int refused, String why) {
+            if (refused == 0) {
+                backlog.letters.withdraw(delivery.id);
+                telemetry.followed(backlog.follower.name(), delivery.id, delivery.arrivalNanos);
+                end(delivery);
+            } else {
+                giveUp(BatchDeadLetter.TRANSFER, why);
+            }
+        }
+
+        @Override
+        void unreadable(String why) {
+            giveUp(BatchDeadLetter.READ, why);
+        }
+
+        private void giveUp(String stage, String why) {
+            delivery.leave(new OtlpDelivery.Leaving());
+            refusals.add(new Refusal(delivery, stage, why));
+        }
+    }
+}

@@ -1,0 +1,89 @@
+package io.openwit.follower.handoff.otlp;
+
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// The rows of one request, oldest first. It holds their indices, and no data. Immutable.
+///
+/// @param pieces at least one, each of another batch
+/// @param represented groups that count as refused if the backend refuses this one, and are sent otherwise
+record RequestRows(List<Piece> pieces, List<RequestRows> represented) {
+    /// No two groups share a row, so none are equal in this order.
+    static final Comparator<RequestRows> OLDEST_FIRST = Comparator
+            .<RequestRows>comparingLong(group -> group.first().sequence)
+            .thenComparingInt(group -> group.pieces.getFirst().rows.nextSetBit(0));
+
+    /// @param rows at least one; never changed
+    record Piece(InFlightBatch parcel, BitSet rows) {}
+
+    RequestRows(List<Piece> pieces) {
+        this(pieces, List.of());
+    }
+
+    /// The batch of the oldest row.
+    InFlightBatch first() {
+        return pieces.getFirst().parcel;
+    }
+
+    int rows() {
+        int rows = 0;
+        for (Piece piece : pieces) {
+            rows += piece.rows.cardinality();
+        }
+        return rows;
+    }
+
+    /// The pieces of the batches that are still being sent.
+    List<Piece> livePieces() {
+        return pieces.stream().filter(piece -> !piece.parcel.isWithdrawn()).toList();
+    }
+
+    /// The group has at least two rows.
+    List<RequestRows> halves() {
+        return cutAt(rows() / 2);
+    }
+
+    /// The rows before a place, and the others.
+    ///
+    /// @param place from 1 to before [#rows]
+    List<RequestRows> cutAt(int place) {
+        return List.of(slice(0, place), slice(place, rows()));
+    }
+
+    /// Two groups that divide no batch. The group has at least two pieces.
+    List<RequestRows> halvesByBatch() {
+        int middle = pieces.size() / 2;
+        return List.of(new RequestRows(pieces.subList(0, middle)), new RequestRows(pieces.subList(middle, pieces.size())));
+    }
+
+    /// One row, which represents the others.
+    ///
+    /// @param place from 0 to before [#rows]
+    RequestRows sample(int place) {
+        List<RequestRows> others = Stream.of(slice(0, place), slice(place + 1, rows()))
+                .filter(group -> !group.pieces.isEmpty())
+                .toList();
+        return new RequestRows(slice(place, place + 1).pieces, others);
+    }
+
+    /// The rows between two places in this group.
+    private RequestRows slice(int from, int end) {
+        List<Piece> chosen = new ArrayList<>();
+        int place = 0;
+        for (Piece piece : pieces) {
+            BitSet rows = new BitSet();
+            for (int row = piece.rows.nextSetBit(0); row >= 0 && place < end; row = piece.rows.nextSetBit(row + 1)) {
+                if (place++ >= from) {
+                    rows.set(row);
+                }
+            }
+            if (!rows.isEmpty()) {
+                chosen.add(new Piece(piece.parcel, rows));
+            }
+        }
+        return new RequestRows(chosen);
+    }
+}

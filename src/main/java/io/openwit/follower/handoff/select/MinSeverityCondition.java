@@ -1,0 +1,53 @@
+package io.openwit.follower.handoff.select;
+
+import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.read.OpenedColumn;
+import io.openwit.wire.columnar.read.SealedRows;
+import io.openwit.wire.loglines.LogSeverities;
+import java.util.function.IntPredicate;
+
+/// Leaves out log records that are known to be less severe than a level.
+///
+/// A record without a valid severity number is judged by its severity text, by the names that the gateway knows in log
+/// lines. If that names no level either, the record is sent: it may be the stack trace of a crash. `minimum_severity`
+/// of the OpenTelemetry SDKs also lets an unspecified severity pass.
+///
+/// @param number a severity number, 1 to 24
+public record MinSeverityCondition(int number) implements RowCondition {
+
+    public MinSeverityCondition {
+        if (!isSpecified(number)) {
+            throw new IllegalArgumentException("not a severity number: " + number);
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "MinSeverity[number=" + number + "]";
+    }
+
+    @Override
+    public String key() {
+        return "min_severity";
+    }
+
+    @Override
+    public boolean appliesTo(Signal signal) {
+        return signal == Signal.LOGS;
+    }
+
+    @Override
+    public IntPredicate isMetIn(SealedRows rows) {
+        OpenedColumn numbers = rows.column("severity");
+        TextMatchCache texts = new TextMatchCache(rows.column("severity_text"), LogSeverities::ofName);
+        return row -> {
+            long given = numbers.isNull(row) ? 0 : numbers.number(row);
+            long severity = isSpecified(given) ? given : texts.of(row);
+            return severity >= number || !isSpecified(severity);
+        };
+    }
+
+    private static boolean isSpecified(long severity) {
+        return severity >= 1 && severity <= LogSeverities.MAX;
+    }
+}

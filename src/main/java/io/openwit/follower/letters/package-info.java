@@ -1,5 +1,0 @@
-/// Keeps the batches that storage or an output has refused, and sends them again.
-@NullMarked
-package io.openwit.follower.letters;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,122 @@
+package io.openwit.follower.loss;
+
+import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.loss.LostBatchCounter.Copy;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/// The words of the alarms: what is missing, and the command that brings it back.
+///
+/// @param lostArchive see [WatchedNode.Start#lostArchive]
+/// @param isArchiving whether the archive is switched on
+record LossAlarmTexts(WatchedNode node, Optional<String> lostArchive, boolean isArchiving) {
+    private static final String FORGOTTEN = "Postgres has forgotten batches of this loss";
+
+    String of(LostBatchRange loss, LostBatchCounter tally) {
+        return (loss.subject().equals(LostBatchRange.WAL) ? neverStored(tally) : lostByStorage(loss, tally))
+                + (loss.isPartial() ? "; " + FORGOTTEN + ", so more rows may be missing" : "");
+    }
+
+    /// For a count that is not finished.
+    String early(LostBatchCounter tally) {
+        return "storage " + (tally.isCertain() ? "lacks" : "may lack") + " " + tally.rows()
+                + " or more acknowledged rows of this node (" + tally.details() + "); the node is still counting, and"
+                + " then names the command that brings them back";
+    }
+
+    /// For a loss of which Postgres lists no missing batch, but has forgotten some.
+    static String forgotten(LostBatchRange loss) {
+        return "acknowledged rows that arrived from " + loss.from() + " to " + loss.to() + " or earlier were missing in"
+                + " storage; " + FORGOTTEN + ", so the node cannot tell whether they are back";
+    }
+
+    private String neverStored(LostBatchCounter tally) {
+        String options = destinations().stream().map(this::option).collect(Collectors.joining(" ")) + access();
+        return (tally.isCertain() ? "" : "up to ") + tally.rows() + " acknowledged rows never reached storage, because"
+                + " this node started with an empty or older disk (" + tally.details() + ")"
+                + (tally.isCertain() ? "" : "; storage has not confirmed the number")
+                + "; if the earlier disk can still be read, send them with `openwit wal replay OLD_DATA_DIR " + options
+                + "`; otherwise "
+                + node.archive().shipped().map(this::shippedOfWal).orElse(
+                        "nothing can bring them back" + (isArchiving ? "; " + archiveOfEarlierDisk() : ""));
+    }
+
+    private String shippedOfWal(String folder) {
+        return "send those that it has shipped to the bucket with " + destinations().stream()
+                .map(to -> restoreFrom(folder, to) + access() + "`")
+                .collect(Collectors.joining(" and "));
+    }
+
+    /// The beginning of the command. The configuration has the keys of the bucket.
+    private String restoreFrom(String folder, Destination to) {
+        return "`openwit archive restore " + quoted(folder) + " --config FILE " + option(to);
+    }
+
+    private String archiveOfEarlierDisk() {
+        return lostArchive
+                .map(held -> "the archive went with that disk: " + held)
+                .orElse("the archive of all batches that this disk lacks went with that disk");
+    }
+
+    private String lostByStorage(LostBatchRange loss, LostBatchCounter tally) {
+        Destination to = destination(loss.subject());
+        StringBuilder text = new StringBuilder("storage at " + to.endpoint() + " lacks " + tally.rows()
+                + " rows that it had acknowledged to this node, probably because it started with an empty or older"
+                + " disk, or without its lake.warehouse (" + tally.details() + ")");
+        if (!loss.hasBeginning()) {
+            text.append("; Postgres lists no earlier batch, so older rows would be missing too");
+        }
+        String rest = (loss.hasBeginning() ? " --from " + tally.from() : "") + access() + "`";
+        if (tally.rows(Copy.THIS_ARCHIVE) > 0) {
+            text.append("; send " + share(tally, Copy.THIS_ARCHIVE) + " again with `openwit archive restore "
+                    + quoted(node.directory()) + " --endpoint " + quoted(to.endpoint()) + rest);
+        }
+        Optional<String> fromBucket = node.archive().shipped().map(folder -> restoreFrom(folder, to) + rest);
+        if (tally.rows(Copy.EARLIER_DISK) > 0) {
+            String share = share(tally, Copy.EARLIER_DISK);
+            String fromDisk = "if it can still be read, use `openwit archive restore OLD_DATA_DIR " + option(to) + rest;
+            text.append(fromBucket
+                    .map(restore -> "; an earlier disk of this node has archived " + share + ": send those that it has"
+                            + " shipped to the bucket with " + restore + "; only that disk has the rest: " + fromDisk)
+                    .orElse("; only an earlier disk of this node has archived " + share + ": " + fromDisk
+                            + "; otherwise nothing can bring these back; " + archiveOfEarlierDisk()));
+        }
+        if (tally.rows(Copy.NOWHERE) > 0) {
+            String share = share(tally, Copy.NOWHERE);
+            text.append(fromBucket
+                    .map(restore -> "; this disk has deleted the days of " + share + ": send those that the bucket"
+                            + " still has with " + restore + "; only a backup of storage has the rest")
+                    .orElse("; only a backup of storage can bring " + share + " back, because the archive "
+                            + (isArchiving ? "has deleted their days" : "is switched off")));
+        }
+        return text.toString();
+    }
+
+    private static String share(LostBatchCounter tally, Copy copy) {
+        return tally.rows(copy) == tally.rows() ? "them" : tally.rows(copy) + " of them";
+    }
+
+    /// Names one of several endpoints, because an earlier disk may know it by another address.
+    private String option(Destination to) {
+        return "--endpoint " + quoted(destinations().size() == 1 ? to.endpoint() : to);
+    }
+
+    private String access() {
+        return node.options().stream().map(word -> " " + quoted(word)).collect(Collectors.joining());
+    }
+
+    /// One word for a POSIX shell.
+    private static String quoted(Object word) {
+        String text = word.toString();
+        return text.matches("[\\w./:=+@,-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+    }
+
+    private Destination destination(String follower) {
+        return destinations().stream().filter(to -> to.follower().equals(follower)).findFirst().orElseThrow();
+    }
+
+    private List<Destination> destinations() {
+        return node.endpoints().stream().map(WatchedEndpoint::to).toList();
+    }
+}

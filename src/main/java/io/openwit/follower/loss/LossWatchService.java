@@ -1,0 +1,113 @@
+package io.openwit.follower.loss;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.process.StepperThreads;
+import io.openwit.base.process.Wiring;
+import io.openwit.follower.FollowerService;
+import io.openwit.follower.archive.ArchiveReader;
+import io.openwit.follower.archive.ArchiveSettings;
+import io.openwit.follower.copy.WalCopyRecovery;
+import io.openwit.follower.handoff.flight.StorageLookup;
+import io.openwit.follower.metastore.ArchiveTables;
+import io.openwit.follower.metastore.FailedBatch;
+import io.openwit.follower.metastore.NodeBatches;
+import io.openwit.follower.output.StorageHandoffService;
+import io.openwit.wal.FollowerCursor;
+import io.openwit.wal.ingest.IngestNode;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+
+/// The watches for rows that storage or an output never got, with their threads and a connection to each endpoint.
+public final class LossWatchService implements FollowerService {
+    private final Wiring wiring;
+    private final Disk disk;
+    private final IngestNode node;
+    private final boolean hadWal;
+    private final NodeBatches history;
+    private final Optional<WalCopyRecovery> recovery;
+    private final StepperThreads.Group threads;
+    private final List<StorageLookup> lookups = new ArrayList<>();
+    /// By the name of their thread.
+    private final Map<String, PagedBatchScan> watches = new LinkedHashMap<>();
+
+    /// @param recovery empty without a copy of the WAL
+    public LossWatchService(
+            Wiring wiring, Disk disk, IngestNode node, boolean hadWal, NodeBatches history,
+            Optional<WalCopyRecovery> recovery) {
+        this.wiring = wiring;
+        this.disk = disk;
+        this.node = node;
+        this.hadWal = hadWal;
+        this.history = history;
+        this.recovery = recovery;
+        threads = wiring.threads();
+    }
+
+    /// Call this before any follower starts.
+    ///
+    /// @param metastore the follower that writes to Postgres
+    /// @param index of the archive; empty if Postgres is new
+    /// @param senderOptions for the commands that an alarm suggests
+    public void watchStorage(
+            StorageHandoffService handoff, FollowerCursor metastore, Optional<ArchiveTables> index, List<String> senderOptions)
+            throws IOException {
+        List<WatchedEndpoint> endpoints = new ArrayList<>();
+        for (StorageHandoffService.Sender sender : handoff.senders()) {
+            StorageLookup lookup = new StorageLookup(sender.config());
+            lookups.add(lookup);
+            endpoints.add(new WatchedEndpoint(sender.to(), sender.handoff().follower()::doneBytes, lookup::ask));
+        }
+        LocalArchive archive = new LocalArchive(
+                new ArchiveReader(disk, wiring.directory().resolve("archive")),
+                wiring.get(ArchiveSettings.ARCHIVE_ENABLED),
+                wiring.get(ArchiveSettings.ARCHIVE_URL).filter(_ -> wiring.get(ArchiveSettings.ARCHIVE_ENABLED))
+                        .map(url -> url.resolve(node.node().value()).toString()));
+        WatchedNode.Start start = hadWal
+                ? WatchedNode.Start.withWal(node.epoch(), node.wal().durable().bytes())
+                : WatchedNode.Start.withoutWal(node.epoch(), archive, index);
+        WatchedNode watched = new WatchedNode(
+                wiring.directory().path().toAbsolutePath(),
+                start,
+                endpoints,
+                handoff.history(),
+                senderOptions,
+                () -> node.wal().durable().bytes(),
+                metastore::doneBytes,
+                () -> handoff.letters().failed().stream().map(FailedBatch::id).toList(),
+                archive,
+                node.wal().erased());
+        watches.put("loss-watch", new LossWatch(watched, history, disk, wiring.clocks(), wiring.telemetry().alarms()));
+    }
+
+    /// Call this before any follower starts.
+    public void watchOutputs() throws IOException {
+        OutputLossWatch watch = new OutputLossWatch(
+                wiring.directory().path().toAbsolutePath(), node.epoch(), hadWal ? node.wal().durable().bytes() : 0,
+                history, disk, wiring.clocks(), wiring.telemetry().alarms());
+        recovery.ifPresent(own -> watch.leaveOut(own::hasDelivered));
+        watches.put("output-loss-watch", watch);
+    }
+
+    @Override
+    public void takeOver() {
+        // Rows that the copy brings back are not lost.
+        BooleanSupplier isRecovered = () -> recovery.map(WalCopyRecovery::isDone).orElse(true);
+        watches.forEach((name, watch) -> threads.start(name, watch.beginningWhen(isRecovered)));
+    }
+
+    @Override
+    public void beginStop() {
+        watches.values().forEach(PagedBatchScan::stop);
+        lookups.forEach(StorageLookup::close);
+    }
+
+    @Override
+    public void finish() {
+        threads.stop();
+    }
+}

@@ -1,0 +1,71 @@
+package io.openwit.follower.output;
+
+import io.openwit.base.process.StepperThreads;
+import io.openwit.base.process.Wiring;
+import io.openwit.follower.FollowerDescription;
+import io.openwit.follower.FollowerService;
+import io.openwit.follower.ReportedPosition;
+import io.openwit.follower.deadletter.RecipientDeadLetters;
+import io.openwit.follower.handoff.Handoff;
+import io.openwit.wal.FollowerCursor;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/// What storage and the outputs share: each recipient has a [Handoff], with a cursor and a thread of its own.
+public abstract sealed class HandoffService implements FollowerService permits StorageHandoffService, OutputService {
+    final Wiring wiring;
+    final StepperThreads.Group threads;
+    private final List<Handoff> handoffs = new ArrayList<>();
+    private final List<FollowerDescription> parts = new ArrayList<>();
+
+    HandoffService(Wiring wiring) {
+        this.wiring = wiring;
+        threads = wiring.threads();
+    }
+
+    void add(Handoff handoff, RecipientDeadLetters letters, FollowerDescription part) {
+        letters.takeFrom(handoff);
+        handoffs.add(handoff);
+        parts.add(part);
+    }
+
+    @Override
+    public List<FollowerCursor> cursors() {
+        return handoffs.stream().map(Handoff::follower).toList();
+    }
+
+    @Override
+    public List<FollowerDescription> parts() {
+        return List.copyOf(parts);
+    }
+
+    /// The positions up to which each recipient was sent batches, and has answered them.
+    @Override
+    public List<ReportedPosition> positions() {
+        List<ReportedPosition> watched = new ArrayList<>();
+        for (Handoff handoff : handoffs) {
+            String name = handoff.follower().name();
+            watched.add(new ReportedPosition(name, handoff::storedBytes));
+            watched.add(new ReportedPosition(ReportedPosition.sent(name), handoff::sentBytes));
+        }
+        return watched;
+    }
+
+    @Override
+    public void takeOver() {
+        handoffs.forEach(handoff -> threads.start(handoff.follower().name(), handoff));
+    }
+
+    @Override
+    public boolean stop() {
+        return threads.stop();
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (Handoff handoff : handoffs) {
+            handoff.close();
+        }
+    }
+}

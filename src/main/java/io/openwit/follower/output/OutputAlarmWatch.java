@@ -1,0 +1,63 @@
+package io.openwit.follower.output;
+
+import io.openwit.base.job.Job;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// Raises and clears the alarms that stand as long as files exist: `output-gap` and `output-removed`. Operators and
+/// `archive restore` delete these files while the node runs.
+///
+/// @param outputs the configured ones, and those that were removed
+/// @param data the data directory
+/// @param isRepaired whether the node is filling gaps of an output from the copy of the WAL
+record OutputAlarmWatch(
+        List<OutputDirectory> outputs, Path data, boolean hasArchive, Predicate<OutputDirectory> isRepaired,
+        Alarms alarms) {
+    private static final Logger LOG = Logger.getLogger(OutputAlarmWatch.class.getName());
+    private static final Duration PERIOD = Duration.ofMillis(500);
+
+    Job job(Clocks clocks) {
+        return Job.every(PERIOD, clocks, () -> outputs.forEach(this::look));
+    }
+
+    private void look(OutputDirectory output) {
+        try {
+            showGaps(output);
+            if (!output.isInUse() && output.hasLetters()) {
+                alarms.raise(Alarm.OUTPUT_REMOVED, output.name(), "output " + output.name()
+                        + " is not configured any more, and has dead letters in " + output.letters());
+            } else {
+                alarms.clear(Alarm.OUTPUT_REMOVED, output.name());
+            }
+        } catch (IOException e) {
+            LOG.log(Level.FINE, "the files of an output cannot be listed, so its alarms stay as they are", e);
+        }
+    }
+
+    private void showGaps(OutputDirectory output) throws IOException {
+        List<OutputGap> gaps = OutputGap.list(output);
+        if (gaps.isEmpty()) {
+            alarms.clear(Alarm.OUTPUT_GAP, output.name());
+            return;
+        }
+        long bytes = gaps.stream().mapToLong(gap -> gap.span().bytes()).sum();
+        String what = output.isInUse() ? " has skipped" : " was removed before it had sent";
+        String remedy = hasArchive
+                ? "`openwit archive restore " + data + " --output " + output.name()
+                        + " --config FILE --gaps` sends them"
+                : "archive.enabled is false, so they are probably lost for this output";
+        if (isRepaired.test(output)) {
+            remedy = "the node sends the damaged batches from the copy of the WAL, so wait for that";
+        }
+        alarms.raise(Alarm.OUTPUT_GAP, output.name(), "output " + output.name() + what + " up to " + bytes
+                + " bytes of the WAL; " + remedy + "; to give them up, delete the files in " + output.gaps());
+    }
+}

@@ -1,0 +1,284 @@
+package io.openwit.follower.output;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Wiring;
+import io.openwit.base.reload.InvalidFileException;
+import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.tls.ClientTls;
+import io.openwit.follower.FollowerDescription;
+import io.openwit.follower.ReportedPosition;
+import io.openwit.follower.archive.ArchiveConfig.OnLag;
+import io.openwit.follower.archive.ArchiveSettings;
+import io.openwit.follower.deadletter.DeadLetterRoute;
+import io.openwit.follower.deadletter.DeadLetterService;
+import io.openwit.follower.deadletter.RecipientDeadLetters;
+import io.openwit.follower.handoff.BacklogSkipper;
+import io.openwit.follower.handoff.Delivery;
+import io.openwit.follower.handoff.DeliveryBacklog;
+import io.openwit.follower.handoff.Handoff;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.HandoffSettings;
+import io.openwit.follower.handoff.Recipient;
+import io.openwit.follower.handoff.WalRange;
+import io.openwit.follower.handoff.flight.FlightDelivery;
+import io.openwit.follower.handoff.flight.FlightHandoff;
+import io.openwit.follower.handoff.flight.FlightResender;
+import io.openwit.follower.handoff.otlp.OtlpClient;
+import io.openwit.follower.handoff.otlp.OtlpDelivery;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.handoff.otlp.OtlpHandoff;
+import io.openwit.follower.handoff.otlp.OtlpResender;
+import io.openwit.follower.handoff.otlp.ProgressFile;
+import io.openwit.follower.handoff.otlp.client.BackendClient;
+import io.openwit.follower.metastore.SkippedBatches;
+import io.openwit.follower.metastore.StartedOutput;
+import io.openwit.follower.resend.ResendTarget;
+import io.openwit.wal.FollowerCursor;
+import io.openwit.wal.WalVerifier;
+import io.openwit.wal.ingest.IngestNode;
+import io.openwit.wire.flight.SenderEpoch;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import java.util.logging.Logger;
+import java.util.stream.Collectors;
+
+/// Sends rows to the outputs. Each has a follower of the WAL, a thread, a connection and dead letters of its own.
+public final class OutputService extends HandoffService {
+    private static final Logger LOG = Logger.getLogger(OutputService.class.getName());
+
+    /// The default of `max_lag_bytes` is this part of the WAL. At half of it, the largest tenant is throttled already.
+    private static final int LAG_SHARE = 4;
+
+    private final Disk disk;
+    private final IngestNode node;
+    private final long walBytes;
+    private final List<OutputConfig> configs;
+    private final DeadLetterService letters;
+    private final List<Running> outputs = new ArrayList<>();
+    private final List<OutputDirectory> directories;
+    private final SkippedBatches gapFiles;
+    private final HeadersFiles headers;
+    private Predicate<OutputDirectory> isRepaired = _ -> false;
+
+    /// Opens the `otlp.headers_file` of outputs.
+    public interface HeadersFiles {
+        /// @return empty if the output has no such file
+        Optional<ReloadedFiles<OtlpEndpoint>> open(String output, OtlpEndpoint started) throws InvalidFileException;
+    }
+
+    /// @param replay the way for the batches of a lost WAL
+    private record Running(
+            OutputConfig config, OutputDirectory directory, FollowerCursor follower, Handoff handoff, WalCopyTarget replay) {}
+
+    /// Opens the followers. Nothing is sent before [#takeOver].
+    ///
+    /// @param walBytes `processing.wal.max_bytes`
+    public OutputService(
+            Wiring wiring, Disk disk, IngestNode node, long walBytes, List<OutputConfig> configs, HeadersFiles headers,
+            DeadLetterService letters)
+            throws IOException, CommandException {
+        super(wiring);
+        this.disk = disk;
+        this.node = node;
+        this.walBytes = walBytes;
+        this.letters = letters;
+        this.configs = configs;
+        this.headers = headers;
+        OutputChanges changes = new OutputChanges(disk, wiring.directory().path(), node.wal());
+        try {
+            // An isolated start has no outputs and no remote storage, and keeps their positions, so the WAL keeps their
+            // rows.
+            if (!wiring.config().isIsolated()) {
+                if (!wiring.get(HandoffSettings.HANDOFF_ENABLED)) {
+                    changes.releaseHandoff();
+                }
+                changes.apply(configs, wiring.get(ArchiveSettings.ARCHIVE_ENABLED));
+            }
+            for (OutputConfig config : configs) {
+                outputs.add(open(config));
+            }
+        } catch (InvalidFileException e) {
+            throw CommandException.usage(String.valueOf(e.getMessage()), e);
+        }
+        gapFiles = changes.gapsOf(outputs.stream().map(Running::directory).toList());
+        directories = OutputDirectory.all(disk, wiring.directory().path());
+        for (OutputDirectory directory : directories) {
+            if (configs.stream().noneMatch(config -> config.name().equals(directory.name()))) {
+                letters.noteRemoved(directory.name(), directory.letters());
+            }
+        }
+    }
+
+    private Running open(OutputConfig config) throws IOException, InvalidFileException {
+        OutputDirectory directory = OutputDirectory.of(disk, wiring.directory().path(), config.name());
+        FollowerCursor follower = node.wal().follower(directory.follower(), true);
+        Recipient.Output recipient =
+                new Recipient.Output(config.name(), config.address(), config.selection(), wiring.telemetry().metrics());
+        Optional<ClientTls> tls =
+                config.usesTls() ? Optional.of(wiring.tls().certificates().client(config.tls())) : Optional.empty();
+        RecipientDeadLetters refused;
+        ResendTarget.Connector connector;
+        Handoff handoff = switch (config.backend()) {
+            case OutputConfig.Backend.Otlp(OtlpEndpoint endpoint) -> {
+                Supplier<OtlpEndpoint> current = withCurrentHeaders(config.name(), endpoint);
+                DeadLetterRoute.Otlp route = route(current, tls, recipient);
+                refused = letters.open(config.name(), follower, directory.letters(), route);
+                connector = () -> route.resenders().apply(OtlpResender.PATIENCE).countingRejectedAsRefused();
+                DeliveryBacklog<OtlpDelivery> backlog = backlog(follower, recipient, refused);
+                OtlpClient client = BackendClient.following(current, tls, wiring.clocks());
+                ProgressFile progress = new ProgressFile(disk, directory.progress());
+                yield new Handoff(backlog, new OtlpHandoff(endpoint, client, backlog, progress));
+            }
+            case OutputConfig.Backend.Flight(HandoffConfig configured) -> {
+                HandoffConfig flight = configured.forOutput(tls);
+                refused = letters.open(config.name(), follower, directory.letters(), route(flight, recipient));
+                connector = () -> new FlightResender(flight, wiring.clocks());
+                DeliveryBacklog<FlightDelivery> backlog = backlog(follower, recipient, refused);
+                yield new Handoff(backlog, new FlightHandoff(flight, backlog, new SenderEpoch(node.node(), node.epoch())));
+            }
+        };
+        recordGaps(config, directory, handoff);
+        add(handoff, refused, part(config.name(), config.address(), config.onLag() == OnLag.BACKPRESSURE));
+        WalCopyTarget replay = WalCopyTarget.of(config.selection(), connector, refused.letters());
+        return new Running(config, directory, follower, handoff, replay);
+    }
+
+    private Supplier<OtlpEndpoint> withCurrentHeaders(String name, OtlpEndpoint started) throws InvalidFileException {
+        Optional<ReloadedFiles<OtlpEndpoint>> file = headers.open(name, started);
+        file.ifPresent(reloaded -> wiring.loops().start("headers-file-" + name, reloaded));
+        return () -> file.map(ReloadedFiles::current).orElse(started);
+    }
+
+    private DeadLetterRoute.Otlp route(
+            Supplier<OtlpEndpoint> current, Optional<ClientTls> tls, Recipient.Output recipient) {
+        return new DeadLetterRoute.Otlp(patience -> new OtlpResender(
+                current.get(), BackendClient.following(current, tls, wiring.clocks()), patience,
+                wiring.clocks(), wiring.random()).countingFor(recipient));
+    }
+
+    private DeadLetterRoute route(HandoffConfig flight, Recipient.Output recipient) {
+        return new DeadLetterRoute.Flight(
+                _ -> flight, wiring.get(HandoffSettings.FLIGHT_GIVE_UP_AFTER),
+                letter -> recipient.count(letter.signal(), Recipient.Result.SENT, letter.rows()));
+    }
+
+    private <D extends Delivery> DeliveryBacklog<D> backlog(FollowerCursor follower, Recipient recipient, RecipientDeadLetters refused) {
+        return new DeliveryBacklog<>(
+                follower, recipient, Handoff.MAX_WINDOW / configs.size(), refused.letters(), letters.writer(),
+                wiring.clocks(), wiring.randomOfOneThread(), wiring.telemetry());
+    }
+
+    private void recordGaps(OutputConfig config, OutputDirectory directory, Handoff handoff) {
+        BacklogSkipper.Recorder gaps = ranges -> {
+            Path file = OutputGap.leave(directory, node.wal().start(), ranges).file();
+            long bytes = ranges.stream().mapToLong(WalRange::bytes).sum();
+            wiring.telemetry().metrics().outputGapBytes.labelValues(config.name()).inc(bytes);
+            LOG.warning("output skipped rows: file=" + file + " bytes=" + bytes);
+        };
+        handoff.keepDamageIn(gaps);
+        if (config.onLag() == OnLag.GAP) {
+            WalVerifier wal = new WalVerifier(disk, wiring.directory().path());
+            long maxLag = config.maxLagBytes().orElse(walBytes / LAG_SHARE);
+            handoff.skipBeyond(maxLag, ranges -> gaps.record(OutputGap.fromFirstBatch(wal, ranges)));
+        }
+    }
+
+    /// Call this before [#takeOver].
+    ///
+    /// @param isRepaired as for [OutputAlarmWatch]
+    public void repairedBy(Predicate<OutputDirectory> isRepaired) {
+        this.isRepaired = isRepaired;
+    }
+
+    @Override
+    public void takeOver() {
+        super.takeOver();
+        if (!directories.isEmpty()) {
+            threads.start("output-watch", new OutputAlarmWatch(
+                    directories, wiring.directory().path().toAbsolutePath(),
+                    wiring.get(ArchiveSettings.ARCHIVE_ENABLED), isRepaired, wiring.telemetry().alarms())
+                    .job(wiring.clocks()));
+        }
+    }
+
+    public Map<OutputDirectory, Handoff> handoffs() {
+        return outputs.stream().collect(Collectors.toMap(Running::directory, Running::handoff));
+    }
+
+    /// For each output, the position before which it needs no batch.
+    public Map<String, LongSupplier> doneBytes() {
+        return outputs.stream()
+                .collect(Collectors.toMap(output -> output.config.name(), output -> output.follower::doneBytes));
+    }
+
+    /// Empty if there is no such output.
+    public Optional<WalCopyTarget> replayTo(String name) {
+        return outputs.stream().filter(output -> output.config.name().equals(name)).map(Running::replay).findFirst();
+    }
+
+    public static FollowerDescription part(String name, String address, boolean holdsWal) {
+        return new FollowerDescription(
+                OutputDirectory.FOLLOWER_PREFIX + name, FollowerDescription.OUTPUT, "Output " + name, address, holdsWal,
+                List.of(Alarm.HANDOFF_CANNOT_READ, Alarm.OUTPUT_FAILING, Alarm.BATCH_REFUSED), name);
+    }
+
+    /// The outputs that have not passed the whole WAL, in words.
+    @Override
+    public List<String> laggards() {
+        return outputs.stream()
+                .filter(output -> output.follower.lagBytes() > 0)
+                .map(output -> "output " + output.config.name()
+                        + (isFailing(output.follower) ? " (see alarm " + Alarm.OUTPUT_FAILING.label() + ")" : ""))
+                .toList();
+    }
+
+    /// The outputs for Postgres. Call this before [#takeOver].
+    public List<StartedOutput> started() {
+        return outputs.stream()
+                .map(output -> new StartedOutput(
+                        output.config.name(), output.config.identity(), output.config.selection().signals(),
+                        output.config.selection().tenants(), output.handoff.storedBytes()))
+                .toList();
+    }
+
+    public SkippedBatches gaps() {
+        return gapFiles;
+    }
+
+    @Override
+    public boolean isWorthWaitingFor(FollowerCursor cursor, boolean isSilent) {
+        return !isSilent && !isFailing(cursor);
+    }
+
+    /// Whether this is the follower of an output whose backend takes nothing at present.
+    private boolean isFailing(FollowerCursor follower) {
+        return outputs.stream().anyMatch(output -> output.follower.equals(follower)
+                && wiring.telemetry().alarms().isRaised(Alarm.OUTPUT_FAILING, output.config.name()));
+    }
+
+    /// Adds the positions that all outputs have passed.
+    @Override
+    public List<ReportedPosition> positions() {
+        List<ReportedPosition> watched = new ArrayList<>(super.positions());
+        if (!outputs.isEmpty()) {
+            watched.add(new ReportedPosition(ReportedPosition.ALL_OUTPUTS, () -> least(Handoff::storedBytes)));
+            watched.add(new ReportedPosition(
+                    ReportedPosition.sent(ReportedPosition.ALL_OUTPUTS), () -> least(Handoff::sentBytes)));
+        }
+        return watched;
+    }
+
+    private long least(ToLongFunction<Handoff> position) {
+        return outputs.stream().map(Running::handoff).mapToLong(position).min().orElseThrow();
+    }
+}

@@ -1,0 +1,237 @@
+package io.openwit.follower.output;
+
+import io.openwit.base.deadletter.BatchDeadLetter;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.model.FailureText;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.process.Wiring;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.follower.FollowerDescription;
+import io.openwit.follower.ReportedPosition;
+import io.openwit.follower.archive.ArchiveSettings;
+import io.openwit.follower.deadletter.DeadLetterRoute;
+import io.openwit.follower.deadletter.DeadLetterService;
+import io.openwit.follower.deadletter.RecipientDeadLetters;
+import io.openwit.follower.handoff.BatchDestinations;
+import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.handoff.EndpointHistory;
+import io.openwit.follower.handoff.FlightEndpoint;
+import io.openwit.follower.handoff.Handoff;
+import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.follower.handoff.HandoffSettings;
+import io.openwit.follower.handoff.LocalStorageConnection;
+import io.openwit.follower.handoff.flight.EpochAnnouncer;
+import io.openwit.follower.handoff.flight.FlightHandoff;
+import io.openwit.follower.handoff.flight.FlightResender;
+import io.openwit.follower.handoff.select.Selection;
+import io.openwit.wal.FollowerCursor;
+import io.openwit.wal.Frame;
+import io.openwit.wal.WalPosition;
+import io.openwit.wal.ingest.IngestNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.logging.Logger;
+
+/// Sends batches to storage. Each endpoint has a follower of the WAL, a thread and a connection. All endpoints share
+/// the dead letters.
+public final class StorageHandoffService extends HandoffService {
+    private static final Logger LOG = Logger.getLogger(StorageHandoffService.class.getName());
+
+    /// Limits how long an endpoint may take to tell an epoch. The clock gives one in its place.
+    private static final Duration EPOCH_TIMEOUT = Duration.ofSeconds(2);
+
+    private static final String NOT_RECORDED = "the archive cannot record the Flight servers before the next start: ";
+
+    private final IngestNode node;
+    private final Target target;
+    private final BatchDestinations destinations;
+    private final EndpointHistory history;
+    private final RecipientDeadLetters letters;
+
+    /// The batches before this position left the WAL while the handoff was switched off, so storage never gets them.
+    private final WalPosition firstOwed;
+
+    private final List<Sender> senders = new ArrayList<>();
+
+    /// The endpoints that batches go to.
+    ///
+    /// @param inside the only one of the endpoints, if it is in this process
+    public record Target(List<Destination> endpoints, Optional<LocalStorageConnection> inside) {}
+
+    /// One endpoint with the way to it, and its handoff.
+    public record Sender(Destination to, HandoffConfig config, Handoff handoff) {}
+
+    /// Opens the followers. Nothing is sent before [#takeOver].
+    ///
+    /// @return empty with `handoff.enabled: false`
+    public static Optional<StorageHandoffService> open(
+            Wiring wiring, Disk disk, IngestNode node, Target target, DeadLetterService dead) throws IOException {
+        if (!wiring.get(HandoffSettings.HANDOFF_ENABLED)) {
+            dead.openWithoutStorage();
+            return Optional.empty();
+        }
+        return Optional.of(new StorageHandoffService(wiring, disk, node, target, dead));
+    }
+
+    private StorageHandoffService(Wiring wiring, Disk disk, IngestNode node, Target target, DeadLetterService dead)
+            throws IOException {
+        super(wiring);
+        Path directory = wiring.directory().resolve("wal");
+        this.node = node;
+        this.target = target;
+        Path archive = wiring.directory().resolve("archive");
+        Optional<EndpointHistory> earlier = readHistory(disk, archive, directory);
+        boolean wasOn = node.wal().followers().positions().keySet().stream().anyMatch(Destination::isFollower);
+        firstOwed = wasOn ? WalPosition.BEGINNING : node.wal().oldest();
+        destinations = BatchDestinations.open(disk, directory, node.wal(), target.endpoints());
+        history = earlier.orElse(EndpointHistory.NONE).with(node.node(), node.epoch(), destinations);
+        if (earlier.isPresent() && (wiring.get(ArchiveSettings.ARCHIVE_ENABLED) || disk.exists(archive))) {
+            writeHistory(disk, archive);
+        }
+        letters = dead.openForStorage(new DeadLetterRoute.Flight(
+                letter -> config(endpointOf(letter)), wiring.get(HandoffSettings.FLIGHT_GIVE_UP_AFTER), _ -> {}));
+        for (Destination to : destinations.endpoints()) {
+            if (!destinations.isPresent(to)) {
+                if (wiring.config().isIsolated()) {
+                    throw new IOException("--isolated cannot cut off " + to + ", a Flight server of an earlier"
+                            + " configuration that still has undelivered batches: add it to handoff.flight.endpoints");
+                }
+                LOG.warning("batches still go to a Flight server that is not configured: endpoint=" + to
+                        + "; if it has gone for good, set another address for it: handoff.flight.endpoints: ["
+                        + to.name() + "=grpc://host:port, …]");
+            }
+            FollowerCursor follower = node.wal().follower(to.follower(), true);
+            Handoff handoff = FlightHandoff.handoff(
+                    config(to),
+                    follower,
+                    frame -> destinations.goesTo(to, frame),
+                    letters.letters(),
+                    dead.writer(),
+                    node.node(),
+                    node.epoch(),
+                    wiring.clocks(),
+                    wiring.randomOfOneThread(),
+                    wiring.telemetry());
+            add(handoff, letters, part(follower.name(), to.endpoint().toString()));
+            senders.add(new Sender(to, config(to), handoff));
+        }
+    }
+
+    /// @return empty if the archive cannot be read, which stops no node
+    private Optional<EndpointHistory> readHistory(Disk disk, Path archive, Path wal) {
+        try {
+            return Optional.of(EndpointHistory.before(disk, archive, wal, node.node(), node.epoch()));
+        } catch (IOException e) {
+            LOG.warning(NOT_RECORDED + FailureText.of(e));
+            return Optional.empty();
+        }
+    }
+
+    private void writeHistory(Disk disk, Path archive) {
+        try {
+            history.write(disk, archive);
+        } catch (IOException e) {
+            LOG.warning(NOT_RECORDED + FailureText.of(e));
+        }
+    }
+
+    /// The highest epoch of a node that each endpoint knows; empty for one that does not answer, or does not know the
+    /// question. All are asked at the same time, so this takes as long as the slowest one, and at most
+    /// [#EPOCH_TIMEOUT].
+    public static List<OptionalLong> epochs(Wiring wiring, Target target, NodeId node) throws InterruptedException {
+        List<FutureTask<OptionalLong>> asked = new ArrayList<>();
+        for (Destination to : target.endpoints()) {
+            HandoffConfig config = config(wiring, target, to, 1);
+            FutureTask<OptionalLong> ask = new FutureTask<>(() -> EpochAnnouncer.ask(config, node, EPOCH_TIMEOUT));
+            wiring.virtualThreads().execute(ask);
+            asked.add(ask);
+        }
+        List<OptionalLong> epochs = new ArrayList<>();
+        for (FutureTask<OptionalLong> ask : asked) {
+            try {
+                epochs.add(ask.get());
+            } catch (ExecutionException e) {
+                throw new IllegalStateException("a Flight server cannot be asked for the last start", e.getCause());
+            }
+        }
+        return epochs;
+    }
+
+    /// Divides the limits by the number of endpoints, so that memory does not grow with it.
+    private HandoffConfig config(Destination to) {
+        return config(wiring, target, to, destinations.endpoints().size());
+    }
+
+    private static HandoffConfig config(Wiring wiring, Target target, Destination to, int endpoints) {
+        // An endpoint of an earlier configuration may still be owed batches. It is not in this process.
+        Optional<LocalStorageConnection> inside = target.inside().filter(_ -> target.endpoints().contains(to));
+        return HandoffSettings.toStorage(wiring, to, endpoints, inside);
+    }
+
+    /// The endpoint that has refused the letter, also if it has moved, or the tenant's present endpoint if that one is
+    /// gone.
+    private Destination endpointOf(BatchDeadLetter letter) {
+        Optional<FlightEndpoint> address = history.lastAddressOf(letter.endpoint());
+        return destinations.endpoints().stream()
+                .filter(to -> address.filter(to.endpoint()::isAt).isPresent())
+                .findFirst()
+                .orElseGet(() -> destinations.of(letter.tenant()));
+    }
+
+    public static FollowerDescription part(String follower, String address) {
+        List<Alarm> failures = List.of(
+                Alarm.STALE_SENDER, Alarm.HANDOFF_CANNOT_READ, Alarm.STORAGE_UNREACHABLE, Alarm.STORAGE_SLOW,
+                Alarm.BATCH_REFUSED);
+        String receiver = follower.equals(Destination.ONLY) ? "Storage" : "Storage at " + address;
+        return new FollowerDescription(follower, FollowerDescription.HANDOFF, receiver, address, true, failures, address);
+    }
+
+    @Override
+    public void takeOver() {
+        senders.forEach(sender -> wiring.virtualThreads()
+                .execute(new EpochAnnouncer(sender.config, node.node(), node.epoch(), target.endpoints())));
+        super.takeOver();
+    }
+
+    /// The configured endpoints, and those that are still owed batches.
+    public List<Destination> endpoints() {
+        return destinations.endpoints();
+    }
+
+    /// Empty if the batch goes to no endpoint.
+    public Optional<Destination> endpointOf(Frame frame) {
+        return Optional.of(destinations.of(frame)).filter(to -> destinations.goesTo(to, frame));
+    }
+
+    /// The way to an endpoint of a lost start. As in the WAL, batches keep an endpoint that has left the configuration.
+    public WalCopyTarget replayTo(Destination earlier) {
+        Destination to = earlier.among(endpoints()).orElse(earlier);
+        return WalCopyTarget.of(Selection.ALL, () -> new FlightResender(config(to), wiring.clocks()), letters.letters());
+    }
+
+    public EndpointHistory history() {
+        return history;
+    }
+
+    public RecipientDeadLetters letters() {
+        return letters;
+    }
+
+    public List<Sender> senders() {
+        return List.copyOf(senders);
+    }
+
+    /// The name of the follower that brings the batch to storage, or that of all outputs if there is none.
+    public String followerOf(Frame frame) {
+        return frame.position().compareTo(firstOwed) < 0
+                ? ReportedPosition.ALL_OUTPUTS
+                : destinations.of(frame).follower();
+    }
+}

@@ -1,0 +1,40 @@
+package io.openwit.follower.output;
+
+import io.openwit.base.deadletter.BatchDeadLetter;
+import io.openwit.base.deadletter.BatchDeadLetterStore;
+import io.openwit.follower.handoff.DeadLetterCodec;
+import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.resend.AnsweredBatches;
+import io.openwit.follower.resend.ResendTarget;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+
+/// A storage endpoint or an output of a node that recovers from the copy of its WAL.
+///
+/// @param answered the batches that it has taken in earlier replays, for a recipient that would store them again
+public record WalCopyTarget(ResendTarget way, Optional<AnsweredBatches> answered, RefusedRows refusals) {
+    static WalCopyTarget of(Selection selection, ResendTarget.Connector connector, BatchDeadLetterStore letters) {
+        return new WalCopyTarget(new ResendTarget(selection, connector), Optional.empty(), (letter, sealed) -> {
+            if (!letters.keep(letter, DeadLetterCodec.of(letter.signal(), sealed))) {
+                throw new IOException(letter.reason() + "; the dead letters are full: see deadletter.max_bytes");
+            }
+        });
+    }
+
+    /// As [ResendTarget#closed].
+    public static WalCopyTarget closed(String why) {
+        return new WalCopyTarget(ResendTarget.closed(why), Optional.empty(), (_, _) -> {});
+    }
+
+    public WalCopyTarget remembering(AnsweredBatches state) {
+        return new WalCopyTarget(way, Optional.of(state), refusals);
+    }
+
+    /// Keeps the rows that the recipient has refused, so that no later replay owes them.
+    public interface RefusedRows {
+        /// @param sealed dictionaries and a record batch
+        /// @throws IOException the replay ends
+        void keep(BatchDeadLetter letter, ByteBuffer sealed) throws IOException;
+    }
+}

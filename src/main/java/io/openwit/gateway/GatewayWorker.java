@@ -1,0 +1,473 @@
+package io.openwit.gateway;
+
+import io.openwit.base.fairness.FairQueue;
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Outcome.Accepted;
+import io.openwit.base.model.Outcome.Refusal;
+import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Throttled;
+import io.openwit.base.model.Outcome.Unavailable;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.Stepper;
+import io.openwit.base.stepper.Wakeup;
+import io.openwit.base.telemetry.Metrics;
+import io.openwit.base.telemetry.SpanAttribute;
+import io.openwit.base.telemetry.Stage;
+import io.openwit.base.telemetry.TenantRowCounter;
+import io.openwit.gateway.limits.ArrowMemory;
+import io.openwit.gateway.limits.BodyRejectedException;
+import io.openwit.gateway.limits.TranscodingMemory;
+import io.openwit.wire.columnar.RowOrdinals;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.NoRoomException;
+import io.openwit.wire.loglines.NdjsonTranscoder;
+import io.openwit.wire.otlp.RejectedRows;
+import io.openwit.wire.otlp.answer.BinaryBodyDetector;
+import io.openwit.wire.otlp.answer.CorrectionReason;
+import io.openwit.wire.otlp.answer.EmptyRequestExplainer;
+import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.otlp.answer.RejectReason;
+import io.openwit.wire.otlp.answer.RequestTimes;
+import io.openwit.wire.otlp.json.JsonTranscoder;
+import io.openwit.wire.otlp.json.TextStart;
+import io.openwit.wire.otlp.json.TextStart.Content;
+import io.openwit.wire.otlp.write.ArrowTranscoder;
+import io.openwit.wire.rules.RowRules;
+import io.openwit.wire.transcode.Transcoder;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jctools.queues.atomic.MpscAtomicArrayQueue;
+import org.jspecify.annotations.Nullable;
+
+/// Reads requests into the columns of its open batches. There is one worker for each core, and each has its own thread.
+final class GatewayWorker implements Stepper {
+    /// Most requests that are read in one step.
+    static final int READS_PER_STEP = 16;
+
+    /// A step reads no further request after this many bytes, so that finished batches do not wait for many large
+    /// requests.
+    private static final int BYTES_PER_STEP = 256 << 10;
+
+    /// The pools are emptied this often, so that the memory of a burst is returned. To fill them takes milliseconds.
+    static final Duration POOL_LIFE = Duration.ofMinutes(1);
+
+    private static final Logger LOG = Logger.getLogger(GatewayWorker.class.getName());
+
+    /// A copy of rejected rows, or a long answer, takes at most this fraction of the buffer, so that it gets permits.
+    private static final int COPY_SHARE = 8;
+
+    private final long bufferBytes;
+    private final GatewayParts shared;
+    private final RejectedRows rejectedRows;
+    private final Metrics metrics;
+
+    /// Requests from any thread, on their way into [#waiting].
+    private final MpscAtomicArrayQueue<PendingRequest> arrived;
+
+    private final FairQueue<PendingRequest> waiting = new FairQueue<>();
+    private final AtomicLong waitingBytes = new AtomicLong();
+    private final Wakeup wakeup = new Wakeup();
+    private volatile boolean hurry;
+
+    private final ReadResult result = new ReadResult();
+    private final SizeLimitedReader reader;
+    private final JsonTranscoder transcoder = new JsonTranscoder();
+    private final NdjsonTranscoder lines = new NdjsonTranscoder();
+    private final EmptyRequestExplainer nothingUnderstood = new EmptyRequestExplainer();
+    private final TranscodingMemory transcodingMemory;
+    private final ByteSink transcoded;
+    private final ArrowMemory arrowMemory;
+    private final RowOrdinals ordinals = new RowOrdinals();
+    private final OpenBatches open;
+    private long clearedNanos;
+
+    GatewayWorker(GatewayParts shared, IngestNodeDelivery delivery) {
+        this.shared = shared;
+        GatewayConfig config = shared.config();
+        bufferBytes = config.keys().get(GatewaySettings.BUFFER_BYTES);
+        metrics = shared.telemetry().metrics();
+        arrived = new MpscAtomicArrayQueue<>(
+                Math.clamp(config.keys().get(GatewaySettings.BUFFER_MESSAGES), 2, Gateway.MAX_QUEUE));
+        reader = new SizeLimitedReader(shared, result);
+        rejectedRows = new RejectedRows(config.reader());
+        open = new OpenBatches(shared, delivery);
+        clearedNanos = shared.clocks().monotonicNanos();
+        transcodingMemory = new TranscodingMemory(shared.permits(), shared.buffers());
+        arrowMemory = new ArrowMemory(shared.permits());
+        transcoded = new ByteSink(Math.min(config.maxRequestBytes(), ByteSink.MAX_BYTES), transcodingMemory);
+    }
+
+    /// Queues a request; any thread may call it. Returns false if the queue is full.
+    boolean offer(PendingRequest request) {
+        int bytes = request.request().body().length();
+        if (!arrived.offer(request)) {
+            return false;
+        }
+        // Counted after the request is queued, so that the worker can already read it. Then the sum is too small for a
+        // moment.
+        waitingBytes.addAndGet(bytes);
+        wakeup.wake();
+        return true;
+    }
+
+    /// Bytes of the requests that are waiting or being read.
+    long waitingBytes() {
+        return waitingBytes.get();
+    }
+
+    /// Makes batches close as soon as no request is waiting.
+    void hurry() {
+        hurry = true;
+        wakeup.wake();
+    }
+
+    @Override
+    public boolean step() {
+        int read = 0;
+        int readBytes = 0;
+        sortArrived();
+        while (read < READS_PER_STEP && readBytes < BYTES_PER_STEP) {
+            PendingRequest request = waiting.poll();
+            if (request == null) {
+                break;
+            }
+            int bytes = request.request().body().length();
+            read(request);
+            readBytes += bytes;
+            waitingBytes.addAndGet(-bytes);
+            read++;
+            // Before the batch closes, so that a client which has its answer finds its attributes counted.
+            reader.publishCounts();
+            // Closed at once, a batch is still in the processor's cache, and the next one gets the same columns.
+            closeDue(true);
+        }
+        if (read > 0 || closeDue(false)) {
+            return true;
+        }
+        clearOldPools();
+        return false;
+    }
+
+    private void clearOldPools() {
+        long now = shared.clocks().monotonicNanos();
+        if (now - clearedNanos >= POOL_LIFE.toNanos()) {
+            clearedNanos = now;
+            open.clearPool();
+            shared.buffers().clear();
+        }
+    }
+
+    @Override
+    public boolean polls() {
+        return false;
+    }
+
+    private boolean closeDue(boolean grown) {
+        sortArrived();
+        return open.closeDue(waiting::holds, waiting.size() == 0, grown, hurry);
+    }
+
+    private void sortArrived() {
+        for (PendingRequest request = arrived.poll(); request != null; request = arrived.poll()) {
+            waiting.add(request.request().caller().tenant(), request.request().body().length(), request);
+        }
+    }
+
+    @Override
+    public void awaitWork(long maxNanos) {
+        long nanos = open.nanosUntilDue(maxNanos);
+        if (nanos > 0) {
+            wakeup.await(nanos);
+        }
+    }
+
+    /// Reads a request and reports the outcome, whatever happens.
+    private void read(PendingRequest pending) {
+        ExportRequest request = pending.request();
+        RequestInProgress reading = new RequestInProgress(pending, shared.routes().get(), open, ordinals, metrics);
+        Outcome outcome;
+        try (var timing = shared.telemetry().begin(Stage.DECODE).in(request.trace())) {
+            timing.with(SpanAttribute.TENANT, request.caller().tenant().value())
+                    .with(SpanAttribute.BYTES, request.body().length());
+            outcome = decode(request, reading);
+        } catch (RuntimeException | Error e) {
+            // This is a mistake in the code, and the columns may be half written. They are dropped, including the rows
+            // of other requests.
+            reading.discard();
+            metrics.requestRefused(request.source(), request.caller().tenant(), "failure");
+            boolean itsContent = OpenBatches.isForContent(e);
+            outcome = new Unavailable("the gateway failed to read the request", itsContent ? e : null);
+            // The Kafka source retries records and logs the failure itself.
+            if (!itsContent || request.record() == null) {
+                LOG.log(
+                        Level.SEVERE,
+                        "request not read: tenant=" + request.caller().tenant() + " signal=" + request.signal().label()
+                                + " source=" + request.source() + " bytes=" + request.body().length(),
+                        e);
+            }
+        }
+        if (!pending.keepsBody()) {
+            request.body().releaseArray();
+        }
+        pending.decoded(result.rows() + result.rejected());
+        pending.done(outcome);
+    }
+
+    /// Returns the outcome of reading the request. The outcomes of its parts are added when their batches have been
+    /// delivered.
+    private Outcome decode(ExportRequest sent, RequestInProgress reading) {
+        result.clear();
+        byte[] bytes = sent.body().array();
+        int length = sent.body().length();
+        // Log shippers and scripts post their lines as application/json.
+        Content content = sent.encoding() == Encoding.JSON && sent.signal() == Signal.LOGS
+                ? TextStart.content(bytes, 0, length)
+                : Content.REQUEST;
+        ExportRequest request = content == Content.REQUEST ? sent : sent.in(Encoding.NDJSON);
+        if (request.apart() && (request.encoding() == Encoding.NDJSON || request.encoding() == Encoding.PROTOBUF)) {
+            result.locateRejections();
+        }
+        RequestTimes.Precision times;
+        try {
+            refuseBinary(request.encoding(), bytes, length);
+            RowRules rules = applyRules(request);
+            if (!request.encoding().isProtobuf()) {
+                length = transcode(request, bytes, length, rules);
+                bytes = transcoded.array();
+            }
+            if (content == Content.ONE_LINE && result.rejected() > 0) {
+                throw new MalformedRequestException(result.firstReason());
+            }
+            arrowMemory.release();
+            reading.length(length);
+            times = reader.read(request.signal(), bytes, length, reading);
+            refuseRecordWithoutLines(request);
+            String notUnderstood = times == RequestTimes.Precision.NONE ? notUnderstood(request, bytes, length) : "";
+            if (!notUnderstood.isEmpty()) {
+                reading.abandon();
+                return withoutRows(request, notUnderstood);
+            }
+            if (request.transcoder() instanceof Transcoder foreign) {
+                foreign.decoded(result);
+                times = foreign.isIdentifiedAsAWhole() ? RequestTimes.Precision.EXACT : times;
+                request.body().cover(Math.min(foreign.answerBytes(), bufferBytes / COPY_SHARE));
+            }
+            if (result.rejected() > 0) {
+                keepRejected(reading.pending(), bytes, length);
+            }
+        } catch (LargeRequestException e) {
+            reading.abandon();
+            return refused(request, Refusal.TOO_LARGE, e.getMessage());
+        } catch (MalformedRequestException e) {
+            reading.abandon();
+            String otherSignal = request.encoding() == Encoding.PROTOBUF && request.record() == null
+                    ? nothingUnderstood.explain(request.signal(), bytes, 0, length, true, "")
+                    : "";
+            return otherSignal.isEmpty()
+                    ? refused(request, Refusal.MALFORMED, e.getMessage())
+                    : withoutRows(request, otherSignal);
+        } catch (BodyRejectedException e) {
+            reading.abandon();
+            countWithoutRoom(request);
+            return e.outcome();
+        } catch (NoRoomException e) {
+            return withoutRoom(request, e);
+        } finally {
+            arrowMemory.release();
+            transcoded.release();
+            reader.trim();
+        }
+        reading.finish(times);
+        reading.pending().firstRejections(result.firstRejections());
+        countRejected(reading.pending());
+        countCorrected(request);
+        return new Accepted(0, 0, result.rejected(), result.notice(request.encoding().isText()));
+    }
+
+    private static void refuseBinary(Encoding encoding, byte[] body, int length) throws MalformedRequestException {
+        if (encoding == Encoding.ARROW || encoding == Encoding.FOREIGN) {
+            return;
+        }
+        String cause = BinaryBodyDetector.findFormat(body, length, encoding.isText());
+        if (cause.isEmpty() && encoding.isText()) {
+            int start = TextStart.open(body, 0, length);
+            // The parser of JSON finds other faults itself.
+            if (encoding.isPlainText() || !TextStart.beginsJson(body, start, length)) {
+                cause = BinaryBodyDetector.findNoise(body, start, length, true);
+            }
+        }
+        if (!cause.isEmpty()) {
+            throw new MalformedRequestException(cause);
+        }
+    }
+
+    private RowRules applyRules(ExportRequest request) {
+        TenantId tenant = request.caller().tenant();
+        RowRules ofTenant = shared.rules().of(tenant, request.signal());
+        RowRules applied = request.hasLogLines() ? ofTenant.forLines() : ofTenant;
+        lines.rules(applied);
+        reader.prepare(applied, shared.schemas().counters(tenant, request.signal()));
+        rejectedRows.rules(applied, request.encoding().isRedacted());
+        return applied;
+    }
+
+    /// Refuses a Kafka record of which no line can be read, so that `on_error` of its topic decides.
+    private void refuseRecordWithoutLines(ExportRequest request) throws MalformedRequestException {
+        long lines = result.rejected(RejectReason.LINE_INVALID);
+        if (request.record() != null && lines > 0 && lines == result.rows() + result.rejected()) {
+            throw new MalformedRequestException(result.firstReason() + "; a topic of plain text needs format: text");
+        }
+    }
+
+    /// Explains a request that has no row with a time, if nothing of it was understood.
+    ///
+    /// @return empty if the request is empty or was understood
+    /// @throws MalformedRequestException the request is a Kafka record. It becomes a dead letter, because its topic is
+    ///     probably configured for another signal or format
+    private String notUnderstood(ExportRequest request, byte[] bytes, int length) throws MalformedRequestException {
+        String names = request.encoding() == Encoding.JSON ? transcoder.unknownNames().toString() : "";
+        boolean hasRows = result.rows() + result.rejected() > 0;
+        String explanation = nothingUnderstood.explain(request.signal(), bytes, 0, length, hasRows, names);
+        if (!explanation.isEmpty() && request.record() != null) {
+            throw new MalformedRequestException("the record has no " + request.signal().label()
+                    + ": check the signal and the format of its topic in the configuration (" + explanation + ")");
+        }
+        return explanation;
+    }
+
+    /// Answers a request of which nothing was understood. It is accepted, because OTLP requires that receivers ignore
+    /// unknown fields, but the client is told.
+    private Outcome withoutRows(ExportRequest request, String explanation) {
+        metrics.requestsNotUnderstood
+                .labelValues(metrics.tenant(request.caller().tenant()), request.signal().label(), request.source())
+                .inc();
+        return new Accepted(0, 0, 0, explanation);
+    }
+
+    /// Copies the rejected rows, because the request's bytes are released after reading. The copy has permits until
+    /// the request is answered. It can be larger than the request, if values are hashed or lines were transcoded.
+    private void keepRejected(PendingRequest pending, byte[] bytes, int length) throws BodyRejectedException {
+        ExportRequest request = pending.request();
+        int maxBytes = (int) Math.min(shared.rejects().maxBytes(request), bufferBytes / COPY_SHARE);
+        if (maxBytes == 0) {
+            return;
+        }
+        // A redacted letter that is rejected again has hashes, also if no rule hashes them at present.
+        boolean isRedacted = rejectedRows.isRedacted() || request.encoding().isRedacted();
+        List<RejectedRowSink.Rows> rows = new ArrayList<>();
+        long lines = result.rejected(RejectReason.LINE_INVALID);
+        if (lines > 0) {
+            byte[] text = request.body().array();
+            byte[] copy = rejectedRows.lines(text, result, maxBytes);
+            Encoding encoding = isRedacted ? Encoding.NDJSON_REDACTED : Encoding.NDJSON;
+            rows.add(copied(lines, result.firstReason(), encoding, copy));
+        }
+        if (result.rejected() > lines) {
+            Encoding encoding = isRedacted ? Encoding.PROTOBUF_REDACTED : Encoding.PROTOBUF;
+            byte[] copy = rejectedRows.request(request.signal(), bytes, 0, length, result, maxBytes);
+            rows.add(copied(result.rejected() - lines, result.rowReasons(), encoding, copy));
+        }
+        request.body().cover(rows.stream().mapToLong(each -> each.value().length).sum());
+        pending.rejects(() -> shared.rejects().keep(request, rows));
+    }
+
+    /// The last copy of [#rejectedRows], with a reason that says if rows are missing from it.
+    private RejectedRowSink.Rows copied(long rejected, String reason, Encoding encoding, byte[] copy) {
+        boolean isPart = copy.length > 0 && rejectedRows.copied() < rejected;
+        String missing = isPart ? " (only " + rejectedRows.copied() + " rows are kept)" : "";
+        return new RejectedRowSink.Rows(rejected, reason + missing, encoding, copy);
+    }
+
+    private Outcome refused(ExportRequest request, Refusal refusal, @Nullable String detail) {
+        metrics.requestRefused(request.source(), request.caller().tenant(), refusal.label());
+        return new Rejected(refusal, String.valueOf(detail));
+    }
+
+    /// Answers a request that could not be converted to protobuf for lack of room. It is refused permanently if its
+    /// JSON or its Arrow rows and its protobuf together exceed the whole buffer.
+    private Outcome withoutRoom(ExportRequest request, NoRoomException e) {
+        long needed = transcodingMemory.permitsFor(request.body().length(), e.bytes()) + arrowMemory.neededBytes();
+        if (needed > bufferBytes) {
+            return refused(
+                    request, Refusal.TOO_LARGE, "the request and its protobuf are larger than the buffer for requests");
+        }
+        metrics.requestRefused(request.source(), request.caller().tenant(), "overload");
+        return shared.permits().throttled("the buffer for requests is full");
+    }
+
+    /// Converts a request to protobuf in [#transcoded].
+    ///
+    /// @return number of bytes
+    private int transcode(ExportRequest request, byte[] bytes, int length, RowRules rules)
+            throws MalformedRequestException {
+        return switch (request.encoding()) {
+            case JSON -> transcoder.toProtobuf(request.signal(), bytes, 0, length, transcoded);
+            case NDJSON, NDJSON_REDACTED -> lines.toProtobuf(bytes, 0, length, transcoded, result);
+            case ARROW ->
+                ArrowTranscoder.toProtobuf(
+                        request.signal(), request.caller().tenant(), bytes, length, transcoded, arrowMemory);
+            case TEXT, TEXT_REDACTED -> lines.plainToProtobuf(bytes, 0, length, transcoded);
+            case FOREIGN -> {
+                if (!(request.transcoder() instanceof Transcoder foreign)) {
+                    throw new MalformedRequestException("the dead letter is not OTLP: post it to its protocol's path");
+                }
+                foreign.toProtobuf(bytes, length, rules, transcoded, result);
+                yield transcoded.length();
+            }
+            case PROTOBUF, PROTOBUF_REDACTED -> throw new IllegalArgumentException("the request is protobuf already");
+        };
+    }
+
+    /// Counts the rows of a request that was decoded, but has found no room for the copy of its rejected rows.
+    private void countWithoutRoom(ExportRequest request) {
+        TenantRowCounter account = metrics.balances.account(request.caller().tenant());
+        long rows = result.rows() + result.rejected();
+        account.received(request.signal(), request.source(), rows);
+        account.refused(request.signal(), request.source(), rows);
+    }
+
+    /// Counts the rejected rows; the other rows are counted with their parts. Rejected rows are in flight until the
+    /// request is answered. If the client must repeat the request, they count as refused, so each is rejected once.
+    private void countRejected(PendingRequest pending) {
+        long rows = result.rejected();
+        if (rows == 0) {
+            return;
+        }
+        Map<String, Long> byReason = new HashMap<>();
+        for (RejectReason reason : RejectReason.values()) {
+            if (result.rejected(reason) > 0) {
+                byReason.put(reason.label(), (long) result.rejected(reason));
+            }
+        }
+        ExportRequest request = pending.request();
+        TenantRowCounter account = metrics.balances.account(request.caller().tenant());
+        account.received(request.signal(), request.source(), rows);
+        pending.beforeAnswer(outcome -> {
+            switch (outcome) {
+                case Accepted _,Rejected _ ->
+                    byReason.forEach((reason, count) -> account.rejected(request.signal(), reason, count));
+                case Throttled _,Unavailable _ -> account.refused(request.signal(), request.source(), rows);
+            }
+        });
+    }
+
+    private void countCorrected(ExportRequest request) {
+        for (CorrectionReason reason : CorrectionReason.values()) {
+            if (result.corrected(reason) > 0) {
+                String tenant = metrics.tenant(request.caller().tenant());
+                metrics.rowsCorrected
+                        .labelValues(tenant, request.signal().label(), reason.label())
+                        .inc(result.corrected(reason));
+            }
+        }
+    }
+}

@@ -1,0 +1,207 @@
+package io.openwit.gateway;
+
+import io.openwit.base.model.AsyncBatchConsumer;
+import io.openwit.base.model.Batch;
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Outcome.Accepted;
+import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Throttled;
+import io.openwit.base.model.Outcome.Unavailable;
+import io.openwit.base.stepper.Backoff;
+import io.openwit.base.telemetry.Metrics;
+import io.openwit.base.telemetry.TenantRowCounter;
+import io.openwit.gateway.OpenBatch.Key;
+import io.openwit.gateway.OpenBatch.Part;
+import io.openwit.gateway.limits.Jitter;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// Delivers sealed batches to their ingest nodes, and passes the outcome to the requests in the batch. Each batch has a
+/// virtual thread, unless a [AsyncBatchConsumer] accepts it at the first attempt. Thread-safe.
+///
+/// The permits of unanswered requests limit the batches in flight. If a node is unavailable, its batch is offered to
+/// another node, or to the same one again, up to [GatewayConfig.Limits#sendAttempts] times in total. The first node may
+/// have the batch although it did not answer; storage drops the second copy, because both have the same origin.
+///
+/// A batch that a node refuses for lack of room goes to another node too, within the limits of [DeliveryAttempts].
+final class IngestNodeDelivery {
+    private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
+
+    private static final Logger LOG = Logger.getLogger(IngestNodeDelivery.class.getName());
+
+    private final GatewayParts shared;
+    private final RecentlyFullNodes refusals;
+    private final Metrics metrics;
+    private final Jitter jitter;
+    private final Backoff backoff;
+    private final Executor virtualThreads;
+
+    IngestNodeDelivery(GatewayParts shared, Jitter jitter, Executor virtualThreads) {
+        this.shared = shared;
+        backoff = new Backoff(shared.config().limits().sendBackoff(), LONGEST_PAUSE);
+        refusals = new RecentlyFullNodes(shared.clocks());
+        metrics = shared.telemetry().metrics();
+        this.jitter = jitter;
+        this.virtualThreads = virtualThreads;
+    }
+
+    /// Sends a batch without waiting for the answer.
+    void send(Key key, Batch batch, List<Part> parts) {
+        DeliveryAttempts attempts = new DeliveryAttempts(key, shared, refusals);
+        Route to;
+        try {
+            to = attempts.next().orElseThrow();
+        } catch (RuntimeException | Error e) {
+            settle(key, parts, failed(key.route(), OpenBatch.rowsOf(parts), e));
+            return;
+        }
+        if (!to.name().equals(key.route().name())) {
+            metrics.reroutes.labelValues("node_out").inc();
+        }
+        Underway underway = new Underway(key, batch, parts, OpenBatch.rowsOf(parts), attempts, to);
+        if (to.node() instanceof AsyncBatchConsumer queue) {
+            submit(queue, underway);
+        } else {
+            onThread(underway, () -> end(underway, consume(to, underway)));
+        }
+    }
+
+    /// A batch that is being delivered.
+    ///
+    /// @param first the node of the first attempt
+    private record Underway(Key key, Batch batch, List<Part> parts, int rows, DeliveryAttempts attempts, Route first) {}
+
+    private void submit(AsyncBatchConsumer queue, Underway underway) {
+        // A node that throws may have answered before, or may still answer. Only the first outcome counts.
+        AtomicBoolean isAnswered = new AtomicBoolean();
+        Consumer<Outcome> once = outcome -> {
+            if (!isAnswered.getAndSet(true)) {
+                answered(underway, outcome);
+            }
+        };
+        try {
+            queue.submit(underway.batch, once);
+        } catch (RuntimeException | Error e) {
+            once.accept(failed(underway.first, underway.rows, e));
+        }
+    }
+
+    /// Runs on a thread of the ingest node, so it neither waits nor throws.
+    private void answered(Underway underway, Outcome answer) {
+        try {
+            Outcome outcome = checked(underway.first, underway, answer);
+            if (outcome instanceof Accepted) {
+                end(underway, outcome);
+            } else {
+                onThread(underway, () -> end(underway, outcome));
+            }
+        } catch (RuntimeException | Error e) {
+            LOG.log(Level.SEVERE, "requests not answered: node=" + underway.first + " rows=" + underway.rows, e);
+        }
+    }
+
+    private void onThread(Underway underway, Runnable delivery) {
+        try {
+            virtualThreads.execute(delivery);
+        } catch (RejectedExecutionException e) {
+            settle(underway.key, underway.parts, new Unavailable("the gateway is stopping"));
+        }
+    }
+
+    /// Makes further attempts if the first one has failed, and answers the requests.
+    private void end(Underway underway, Outcome first) {
+        if (first instanceof Accepted) {
+            // After a failure, an earlier call may still read the memory, so it cannot be reused.
+            shared.buffers().give(underway.batch.rows().array());
+        }
+        Outcome last;
+        try {
+            last = retry(underway, first);
+        } catch (RuntimeException | Error e) {
+            last = failed(underway.first, underway.rows, e);
+        }
+        settle(underway.key, underway.parts, last);
+    }
+
+    /// Counts the rows of a batch by their outcome, then answers its requests.
+    void settle(Key key, List<Part> parts, Outcome ofBatch) {
+        Outcome outcome = ofEach(parts, ofBatch);
+        TenantRowCounter account = metrics.balances.account(key.tenant());
+        int rows = OpenBatch.rowsOf(parts);
+        switch (outcome) {
+            case Accepted accepted -> account.accepted(key.signal(), key.source(), rows, accepted);
+            case Rejected rejected -> account.rejected(key.signal(), rejected.refusal().label(), rows);
+            case Throttled _,Unavailable _ -> account.refused(key.signal(), key.source(), rows);
+        }
+        OpenBatch.answer(parts, outcome);
+    }
+
+    /// Changes the rejection of a batch to *Unavailable*. The gateway made the batch, so the fault is not the client's,
+    /// and a node does not say whose rows were the reason. The requests are then tried again separately, so that none
+    /// is refused because of another. The Kafka source keeps a single record as a dead letter at once.
+    private static Outcome ofEach(List<Part> parts, Outcome ofBatch) {
+        return ofBatch instanceof Rejected(_, String detail) && (parts.size() > 1 || !OpenBatch.haveRecords(parts))
+                ? new Unavailable(detail, new IllegalStateException("the ingest node rejected a batch: " + detail))
+                : ofBatch;
+    }
+
+    private Outcome retry(Underway underway, Outcome first) {
+        DeliveryAttempts attempts = underway.attempts;
+        Route to = underway.first;
+        int pauses = 0;
+        for (Outcome outcome = first;; outcome = consume(to, underway)) {
+            switch (outcome) {
+                case Accepted _,Rejected _ -> {
+                    return outcome;
+                }
+                case Throttled throttled -> attempts.refused(to, throttled);
+                case Unavailable unavailable -> attempts.failed(to, unavailable);
+            }
+            Optional<Route> next = attempts.next();
+            if (next.filter(attempts::hasFailed).isPresent()) {
+                shared.clocks().pause(jitter.around(backoff.pauseNanos(pauses++)));
+                next = attempts.next();
+            }
+            if (next.isEmpty()) {
+                return attempts.outcome();
+            }
+            if (!next.get().name().equals(to.name())) {
+                metrics.reroutes.labelValues(outcome instanceof Throttled ? "no_room" : "no_answer").inc();
+            }
+            to = next.get();
+        }
+    }
+
+    private static Outcome consume(Route to, Underway underway) {
+        try {
+            return checked(to, underway, to.node().consume(underway.batch));
+        } catch (RuntimeException | Error e) {
+            return failed(to, underway.rows, e);
+        }
+    }
+
+    private static Outcome checked(Route to, Underway underway, Outcome outcome) {
+        if (outcome instanceof Accepted accepted
+                && accepted.rows() + accepted.duplicates() + accepted.rejected() != underway.rows) {
+            LOG.log(
+                    Level.SEVERE,
+                    "answer has a wrong number of rows: node={0} rows={1} answer={2}",
+                    new Object[] {to, underway.rows, accepted});
+            return new Unavailable("the ingest node's answer has a wrong number of rows");
+        }
+        return outcome;
+    }
+
+    /// The requests must get an answer after any failure. Their clients may try again.
+    private static Outcome failed(Route to, int rows, Throwable cause) {
+        LOG.log(Level.SEVERE, "batch not delivered: node=" + to + " rows=" + rows, cause);
+        return new Unavailable("the gateway failed to deliver the batch");
+    }
+}

@@ -1,0 +1,43 @@
+package io.openwit.gateway;
+
+import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.otlp.RejectedRows;
+import io.openwit.wire.otlp.answer.EmptyRequestExplainer;
+import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowRules;
+import java.util.Arrays;
+import java.util.Optional;
+
+/// Refused input without the values that the present rules drop or hash. The input may be older than these rules, or
+/// may have been kept with its secrets.
+///
+/// @param signal present if `value` is an OTLP request in protobuf
+/// @param value empty if the input is too large to be searched
+@SuppressWarnings("ArrayRecordComponent") // never compared
+public record RedactedInput(Optional<Signal> signal, byte[] value) {
+    /// Hides the secrets of rows that have been read before.
+    ///
+    /// @param request in protobuf
+    /// @param hasHashes whether rules have been applied to the request already
+    public static RedactedInput ofRows(
+            Signal signal, byte[] request, boolean hasHashes, RowRules rules, ReaderLimits limits) {
+        RejectedRows copies = new RejectedRows(limits);
+        // The rows may stem from log lines, of which the rules hide more.
+        copies.rules(new RowRules(Optional.empty(), false, rules.normalisation()).forLines(), hasHashes);
+        return new RedactedInput(
+                Optional.of(signal), copies.whole(signal, padded(request), request.length, RedactedRecord.MAX_BYTES));
+    }
+
+    /// Hides the secrets of input of which only the content tells what it is.
+    ///
+    /// @param hasHashes as in [#ofRows]
+    public static RedactedInput ofAnything(byte[] input, boolean hasHashes, RowRules rules, ReaderLimits limits) {
+        byte[] visible = RedactedRecord.of(input, rules, limits, hasHashes).map(RedactedRecord::value).orElse(input);
+        return new RedactedInput(new EmptyRequestExplainer().findSignal(padded(visible), visible.length), visible);
+    }
+
+    private static byte[] padded(byte[] value) {
+        return Arrays.copyOf(value, value.length + Bytes.SLACK);
+    }
+}

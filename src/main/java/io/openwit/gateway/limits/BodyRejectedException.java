@@ -1,0 +1,21 @@
+package io.openwit.gateway.limits;
+
+import io.openwit.base.model.Outcome;
+
+/// There is no room for a request body or for more of it. The source answers with [#outcome] and stops reading.
+public final class BodyRejectedException extends Exception {
+    private static final long serialVersionUID = 1;
+
+    private final transient Outcome outcome;
+
+    /// @param outcome TOO_LARGE, or *Throttled* with the delay after which there should be room
+    public BodyRejectedException(Outcome outcome) {
+        // Without a stack trace, because it is thrown often under overload.
+        super(outcome.toString(), null, false, false);
+        this.outcome = outcome;
+    }
+
+    public Outcome outcome() {
+        return outcome;
+    }
+}

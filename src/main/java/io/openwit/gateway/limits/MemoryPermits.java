@@ -1,0 +1,170 @@
+package io.openwit.gateway.limits;
+
+import io.openwit.base.fairness.FairShares;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Outcome.Throttled;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Metrics;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Limits the memory and the number of unanswered requests. Memory is counted in bytes after decompression. Tenants
+/// share both fairly.
+///
+/// The permits of a request first cover its body and then its share of the open and sealed batches. So all of them
+/// together never exceed the limit.
+///
+/// Thread-safe. A share is checked and taken under one lock; otherwise a flood on several threads would pass the check
+/// several times and leave no room for other tenants.
+public final class MemoryPermits {
+    /// Limits of the retry delay for throttled clients.
+    static final Duration MIN_DELAY = Duration.ofMillis(100);
+
+    static final Duration MAX_DELAY = Duration.ofSeconds(30);
+
+    /// Interval between two samples of the drain rate.
+    private static final long SAMPLE_NANOS = 200_000_000L;
+
+    /// Weight of a new sample.
+    private static final double SAMPLE_WEIGHT = 0.3;
+
+    private final long maxBytes;
+    private final int maxRequests;
+    private final Clocks clocks;
+    private final Metrics metrics;
+    private final Jitter jitter;
+    private final AtomicLong usedBytes = new AtomicLong();
+    private final AtomicInteger usedRequests = new AtomicInteger();
+    private final AtomicLong drainedBytes = new AtomicLong();
+    private final AtomicLong shortages = new AtomicLong();
+    private final FairShares sharesOfBytes;
+    private final FairShares sharesOfRequests;
+
+    // The measured rate. Guarded by `this`.
+    private long sampledNanos;
+    private long sampledDrained;
+    private double bytesPerSecond;
+
+    public MemoryPermits(long maxBytes, int maxRequests, Clocks clocks, Metrics metrics, Jitter jitter) {
+        this.maxBytes = maxBytes;
+        this.maxRequests = maxRequests;
+        this.clocks = clocks;
+        this.metrics = metrics;
+        this.jitter = jitter;
+        sharesOfBytes = new FairShares(clocks);
+        sharesOfRequests = new FairShares(clocks);
+        sampledNanos = clocks.monotonicNanos();
+        metrics.memoryPermitsBytes.labelValues("limit").set(maxBytes);
+        metrics.memoryPermitsBytes.labelValues("used").set(0);
+    }
+
+    public synchronized boolean takeRequest(TenantId tenant) {
+        if (!sharesOfRequests.admits(tenant, 0, maxRequests - usedRequests.get())) {
+            return false;
+        }
+        if (usedRequests.incrementAndGet() > maxRequests) {
+            usedRequests.decrementAndGet();
+            return false;
+        }
+        sharesOfRequests.take(tenant, 1);
+        return true;
+    }
+
+    synchronized void giveRequest(TenantId tenant) {
+        sharesOfRequests.give(tenant, 1);
+        usedRequests.decrementAndGet();
+    }
+
+    /// @param taken the bytes that the same request has already
+    synchronized boolean takeBytes(TenantId tenant, long bytes, long taken) {
+        if (!sharesOfBytes.admits(tenant, taken, maxBytes - usedBytes.get())) {
+            return false;
+        }
+        if (!takeBytes(bytes)) {
+            return false;
+        }
+        sharesOfBytes.take(tenant, bytes);
+        return true;
+    }
+
+    /// Takes bytes for a worker, which serves all tenants.
+    synchronized boolean takeBytes(long bytes) {
+        if (usedBytes.addAndGet(bytes) > maxBytes) {
+            usedBytes.addAndGet(-bytes);
+            return false;
+        }
+        metrics.memoryPermitsBytes.labelValues("used").inc(bytes);
+        return true;
+    }
+
+    synchronized void giveBytes(TenantId tenant, long bytes) {
+        sharesOfBytes.give(tenant, bytes);
+        giveBytes(bytes);
+    }
+
+    void giveBytes(long bytes) {
+        if (bytes == 0) {
+            return;
+        }
+        usedBytes.addAndGet(-bytes);
+        metrics.memoryPermitsBytes.labelValues("used").dec(bytes);
+        drainedBytes.addAndGet(bytes);
+        sample();
+    }
+
+    long maxBytes() {
+        return maxBytes;
+    }
+
+    long usedBytes() {
+        return usedBytes.get();
+    }
+
+    /// Throttled requests may wait only in the first half of the buffer, so that they never block the others.
+    public boolean hasRoomToWait(long moreBytes) {
+        return usedBytes.get() + moreBytes < maxBytes / 2;
+    }
+
+    /// How much of the bytes is in use, 0 to 1.
+    public double usedShare() {
+        return Math.min(1, (double) usedBytes.get() / maxBytes);
+    }
+
+    public int usedRequests() {
+        return usedRequests.get();
+    }
+
+    /// How many requests have found no room.
+    public long shortages() {
+        return shortages.get();
+    }
+
+    /// Creates the answer for a request without room. The delay is the time after which half of the used memory will be
+    /// free, at the current drain rate.
+    public Throttled throttled(String what) {
+        shortages.incrementAndGet();
+        double rate = sample();
+        long used = usedBytes.get();
+        double seconds = rate <= 0 ? MAX_DELAY.toSeconds() : used / 2.0 / rate;
+        long nanos = jitter.around((long) (Math.min(seconds, MAX_DELAY.toSeconds()) * 1e9));
+        Duration delay = Duration.ofNanos(Math.clamp(nanos, MIN_DELAY.toNanos(), MAX_DELAY.toNanos()));
+        return new Throttled(false, delay, what);
+    }
+
+    /// The rate at which memory is freed, in bytes per second. It is a moving average, which falls while nothing is
+    /// freed.
+    private synchronized double sample() {
+        long elapsed = clocks.monotonicNanos() - sampledNanos;
+        if (elapsed >= SAMPLE_NANOS) {
+            long drained = drainedBytes.get();
+            double now = (drained - sampledDrained) / (elapsed / 1e9);
+            // A long interval counts as several samples.
+            double weight = 1 - Math.pow(1 - SAMPLE_WEIGHT, (double) elapsed / SAMPLE_NANOS);
+            bytesPerSecond += weight * (now - bytesPerSecond);
+            sampledDrained = drained;
+            sampledNanos += elapsed;
+        }
+        return bytesPerSecond;
+    }
+}

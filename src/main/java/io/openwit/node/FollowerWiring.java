@@ -1,0 +1,166 @@
+package io.openwit.node;
+
+import io.openwit.admin.api.TokenFileWatch;
+import io.openwit.admin.erase.ErasureBuckets;
+import io.openwit.admin.erase.WalEraser;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.FileDisk;
+import io.openwit.base.erase.ErasureBucket;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Wiring;
+import io.openwit.base.stepper.TaskMailbox;
+import io.openwit.cluster.StartEpoch;
+import io.openwit.config.rules.FlightEndpoints;
+import io.openwit.config.rules.LakeRules;
+import io.openwit.config.rules.OutputConfigs;
+import io.openwit.config.rules.ReloadedHeaders;
+import io.openwit.config.rules.SenderOptions;
+import io.openwit.follower.FollowerLifecycle;
+import io.openwit.follower.FollowerService;
+import io.openwit.follower.IsolatedFollowerService;
+import io.openwit.follower.ReportedPosition;
+import io.openwit.follower.archive.run.ArchiveService;
+import io.openwit.follower.copy.WalCopyService;
+import io.openwit.follower.deadletter.DeadLetterService;
+import io.openwit.follower.deadletter.RecipientDeadLetters;
+import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.loss.LossWatchService;
+import io.openwit.follower.metastore.ArchiveTables;
+import io.openwit.follower.metastore.Metastore;
+import io.openwit.follower.metastore.MetastoreService;
+import io.openwit.follower.metastore.NodeBatches;
+import io.openwit.follower.metastore.NodeStart;
+import io.openwit.follower.metastore.PostgresEraser;
+import io.openwit.follower.output.OutputConfig;
+import io.openwit.follower.output.OutputService;
+import io.openwit.follower.output.StorageHandoffService;
+import io.openwit.wal.FollowerCursor;
+import io.openwit.wal.Wal;
+import io.openwit.wal.ingest.IngestConfig;
+import io.openwit.wal.ingest.IngestNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.logging.Logger;
+
+/// The one place that names the kinds of followers, and tells each what it needs of the others.
+final class FollowerWiring {
+    private static final Logger LOG = Logger.getLogger(FollowerWiring.class.getName());
+
+    private final Wiring wiring;
+    private final Disk disk = new FileDisk();
+    private final MetadataComponent metadata;
+    private final StorageHandoffService.Target target;
+    private final Optional<ObjectStore> ofArchive;
+    private final Optional<WalCopyService.Surroundings> ofCopy;
+
+    /// The followers of an open WAL.
+    ///
+    /// @param letters the batches that the followers could not deliver
+    /// @param replacedBy and `askedNanos` tell what Postgres knows of a later start of this node, and since when
+    record Open(
+            FollowerLifecycle all, List<RecipientDeadLetters> letters, Supplier<Optional<String>> replacedBy,
+            LongSupplier askedNanos) {}
+
+    /// Opens the buckets, which a start asks before it opens the WAL.
+    ///
+    /// @param storage empty if batches go to the configured endpoints
+    FollowerWiring(
+            Wiring wiring, MetadataComponent metadata, Optional<StorageComponent> storage, ErasureBuckets buckets,
+            ObjectStoreComponent objects)
+            throws CommandException, IOException {
+        this.wiring = wiring;
+        this.metadata = metadata;
+        target = new StorageHandoffService.Target(
+                storage.map(own -> List.of(new Destination(Destination.ONLY, own.endpoint())))
+                        .orElseGet(() -> FlightEndpoints.of(wiring.config())),
+                storage.map(StorageComponent::inside));
+        ofArchive = buckets.open(ErasureBucket.Kind.ARCHIVE, objects::open);
+        Supplier<OptionalLong> oldestStaging =
+                () -> storage.map(own -> own.store().catalogue.oldestOpenedNanos()).orElse(OptionalLong.empty());
+        ofCopy = buckets.open(ErasureBucket.Kind.COPY, objects::open)
+                .map(store -> new WalCopyService.Surroundings(store, oldestStaging));
+        if (ofCopy.isPresent() && storage.isPresent() && !LakeRules.isOn(wiring.config())) {
+            LOG.warning("storage is on the disk of the WAL, so processing.wal.copy.url saves only the rows of the last"
+                    + " processing.wal.copy.keep_seconds; set lake.warehouse or archive.url to save the others");
+        }
+    }
+
+    /// The highest epoch of this node that any place behind the followers knows.
+    long lastEpoch(NodeId node, boolean hasWal) throws CommandException, IOException, InterruptedException {
+        long known = new StartEpoch(wiring.config(), disk, ArchiveService.directory(wiring), wiring.clocks())
+                .floor(hasWal, metadata.lastEpoch(node, hasWal), () -> epochsInStorage(node));
+        return Math.max(known, ofCopy.isPresent() ? WalCopyService.lastEpoch(wiring, ofCopy.get()) : 0);
+    }
+
+    List<OptionalLong> epochsInStorage(NodeId node) throws InterruptedException {
+        return StorageHandoffService.epochs(wiring, target, node);
+    }
+
+    /// Opens the followers, before the writer's first step.
+    ///
+    /// @param writer runs tasks between the groups of the WAL's writer
+    Open open(IngestNode node, IngestConfig config, boolean hadWal, TaskMailbox writer, ErasureComponent erasure)
+            throws IOException, CommandException {
+        Wal wal = node.wal();
+        List<OutputConfig> configs = OutputConfigs.of(wiring.config());
+        DeadLetterService letters = new DeadLetterService(wiring, disk, configs.size(), erasure.erasures());
+        OutputService outputs = new OutputService(
+                wiring, disk, node, config.maxBytes(), configs,
+                (name, started) -> ReloadedHeaders.open(
+                        wiring.config(), name, started, wiring.clocks(), wiring.telemetry()),
+                letters);
+        Optional<StorageHandoffService> storage = StorageHandoffService.open(wiring, disk, node, target, letters);
+        ArchiveTables index = new ArchiveTables(metadata.database(), node.node(), node.epoch());
+        FollowerService archive = ArchiveService.open(wiring, disk, wal, config.maxBytes(), ofArchive, index);
+        Optional<WalCopyService> copy = WalCopyService.open(wiring, disk, ofCopy, node, storage, outputs);
+        FollowerCursor toPostgres = wal.follower(MetastoreService.NAME, false);
+        LossWatchService losses = new LossWatchService(
+                wiring, disk, node, hadWal, new NodeBatches(metadata.database(), node.node(), node.epoch()),
+                copy.map(WalCopyService::recovery));
+        if (storage.isPresent()) {
+            Optional<Path> ownToken = Optional.of(wiring.directory().resolve(TokenFileWatch.OWN_TOKEN_FILE));
+            losses.watchStorage(
+                    storage.get(), toPostgres, Optional.of(index).filter(_ -> !metadata.isNew()),
+                    SenderOptions.of(wiring.config(), ownToken.filter(disk::exists)));
+            storage.get().senders().forEach(sender -> erasure.add(sender.config()));
+        }
+        if (!configs.isEmpty()) {
+            losses.watchOutputs();
+        }
+
+        // They stop in this order: the letters after the handoffs that write them, and the metastore last, because it
+        // reports the positions of the others.
+        List<FollowerService> all = new ArrayList<>();
+        copy.ifPresent(all::add);
+        storage.ifPresent(all::add);
+        all.addAll(List.of(outputs, letters, archive, losses));
+        Metastore metastore = new Metastore(
+                metadata.batches(), toPostgres,
+                new NodeStart(
+                        node.node(), node.epoch(), node.incarnation(), !hadWal, wal.durable().bytes(),
+                        outputs.started()),
+                all.stream().flatMap(each -> each.positions().stream()).toList(),
+                frame -> storage.map(own -> own.followerOf(frame)).orElse(ReportedPosition.ALL_OUTPUTS),
+                letters::failed, outputs.gaps(), wiring.clocks(), wiring.randomOfOneThread(), wiring.telemetry());
+        all.add(new MetastoreService(
+                wiring, metastore, new PostgresEraser(metadata.database(), wal, toPostgres), metadata::isStarting));
+        if (wiring.config().isIsolated()) {
+            all.add(IsolatedFollowerService.besides(all, wal));
+        }
+
+        WalEraser ofWal = new WalEraser(node, writer, copy.map(WalCopyService::sweeper));
+        erasure.erasures().cutAt(ofWal);
+        erasure.erasures().add(ofWal);
+        return new Open(
+                new FollowerLifecycle(all, wiring.stopWatch(), wiring.clocks()), letters.kinds(), metastore::replacedBy,
+                metastore::askedNanos);
+    }
+}

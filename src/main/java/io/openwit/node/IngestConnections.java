@@ -1,0 +1,155 @@
+package io.openwit.node;
+
+import io.openwit.base.keys.HostPort;
+import io.openwit.base.model.BatchConsumer;
+import io.openwit.base.model.BatchHeader;
+import io.openwit.base.model.FailureText;
+import io.openwit.base.model.FingerprintKey;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.RowMask;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.ShutdownDeadline;
+import io.openwit.base.process.StepperThreads;
+import io.openwit.base.process.Wiring;
+import io.openwit.base.stepper.Stepper;
+import io.openwit.cluster.ClusterRoutes;
+import io.openwit.wire.bulk.BulkClient;
+import io.openwit.wire.bulk.BulkClientConfig;
+import io.openwit.wire.bulk.BulkSettings;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/// The connections of a gateway to its ingest nodes, each with a thread that keeps it open, and the thread that follows
+/// the cluster. Called by one thread at a time.
+final class IngestConnections implements ClusterRoutes.Connector {
+    private static final long LOOK_MILLIS = 20;
+
+    private final Wiring wiring;
+    private final StepperThreads.Group routing;
+
+    private final List<Link> open = new ArrayList<>();
+    private int opened;
+
+    IngestConnections(Wiring wiring) {
+        this.wiring = wiring;
+        routing = wiring.threads();
+    }
+
+    /// The file is read again for each new stream, because an operator may have renewed the token.
+    private String token() {
+        Optional<Path> file = wiring.get(BulkSettings.GATEWAY_TOKEN_FILE);
+        try {
+            return file.isEmpty() ? "" : Files.readString(file.get()).strip();
+        } catch (IOException e) {
+            throw new UncheckedIOException(
+                    BulkSettings.GATEWAY_TOKEN_FILE.name() + ": " + file.get() + " cannot be read: "
+                            + FailureText.of(e),
+                    e);
+        }
+    }
+
+    /// @throws CommandException the token for the ingest nodes cannot be read
+    void checkToken() throws CommandException {
+        try {
+            var _ = token();
+        } catch (UncheckedIOException e) {
+            throw CommandException.usage(e.getMessage() + "; see docs/security.md#tokens", e);
+        }
+    }
+
+    /// Connects to whichever node has this address.
+    BulkClient open(HostPort address) {
+        return new Link(address, Optional.empty()).client;
+    }
+
+    @Override
+    public ClusterRoutes.Connection open(HostPort address, NodeId expected) {
+        return new Link(address, Optional.of(expected));
+    }
+
+    /// Starts the thread that follows the cluster.
+    void follow(Stepper routes) {
+        routing.start("routing", routes);
+    }
+
+    /// Waits for the first connections, and closes all if the wait is interrupted.
+    ///
+    /// @return whether the condition has come true within the limit
+    boolean await(BooleanSupplier condition, long limitMillis) throws InterruptedException {
+        try {
+            for (long waited = 0; waited < limitMillis && !condition.getAsBoolean(); waited += LOOK_MILLIS) {
+                TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+            }
+            return condition.getAsBoolean();
+        } catch (InterruptedException e) {
+            close();
+            throw e;
+        }
+    }
+
+    void close() {
+        // If the loop does not end, it may still open connections. They end with the process.
+        routing.stop();
+        List.copyOf(open).forEach(Link::close);
+    }
+
+    private final class Link implements ClusterRoutes.Connection {
+        private final BulkClient client;
+        private final ShutdownDeadline.Peer peer;
+        private final StepperThreads.Group thread = wiring.threads();
+
+        Link(HostPort address, Optional<NodeId> node) {
+            BulkClientConfig config = BulkClientConfig.of(
+                    address.host(), address.port(), IngestConnections.this::token, wiring.tls().toIngestNodes(), node);
+            client = new BulkClient(
+                    config, wiring.clocks(), wiring.telemetry(), wiring.virtualThreads(), wiring.random());
+            peer = wiring.stopWatch()
+                    .watch("ingest node " + address, client::isAwaited, client::acceptedBatches, client::close);
+            open.add(this);
+            opened++;
+            thread.start("bulk-client-" + opened, client);
+        }
+
+        @Override
+        public BatchConsumer consumer() {
+            return client;
+        }
+
+        @Override
+        public Future<Optional<RowMask>> recognise(BatchHeader header) {
+            return client.recognise(header);
+        }
+
+        @Override
+        public boolean isFailing() {
+            return client.isFailing();
+        }
+
+        @Override
+        public Optional<FingerprintKey> fingerprintKey() {
+            return client.fingerprintKey();
+        }
+
+        @Override
+        public void abandon(String why) {
+            client.abandon(why);
+        }
+
+        /// Batches without an answer are *Unavailable*.
+        @Override
+        public void close() {
+            client.close();
+            open.remove(this);
+            peer.forget();
+            thread.stop();
+        }
+    }
+}

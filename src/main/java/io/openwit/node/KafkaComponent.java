@@ -1,0 +1,121 @@
+package io.openwit.node;
+
+import io.openwit.base.deadletter.InputDeadLetterStore;
+import io.openwit.base.disk.FileDisk;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.StepperThreads;
+import io.openwit.base.process.Wiring;
+import io.openwit.config.rules.KafkaRules;
+import io.openwit.gateway.Gateway;
+import io.openwit.source.kafka.KafkaClient;
+import io.openwit.source.kafka.KafkaFailure;
+import io.openwit.source.kafka.KafkaSettings;
+import io.openwit.source.kafka.KafkaSource;
+import io.openwit.source.kafka.KafkaStatus;
+import io.openwit.source.kafka.KnownTopics;
+import io.openwit.source.kafka.TopicRule;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// Reads Kafka while the node takes work. A node that drains leaves its consumer group, so that others read its
+/// partitions. Thread-safe.
+public final class KafkaComponent {
+    private static final Logger LOG = Logger.getLogger(KafkaComponent.class.getName());
+
+    /// The name of the thread that reads Kafka.
+    public static final String LOOP = "kafka";
+
+    private final Wiring wiring;
+    private final Gateway gateway;
+    private final InputDeadLetterStore letters;
+
+    /// Null while the node drains. Guarded by `this`.
+    private @Nullable Reader reader;
+
+    /// Guarded by `this`.
+    private boolean isStopped;
+
+    private record Reader(KafkaSource source, StepperThreads.Group thread) {}
+
+    /// @throws CommandException the configuration has a mistake; the message says what to change
+    KafkaComponent(Wiring wiring, Gateway gateway, InputDeadLetterStore letters, boolean drains) throws CommandException {
+        this.wiring = wiring;
+        this.gateway = gateway;
+        this.letters = letters;
+        reader = drains ? null : join();
+    }
+
+    synchronized void drain(boolean wanted) {
+        Reader open = reader;
+        if (wanted && open != null) {
+            reader = null;
+            leave(open);
+        } else if (!wanted && open == null && !isStopped) {
+            try {
+                reader = join();
+            } catch (CommandException e) {
+                LOG.severe("Kafka is not read again until the node is restarted: " + e.getMessage());
+            }
+        }
+    }
+
+    /// Empty while the node drains.
+    synchronized Optional<KafkaStatus> status() {
+        return Optional.ofNullable(reader).map(open -> open.source.status());
+    }
+
+    synchronized void stop() {
+        isStopped = true;
+        drain(true);
+    }
+
+    private Reader join() throws CommandException {
+        List<TopicRule> topics = KafkaRules.topics(wiring.config());
+        Map<String, String> properties = KafkaRules.properties(wiring.config());
+        try {
+            KafkaClient client = wiring.get(KafkaSettings.KAFKA_CLIENT).open(properties, topics);
+            KafkaSource source = new KafkaSource(
+                    wiring.config(),
+                    topics,
+                    client,
+                    gateway,
+                    letters,
+                    new KnownTopics(new FileDisk(), wiring.directory().path()),
+                    wiring.clocks(),
+                    wiring.telemetry(),
+                    wiring.virtualThreads());
+            StepperThreads.Group thread = wiring.threads();
+            thread.start(LOOP, source);
+            return new Reader(source, thread);
+        } catch (KafkaFailure e) {
+            throw CommandException.usage("ingestion.kafka: " + e.getMessage() + "; see docs/kafka.md", e);
+        }
+    }
+
+    /// Settles the records in flight and leaves the group. If the client does not end in time, the node ends without
+    /// it, and the group notices that after a while.
+    private void leave(Reader open) {
+        // A broker that is away must leave time for the other sources and for the followers of the WAL.
+        Duration limit = wiring.stopTimeout().dividedBy(2);
+        if (!open.thread.stop(limit)) {
+            return;
+        }
+        Thread closing = Thread.ofPlatform().daemon().name("stop-kafka").start(open.source::close);
+        try {
+            if (!closing.join(limit)) {
+                LOG.log(
+                        Level.WARNING,
+                        "the Kafka client does not end: waited_ms={0}; the group reassigns its partitions after"
+                                + " session.timeout.ms",
+                        limit.toMillis());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

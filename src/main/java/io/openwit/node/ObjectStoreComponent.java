@@ -1,0 +1,54 @@
+package io.openwit.node;
+
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectStoreRejectedException;
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.objects.RoutingObjectStore;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Wiring;
+import io.openwit.config.rules.LakeRules;
+import io.openwit.storage.config.LakeSettings;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// The buckets and directories of objects that the components of this process share.
+final class ObjectStoreComponent {
+    private static final Logger LOG = Logger.getLogger(ObjectStoreComponent.class.getName());
+
+    private final Wiring wiring;
+
+    /// Null until a component needs it.
+    private @Nullable ObjectStore store;
+
+    ObjectStoreComponent(Wiring wiring) {
+        this.wiring = wiring;
+    }
+
+    /// Tries the place that a key names. The start goes on if the store is only away.
+    ///
+    /// @throws CommandException the store refuses this node
+    ObjectStore open(ConfigKey<Optional<ObjectUrl>> key) throws CommandException {
+        if (store == null) {
+            store = new RoutingObjectStore(LakeRules.buckets(wiring.config()), wiring.telemetry().metrics());
+        }
+        try {
+            store.probe(wiring.get(key).orElseThrow(), wiring.get(NodeSettings.NODE_ID_KEY).toString());
+        } catch (ObjectStoreRejectedException e) {
+            String page = key.equals(LakeSettings.LAKE_WAREHOUSE) ? "docs/lake.md" : "docs/backup.md";
+            throw CommandException.usage(key.name() + ": " + e.getMessage() + "; see " + page, e);
+        } catch (IOException e) {
+            LOG.warning("the node starts although " + key.name() + " is out of reach: " + e.getMessage());
+        }
+        return store;
+    }
+
+    void stop() {
+        if (store != null) {
+            store.close();
+        }
+    }
+}

@@ -1,0 +1,58 @@
+package io.openwit.node;
+
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.ProcessSettings;
+import io.openwit.base.process.Wiring;
+import io.openwit.base.reload.InvalidFileException;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.SpanExport;
+import io.openwit.base.tls.Certificates;
+import io.openwit.base.tls.TlsFiles;
+import io.openwit.config.rules.TracingRules;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/// Opens the export of this process's spans to `observability.tracing.endpoint`.
+final class TracingComponent {
+    private TracingComponent() {}
+
+    /// Call this before the loop of the certificates starts.
+    ///
+    /// @return empty if no endpoint is set
+    /// @throws CommandException the file of the token or of the CAs has a mistake
+    static Optional<SpanExport> open(Wiring wiring) throws CommandException {
+        Optional<String> endpoint = wiring.get(ProcessSettings.TRACING_ENDPOINT);
+        if (endpoint.isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(new SpanExport(
+                    new SpanExport.Backend(endpoint.get(), token(wiring), trust(wiring)),
+                    wiring.get(NodeSettings.NODE_ID_KEY),
+                    wiring.get(ProcessSettings.TRACING_RATIO),
+                    wiring.telemetry()));
+        } catch (InvalidFileException e) {
+            throw CommandException.usage("observability.tracing: " + e.getMessage(), e);
+        }
+    }
+
+    private static Optional<Supplier<String>> token(Wiring wiring) throws InvalidFileException {
+        Optional<Path> file = wiring.get(ProcessSettings.TRACING_TOKEN_FILE);
+        if (file.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(wiring.watch("tracing-token", Alarm.TRACING_TOKEN_FILE, file.get(),
+                (contents, _) -> TracingRules.token(file.get(), contents.getFirst())));
+    }
+
+    private static Optional<SpanExport.Trust> trust(Wiring wiring) throws InvalidFileException {
+        TlsFiles files = TracingRules.authorities(wiring.config());
+        Certificates certificates = wiring.tls().certificates();
+        var check = certificates.trustManager(files);
+        return check.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new SpanExport.Trust(certificates.client(files).context(), check.get()));
+    }
+}

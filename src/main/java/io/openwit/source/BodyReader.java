@@ -1,0 +1,174 @@
+package io.openwit.source;
+
+import io.netty.buffer.ByteBuf;
+import io.openwit.base.model.Outcome.Refusal;
+import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.gateway.limits.BodyRejectedException;
+import io.openwit.gateway.limits.RequestBody;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Arrays;
+import java.util.concurrent.Semaphore;
+
+/// Copies the bodies of requests into a [RequestBody] as they arrive, and decompresses them when they are complete.
+/// Thread-safe.
+public final class BodyReader {
+    /// An event loop decompresses a body only up to these sizes, which takes a few milliseconds at most.
+    static final int MAX_QUICK_PACKED_BYTES = 256 << 10;
+
+    static final int MAX_QUICK_PLAIN_BYTES = 4 << 20;
+
+    /// A compressed body up to this size gives its permits to its content if the gateway has too few for both.
+    private static final int MAX_UNCOVERED_BYTES = 16 << 20;
+
+    private final int maxBytes;
+
+    /// Limits the memory that has no permits: large blocks, and bodies up to [#MAX_UNCOVERED_BYTES].
+    private final Semaphore turns = new Semaphore(Runtime.getRuntime().availableProcessors());
+
+    /// How a body is compressed.
+    ///
+    /// @param mayBeBlock whether the body may be a [SnappyBlock] instead
+    /// @param wrapsBlock whether the content is a [SnappyBlock] in turn, unless it is a JSON object
+    public record Packing(Compression compression, boolean mayBeBlock, boolean wrapsBlock) {
+        public static final Packing PLAIN = new Packing(Compression.IDENTITY, false);
+        public static final Packing SNAPPY = new Packing(Compression.SNAPPY_FRAMED, true);
+
+        public Packing(Compression compression, boolean mayBeBlock) {
+            this(compression, mayBeBlock, false);
+        }
+    }
+
+    /// @param maxBytes of a body, both as it arrives and after decompression
+    public BodyReader(int maxBytes) {
+        this.maxBytes = maxBytes;
+    }
+
+    public int maxBytes() {
+        return maxBytes;
+    }
+
+    /// Appends bytes that have arrived.
+    ///
+    /// @throws LargeBodyException the body is too large
+    public void append(ByteBuf bytes, RequestBody body) throws IOException, BodyRejectedException {
+        int count = bytes.readableBytes();
+        if ((long) body.length() + count > maxBytes) {
+            throw new LargeBodyException();
+        }
+        body.fill(count, (array, at) -> bytes.getBytes(bytes.readerIndex(), array, at, count));
+    }
+
+    /// Replaces the compressed bytes in `body` by their content, if that is quick. Never blocks.
+    ///
+    /// @return false if the body still has the compressed bytes, and needs [#decompress]
+    /// @throws LargeBodyException the content is too large
+    /// @throws CorruptBodyException the body does not match its encoding
+    public boolean decompressQuickly(Packing packing, RequestBody body) throws IOException, BodyRejectedException {
+        if (packing.compression == Compression.IDENTITY) {
+            return !hasBlock(packing, body) || decompressQuickly(Packing.SNAPPY, body);
+        }
+        if (packing.compression == Compression.LZ4
+                || packing.wrapsBlock
+                || body.length() > Math.min(MAX_QUICK_PACKED_BYTES, body.maxReplaceableBytes())) {
+            return false;
+        }
+        boolean[] isDone = {true};
+        body.replace((packed, length) -> {
+            if (!fill(body, packing, packed, length, Math.min(maxBytes, MAX_QUICK_PLAIN_BYTES))) {
+                isDone[0] = false;
+                empty(body);
+                body.write(packed, 0, length);
+            }
+        });
+        return isDone[0];
+    }
+
+    /// As [#decompressQuickly], for any body. Blocks like [#rewrite].
+    public void decompress(Packing packing, RequestBody body) throws IOException, BodyRejectedException {
+        if (packing.compression != Compression.IDENTITY) {
+            rewrite(body, (packed, length) -> {
+                if (!fill(body, packing, packed, length, maxBytes)) {
+                    throw new LargeBodyException();
+                }
+            });
+        }
+        if (hasBlock(packing, body)) {
+            decompress(Packing.SNAPPY, body);
+        }
+    }
+
+    private static boolean hasBlock(Packing packing, RequestBody content) {
+        return packing.wrapsBlock && !new SnappyBlock(content.array(), content.length()).isJsonObject();
+    }
+
+    /// Whether the first bytes of a body show a compression that [#unpack] undoes.
+    public static boolean isPacked(RequestBody body) {
+        return Compression.ofStart(body.array(), body.length()) != Compression.IDENTITY;
+    }
+
+    /// As [#decompress], for the compressions that a body has without declaring them.
+    public void unpack(RequestBody body) throws IOException, BodyRejectedException {
+        for (int layers = 0; isPacked(body); layers++) {
+            if (layers == Compression.MAX_LAYERS) {
+                throw new CorruptBodyException("the body is compressed more than " + layers + " times");
+            }
+            decompress(new Packing(Compression.ofStart(body.array(), body.length()), false), body);
+        }
+    }
+
+    /// As [#unpack], for the value of a Kafka record or of a dead letter, up to the limit of a request.
+    public static void unpackValue(RequestBody body) throws BodyRejectedException {
+        try {
+            if (isPacked(body)) {
+                new BodyReader(body.maxBytes()).unpack(body);
+            }
+        } catch (LargeBodyException _) {
+            throw new BodyRejectedException(new Rejected(
+                    Refusal.TOO_LARGE, "the value is larger than " + body.maxBytes() + " bytes after decompression"));
+        } catch (IOException e) {
+            throw new BodyRejectedException(new Rejected(Refusal.MALFORMED, String.valueOf(e.getMessage())));
+        }
+    }
+
+    /// Lets `content` write a body again. Blocks while as many bodies as there are cores are being written.
+    public void rewrite(RequestBody body, RequestBody.Rewriter content) throws IOException, BodyRejectedException {
+        turns.acquireUninterruptibly();
+        try {
+            if (body.length() <= body.maxReplaceableBytes() || body.length() > MAX_UNCOVERED_BYTES) {
+                body.replace(content);
+            } else {
+                byte[] packed = Arrays.copyOf(body.array(), body.length());
+                empty(body);
+                content.rewrite(packed, packed.length);
+            }
+        } finally {
+            turns.release();
+        }
+    }
+
+    private static void empty(RequestBody body) throws IOException, BodyRejectedException {
+        body.replace((_, _) -> {});
+    }
+
+    /// @return false if the content exceeds `limit` bytes
+    private boolean fill(RequestBody body, Packing packing, byte[] packed, int length, int limit)
+            throws IOException, BodyRejectedException {
+        // Older versions of vmagent label zstd as snappy. No valid block begins like zstd.
+        if (packing.mayBeBlock && Compression.ofStart(packed, length) == Compression.ZSTD) {
+            return fill(body, new Packing(Compression.ZSTD, false), packed, length, limit);
+        }
+        SnappyBlock block = new SnappyBlock(packed, length);
+        if (packing.mayBeBlock && !block.isFramed()) {
+            long plainBytes = block.plainBytes();
+            if (plainBytes <= limit) {
+                body.fill((int) plainBytes, block::decompress);
+            }
+            return plainBytes <= limit;
+        }
+        try (InputStream plain = packing.compression.decompress(packed, length)) {
+            // The sender's claim may put the work off, but only the content decides whether a body is too large.
+            return (limit == maxBytes || plain.available() <= limit) && body.readAll(plain, limit);
+        }
+    }
+}

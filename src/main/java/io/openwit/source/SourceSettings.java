@@ -1,0 +1,23 @@
+package io.openwit.source;
+
+import static io.openwit.base.keys.ValueType.BOOLEAN;
+
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.KeySection;
+
+/// The keys that open and close the sources.
+public final class SourceSettings {
+    public static final KeySection SECTION = new KeySection();
+
+    public static final ConfigKey<Boolean> GRPC_ENABLED = SECTION.key(
+            "ingestion.sources.grpc.enabled", BOOLEAN, true,
+            "whether the node accepts OTLP over gRPC");
+    public static final ConfigKey<Boolean> HTTP_ENABLED = SECTION.key(
+            "ingestion.sources.http.enabled", BOOLEAN, true,
+            "whether the node accepts OTLP and log lines over HTTP");
+    public static final ConfigKey<Boolean> KAFKA_ENABLED = SECTION.key(
+            "ingestion.sources.kafka.enabled", BOOLEAN, false,
+            "whether the node reads Kafka topics");
+
+    private SourceSettings() {}
+}

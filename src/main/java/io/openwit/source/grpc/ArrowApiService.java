@@ -1,0 +1,114 @@
+package io.openwit.source.grpc;
+
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.openwit.base.model.GrpcMethod;
+import io.openwit.base.model.Outcome.Throttled;
+import io.openwit.base.net.BorrowedMessage;
+import io.openwit.base.net.GrpcMarshalling;
+import io.openwit.base.telemetry.RequestTrace;
+import io.openwit.base.tls.ServerTls;
+import io.openwit.gateway.Gateway;
+import io.openwit.gateway.access.Authentication;
+import io.openwit.gateway.access.Caller;
+import io.openwit.gateway.access.Peer;
+import io.openwit.source.SourceRejections;
+import io.openwit.wire.otlp.answer.OtlpAnswers;
+import io.openwit.wire.otlp.answer.RpcStatus;
+import java.io.InputStream;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// The Arrow API for custom exporters, `openwit.bulk.v1.Bulk/Append`. `bulk.proto` documents its messages.
+/// Thread-safe; each stream has its own listener.
+final class ArrowApiService implements ServerCallHandler<InputStream, byte[]> {
+    /// The label of this service in metrics.
+    static final String SOURCE = "bulk";
+
+    private static final Status STOPPING = Status.UNAVAILABLE.withDescription("the server is stopping");
+
+    private final Gateway gateway;
+    private final SourceRejections refusals;
+    private final Set<ArrowClientStream> streams = ConcurrentHashMap.newKeySet();
+    private volatile boolean stopping;
+
+    ArrowApiService(Gateway gateway, SourceRejections refusals) {
+        this.gateway = gateway;
+        this.refusals = refusals;
+    }
+
+    ServerServiceDefinition definition() {
+        // A request is gRPC's own stream over its buffers, which is open only while `onMessage` runs.
+        MethodDescriptor<InputStream, byte[]> append = MethodDescriptor
+                .newBuilder(BorrowedMessage.MARSHALLER, GrpcMarshalling.<byte[]>sending(all -> new BorrowedMessage(all, 0, all.length)))
+                .setFullMethodName(GrpcMethod.APPEND_ROWS.fullName())
+                .setType(MethodType.BIDI_STREAMING)
+                .build();
+        return ServerServiceDefinition.builder(GrpcMethod.APPEND_ROWS.service()).addMethod(append, this).build();
+    }
+
+    @Override
+    public ServerCall.Listener<InputStream> startCall(ServerCall<InputStream, byte[]> call, Metadata headers) {
+        Peer peer = new Peer(
+                SOURCE,
+                String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)),
+                ServerTls.clientName(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)),
+                name -> headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER)));
+        try {
+            // This trace is sent only if the client is refused. Each request of an open stream has its own.
+            RequestTrace trace = gateway.trace(SOURCE, peer.header());
+            return switch (gateway.authenticate(peer, null, trace)) {
+                case Authentication.Known known -> {
+                    Throttled overQuota =
+                            gateway.count(known.caller(), () -> GrpcConnection.of(call), SOURCE);
+                    yield overQuota == null
+                            ? open(call, peer, known.caller())
+                            : refuse(call, OtlpAnswers.status(overQuota));
+                }
+                case Authentication.Refused refused -> {
+                    trace.end(refused.outcome());
+                    yield refuse(call, OtlpAnswers.status(refused.outcome()));
+                }
+            };
+        } catch (RuntimeException | Error e) {
+            return refuse(call, refusals.internal("authentication", e));
+        }
+    }
+
+    private static ServerCall.Listener<InputStream> refuse(ServerCall<InputStream, byte[]> call, RpcStatus refusal) {
+        call.close(GrpcStatuses.status(refusal), GrpcStatuses.trailers(refusal));
+        return new ServerCall.Listener<>() {};
+    }
+
+    private ArrowClientStream open(ServerCall<InputStream, byte[]> call, Peer peer, Caller caller) {
+        ArrowClientStream stream =
+                new ArrowClientStream(call, gateway, peer, caller, MessageSizeLimiter.current(), refusals, streams::remove);
+        streams.add(stream);
+        stream.begin();
+        if (stopping) {
+            stream.finish(STOPPING);
+        }
+        return stream;
+    }
+
+    int openStreams() {
+        return streams.size();
+    }
+
+    /// Ends the streams whose token is not valid any more, and those of clients that read no answers.
+    void checkStreams() {
+        streams.forEach(ArrowClientStream::check);
+    }
+
+    /// Answers the requests that have arrived, and ends all streams.
+    void stop() {
+        stopping = true;
+        streams.forEach(stream -> stream.finish(STOPPING));
+    }
+}

@@ -1,0 +1,36 @@
+package io.openwit.source.grpc;
+
+import static io.openwit.base.keys.ValueType.KIB;
+import static io.openwit.base.keys.ValueType.MIB;
+import static io.openwit.base.keys.ValueType.PORT;
+import static io.openwit.base.keys.ValueType.TEXT;
+import static io.openwit.base.keys.ValueType.integer;
+import static io.openwit.base.keys.ValueType.size;
+
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.KeySection;
+import io.openwit.base.tls.TlsKeys;
+
+/// The keys for the OTLP/gRPC source.
+public final class GrpcSettings {
+    public static final KeySection SECTION = new KeySection();
+
+    public static final ConfigKey<String> GRPC_BIND = SECTION.key(
+            "ingestion.grpc.bind", TEXT, "127.0.0.1",
+            "address to listen on for OTLP over gRPC");
+    public static final ConfigKey<Integer> GRPC_PORT = SECTION.key(
+            "ingestion.grpc.port", PORT, 4317,
+            "port for OTLP over gRPC; 0 picks a free port");
+
+    /// Positions in a request are ints, and its buffer has slack, so no source may take more than 512 MiB.
+    public static final ConfigKey<Long> GRPC_MAX_MESSAGE = SECTION.key(
+            "ingestion.grpc.max_message_size", size(KIB, 512 * MIB), 64 * MIB,
+            "size of the largest message after decompression; a larger one gets RESOURCE_EXHAUSTED");
+    public static final ConfigKey<Integer> GRPC_MAX_CONNECTIONS = SECTION.key(
+            "ingestion.grpc.max_connections", integer(16, 1_000_000), 16_384,
+            "open connections; beyond it each new one evicts another one, if possible an idle one");
+    public static final TlsKeys GRPC_TLS =
+            TlsKeys.ofSource(SECTION, "ingestion.grpc.tls", "the OTLP/gRPC port", TlsKeys.AS_TENANT);
+
+    private GrpcSettings() {}
+}

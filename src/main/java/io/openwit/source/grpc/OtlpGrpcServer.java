@@ -1,0 +1,186 @@
+package io.openwit.source.grpc;
+
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import io.grpc.Server;
+import io.grpc.ServerCredentials;
+import io.grpc.netty.NettyServerBuilder;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.HostPort;
+import io.openwit.base.model.FailureText;
+import io.openwit.base.model.GrpcMethod;
+import io.openwit.base.model.Signal;
+import io.openwit.base.net.GrpcServerLimits;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.base.tls.ServerTls;
+import io.openwit.gateway.Gateway;
+import io.openwit.source.BodyReader;
+import io.openwit.source.OtlpSource;
+import io.openwit.source.SourceRejections;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.stream.Stream;
+
+/// The OTLP/gRPC source: the three `Export` services, the Arrow API for exporters, and the health service.
+///
+/// gRPC's server has the port and the connections. [ExportStreams] serves `Export` directly on their frames.
+///
+/// Every limit is set here or in [GrpcServerLimits], even if it equals gRPC's default, because no other component
+/// limits the clients.
+///
+/// Source: OTLP specification, "OTLP/gRPC".
+public final class OtlpGrpcServer implements OtlpSource {
+    /// The label of this source in metrics.
+    static final String SOURCE = "grpc";
+
+    static final String IDEMPOTENCY_KEY = "idempotency-key";
+
+    /// Bytes that a connection can buffer for a call that asks for no message.
+    static final int FLOW_CONTROL_BYTES = 1 << 20;
+
+    /// A byte that arrives holds up to two bytes of the connection's buffers, as measured.
+    private static final int BUFFERS_PER_BYTE = 2;
+
+    private static final int MAX_CALLS_PER_CONNECTION = 256;
+
+    /// Clients may ping this often, even if no call is open.
+    private static final int MIN_PING_SECONDS = 10;
+
+    /// After this time without traffic the server pings the client. The connection is closed if no answer comes within
+    /// [#KEEP_ALIVE_TIMEOUT_SECONDS].
+    private static final int KEEP_ALIVE_SECONDS = 60;
+
+    private static final int KEEP_ALIVE_TIMEOUT_SECONDS = 20;
+    private static final int MAX_IDLE_SECONDS = 15 * 60;
+
+    /// Clients have to reconnect after this time, so that they find nodes that were added meanwhile.
+    private static final int MAX_AGE_SECONDS = 60 * 60;
+
+    private static final int MAX_AGE_GRACE_SECONDS = 60;
+
+    private static final int MAX_CLOSE_SECONDS = 5;
+
+    private final HostPort address;
+    private final GrpcLoops loops = new GrpcLoops();
+    private final Server server;
+    private final ArrowApiService bulk;
+    private final HealthService health;
+
+    /// @param virtualThreads runs the calls besides `Export`, and the decompression of large messages
+    /// @param tls empty for a source without TLS
+    public OtlpGrpcServer(
+            Config config, Optional<ServerTls> tls, Gateway gateway, Telemetry telemetry, Executor virtualThreads) {
+        this(config, tls, gateway, telemetry, virtualThreads, MessageSizeLimiter.MAX_NANOS);
+    }
+
+    /// @param patienceNanos as in [ExportCall.Source]
+    OtlpGrpcServer(
+            Config config,
+            Optional<ServerTls> tls, Gateway gateway, Telemetry telemetry, Executor virtualThreads,
+            long patienceNanos) {
+        address = new HostPort(config.get(GrpcSettings.GRPC_BIND), config.get(GrpcSettings.GRPC_PORT));
+        int maxMessageBytes = Math.toIntExact(config.get(GrpcSettings.GRPC_MAX_MESSAGE));
+        ExportCall.Source exports = new ExportCall.Source(
+                gateway,
+                new BodyReader(maxMessageBytes),
+                new SourceRejections(SOURCE, telemetry.metrics()),
+                virtualThreads,
+                patienceNanos);
+        ServerCredentials credentials = ServerTls.forGrpc(tls, SOURCE, telemetry.audit());
+        GrpcConnectionLimit open = new GrpcConnectionLimit(config.get(GrpcSettings.GRPC_MAX_CONNECTIONS), telemetry);
+        NettyServerBuilder builder = GrpcServerLimits.builder(
+                new InetSocketAddress(address.host(), address.port()),
+                GrpcServerLimits.around(credentials,
+                        (http2, next) -> new GrpcConnection(http2, next, exports, open, tls.isPresent())))
+                .executor(virtualThreads)
+                // [MessageSizeLimiter] limits the size of each message, and of all messages together.
+                .maxInboundMessageSize(Integer.MAX_VALUE)
+                .addStreamTracerFactory(new MessageSizeLimiter.Factory(maxMessageBytes, maxMessageBytes))
+                .flowControlWindow(FLOW_CONTROL_BYTES)
+                .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
+                .maxRstFramesPerWindow(GrpcServerLimits.MAX_RESETS, GrpcServerLimits.RESETS_WINDOW_SECONDS)
+                .permitKeepAliveTime(MIN_PING_SECONDS, SECONDS)
+                .permitKeepAliveWithoutCalls(true)
+                .keepAliveTime(KEEP_ALIVE_SECONDS, SECONDS)
+                .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, SECONDS)
+                .maxConnectionIdle(MAX_IDLE_SECONDS, SECONDS)
+                .maxConnectionAge(MAX_AGE_SECONDS, SECONDS)
+                .maxConnectionAgeGrace(MAX_AGE_GRACE_SECONDS, SECONDS)
+                .decompressorRegistry(GrpcCompressions.decompressors(maxMessageBytes));
+        loops.serve(builder);
+        bulk = new ArrowApiService(gateway, new SourceRejections(ArrowApiService.SOURCE, telemetry.metrics()));
+        health = new HealthService(Stream.concat(
+                Arrays.stream(Signal.values()).map(signal -> GrpcMethod.export(signal).service()),
+                Stream.of(GrpcMethod.APPEND_ROWS.service()))
+                .toList());
+        server = builder.addService(bulk.definition()).addService(health.definition()).build();
+    }
+
+    /// Most memory for the messages that gRPC collects: all of them together may be as large as the largest one.
+    public static long maxArrivingBytes(long maxMessageBytes) {
+        return BUFFERS_PER_BYTE * maxMessageBytes;
+    }
+
+    @Override
+    public void start() throws IOException {
+        try {
+            server.start();
+        } catch (IOException e) {
+            String why = FailureText.of(e.getCause() == null ? e : e.getCause());
+            throw new IOException(
+                    "OTLP/gRPC cannot listen on " + address.host() + ":" + address.port() + ": " + why, e);
+        }
+    }
+
+    @Override
+    public int port() {
+        return server.getPort();
+    }
+
+    /// Sets what the health service answers. Until the first call it answers that the server is not serving.
+    public void serving(boolean isServing) {
+        health.serving(isServing);
+    }
+
+    /// Ends the streams whose token has expired or was removed, and those of clients that read no answers. The caller
+    /// repeats this once a second.
+    public void checkStreams() {
+        bulk.checkStreams();
+    }
+
+    /// Number of open streams of exporters.
+    int exporters() {
+        return bulk.openStreams();
+    }
+
+    @Override
+    public void close(Duration drain) throws InterruptedException {
+        server.shutdown();
+        health.endWatches();
+        bulk.stop();
+        try {
+            server.awaitTermination(drain.toNanos(), NANOSECONDS);
+        } finally {
+            close();
+        }
+    }
+
+    /// Cancels all calls in flight. Waits up to [#MAX_CLOSE_SECONDS] for the connections to end, because they still use
+    /// the executor.
+    @Override
+    public void close() {
+        server.shutdownNow();
+        try {
+            server.awaitTermination(MAX_CLOSE_SECONDS, SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            loops.close();
+        }
+    }
+}

@@ -1,0 +1,266 @@
+package io.openwit.source.http;
+
+import static io.netty.handler.codec.http.HttpResponseStatus.BAD_REQUEST;
+import static io.netty.handler.codec.http.HttpResponseStatus.EXPECTATION_FAILED;
+import static io.netty.handler.codec.http.HttpResponseStatus.FORBIDDEN;
+import static io.netty.handler.codec.http.HttpResponseStatus.METHOD_NOT_ALLOWED;
+import static io.netty.handler.codec.http.HttpResponseStatus.NOT_FOUND;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.util.AsciiString;
+import io.openwit.base.fairness.FairShares;
+import io.openwit.base.keys.Config;
+import io.openwit.base.model.Outcome.Throttled;
+import io.openwit.base.model.Signal;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.gateway.ExportRequest;
+import io.openwit.gateway.Gateway;
+import io.openwit.gateway.access.Authentication;
+import io.openwit.gateway.access.Caller;
+import io.openwit.gateway.access.Peer;
+import io.openwit.gateway.limits.BodyRejectedException;
+import io.openwit.gateway.limits.RequestBody;
+import io.openwit.source.BodyReader;
+import io.openwit.source.SourceRejections;
+import io.openwit.wire.otlp.answer.RpcStatus;
+import io.openwit.wire.otlp.answer.RpcStatus.Code;
+import java.nio.charset.Charset;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+
+/// Serves the paths of all [HttpProtocol]s: checks the head of each request, and refuses the request or lets a
+/// [HttpExport] receive its body. Thread-safe; it never blocks an event loop.
+final class HttpExportHandler {
+    /// The label of this source in metrics.
+    static final String SOURCE = "http";
+
+    private static final AsciiString IDEMPOTENCY_KEY = AsciiString.cached("idempotency-key");
+    private static final AsciiString COUNT_ROWS = AsciiString.cached("x-openwit-count-rows");
+
+    /// Browsers send these types without a preflight request.
+    private static final Set<String> UNASKED_TYPES =
+            Set.of("", HttpAnswer.TEXT_TYPE, "application/x-www-form-urlencoded", "multipart/form-data");
+
+    private final List<HttpProtocol> protocols;
+
+    /// The usual targets, which need no parsing.
+    private final Map<String, Target> usual = new HashMap<>();
+
+    private final int maxRequests;
+    private final Gateway gateway;
+    private final CorsPolicy browsers;
+    private final HttpRejections refusals;
+    private final UnknownPathLog unknownPaths = new UnknownPathLog();
+    private final Duration throttleWait;
+    private final HttpExport.Source source;
+    private final Semaphore slots;
+    private final FairShares shares;
+    private volatile boolean closing;
+
+    private record Target(HttpProtocol protocol, String path) {}
+
+    HttpExportHandler(Config config, Gateway gateway, Telemetry telemetry, Executor virtualThreads) {
+        protocols = HttpProtocol.all(config);
+        for (HttpProtocol protocol : protocols) {
+            protocol.paths().forEach(each -> usual.put(each.path(), new Target(protocol, each.path())));
+        }
+        maxRequests = config.get(HttpSettings.HTTP_MAX_REQUESTS);
+        throttleWait = Duration.ofMillis(config.get(HttpSettings.THROTTLE_WAIT_MS));
+        this.gateway = gateway;
+        browsers = new CorsPolicy(config.get(HttpSettings.HTTP_ALLOWED_ORIGINS));
+        refusals = new HttpRejections(new SourceRejections(SOURCE, telemetry.metrics()));
+        slots = new Semaphore(maxRequests);
+        shares = gateway.newShares();
+        source = new HttpExport.Source(
+                gateway,
+                new BodyReader(HttpSettings.maxPayloadBytes(config)),
+                new HttpDryRuns(gateway.dryRun(), refusals),
+                refusals,
+                virtualThreads,
+                this::leave);
+    }
+
+    /// Refuses further requests. Those in flight go on.
+    void refuseRequests() {
+        closing = true;
+    }
+
+    boolean isClosing() {
+        return closing;
+    }
+
+    /// Waits for the requests in flight, for at most `drain`. Call it after [#refuseRequests].
+    void drain(Duration drain) throws InterruptedException {
+        slots.tryAcquire(maxRequests, drain.toMillis(), MILLISECONDS);
+    }
+
+    /// Answers a request at once, or admits it.
+    void serve(HttpExchange exchange, RequestHead head) {
+        exchange.addToAnswer(browsers.headers(head));
+        HttpAnswer answer = route(exchange, head);
+        if (answer != null) {
+            exchange.answer(answer);
+        }
+    }
+
+    /// This method and the steps after it return null if they have admitted the request.
+    private @Nullable HttpAnswer route(HttpExchange exchange, RequestHead head) {
+        Target target = usual.get(head.target());
+        if (target == null) {
+            Optional<String> path = RequestTarget.path(head.target());
+            if (path.isEmpty()) {
+                countUnknown(head);
+                return HttpAnswer.notHttp(BAD_REQUEST);
+            }
+            target = protocols.stream().filter(protocol -> protocol.owns(path.get())).findFirst()
+                    .map(protocol -> new Target(protocol, path.get())).orElse(null);
+        }
+        if (head.expectsTheUnknown()) {
+            return HttpAnswer.notHttp(EXPECTATION_FAILED);
+        }
+        if (browsers.isPreflight(head)) {
+            return CorsPolicy.PREFLIGHT;
+        }
+        boolean json = !HttpAnswer.PROTOBUF_TYPE.equals(head.contentType());
+        if (target == null) {
+            RpcStatus status = new RpcStatus(
+                    Code.NOT_FOUND, "no such path: POST to /v1/logs, /v1/traces or /v1/metrics; for other protocols to"
+                            + " /api/v1/write, /loki/api/v1/push or /es/_bulk");
+            unknownPaths.log(head);
+            return refusals.refusal("not_found", NOT_FOUND, status, json);
+        }
+        return check(exchange, head, target, json || !(target.protocol instanceof OtlpProtocol));
+    }
+
+    /// A client that only reads loses nothing: shippers look for many paths that the node does not have.
+    private void countUnknown(RequestHead head) {
+        if (!head.onlyReads()) {
+            refusals.counts().count("not_found");
+            unknownPaths.log(head);
+        }
+    }
+
+    private @Nullable HttpAnswer check(HttpExchange exchange, RequestHead head, Target target, boolean json) {
+        exchange.adaptAnswer(answer -> target.protocol.adapt(head, answer));
+        HttpAnswer probed = target.protocol.probe(head, target.path);
+        if (probed != null) {
+            if (probed.status().equals(NOT_FOUND)) {
+                countUnknown(head);
+            }
+            return probed;
+        }
+        if (!target.protocol.takes(head.method(), target.path)) {
+            RpcStatus status = new RpcStatus(Code.UNIMPLEMENTED, "only POST is served here");
+            return refusals.refusal("method", METHOD_NOT_ALLOWED, status, json).with(Map.of("Allow", "POST"));
+        }
+        // Otherwise any page that an operator opens could write rows to a node without authentication.
+        if (browsers.isForeign(head) && UNASKED_TYPES.contains(head.contentType())) {
+            RpcStatus status = new RpcStatus(
+                    Code.PERMISSION_DENIED,
+                    "pages of " + head.header(HttpHeaderNames.ORIGIN)
+                            + " may not send: see ingestion.http.cors.allowed_origins");
+            return refusals.refusal("origin", FORBIDDEN, status, json);
+        }
+        return takeSlot(exchange, head, target, json);
+    }
+
+    private @Nullable HttpAnswer takeSlot(HttpExchange exchange, RequestHead head, Target target, boolean json) {
+        Signal signal = target.protocol.signal();
+        Peer client = exchange.client().peer(head);
+        Peer peer = target.protocol instanceof OtlpProtocol ? client : client.meaningOrgId();
+        exchange.trace(gateway.trace(SOURCE, peer.header()));
+        if (closing) {
+            return refusals.unavailable("stopping", "the server is stopping", json).closing();
+        }
+        if (!slots.tryAcquire()) {
+            return refusals.unavailable("overload", "too many requests are in flight", json);
+        }
+        HttpAnswer refusal;
+        try {
+            refusal = switch (gateway.authenticate(peer, signal, exchange.trace())) {
+                case Authentication.Refused refused -> HttpAnswer.of(refused.outcome(), signal, json);
+                case Authentication.Known(Caller caller) -> takeShare(exchange, head, target, caller, json);
+            };
+        } catch (BodyRejectedException e) {
+            refusal = HttpAnswer.of(e.outcome(), signal, json);
+        } catch (RuntimeException | Error e) {
+            refusal = refusals.internal(signal, e, json);
+        }
+        if (refusal != null) {
+            slots.release();
+        }
+        return refusal;
+    }
+
+    /// Refuses a request if its tenant has too many connections, or more than its share of the requests in flight.
+    private @Nullable HttpAnswer takeShare(
+            HttpExchange exchange, RequestHead head, Target target, Caller caller, boolean json)
+            throws BodyRejectedException {
+        Throttled overQuota = gateway.count(caller, exchange.client()::counted, SOURCE);
+        if (overQuota != null) {
+            return HttpAnswer.of(overQuota, target.protocol.signal(), json).closing();
+        }
+        if (!shares.admits(caller.tenant(), 0, slots.availablePermits())) {
+            return refusals.of(caller).unavailable("overload", "the tenant has too many requests in flight", json);
+        }
+        return admit(exchange, head, target, caller, json);
+    }
+
+    private @Nullable HttpAnswer admit(
+            HttpExchange exchange, RequestHead head, Target target, Caller caller, boolean json)
+            throws BodyRejectedException {
+        BodyReader.Packing packing = ContentEncodings.packing(head.values(HttpHeaderNames.CONTENT_ENCODING));
+        if (packing == null) {
+            return refusals.of(caller)
+                    .unsupported("Content-Encoding must be one of " + ContentEncodings.NAMES + ", identity", json)
+                    .with(Map.of("Accept-Encoding", ContentEncodings.NAMES));
+        }
+        HttpProtocol.Plan plan;
+        try {
+            plan = target.protocol.plan(head, target.path, packing);
+        } catch (HttpProtocol.UnsupportedTypeException e) {
+            return refusals.of(caller).unsupported(String.valueOf(e.getMessage()), true);
+        }
+        if (head.length() > source.bodies().maxBytes()) {
+            return refusals.of(caller).bodyTooLarge(source.bodies().maxBytes(), json);
+        }
+        Charset charset;
+        try {
+            charset = plan.isText() ? head.charset() : UTF_8;
+        } catch (IllegalArgumentException e) {
+            return refusals.of(caller).unsupported("the charset " + e.getMessage() + " is unknown: send UTF-8", json);
+        }
+        Duration wait = target.protocol.waitsForRoom() && gateway.hasRoomToWait() ? throttleWait : Duration.ZERO;
+        RequestBody body = wait.isZero()
+                ? gateway.newBody(caller.tenant(), SOURCE)
+                : gateway.newBodyDespiteQuota(caller.tenant(), SOURCE);
+        try {
+            body.expect(Math.max(0, head.length()));
+        } catch (BodyRejectedException e) {
+            body.close();
+            throw e;
+        }
+        shares.take(caller.tenant(), 1);
+        ExportRequest request = new ExportRequest(
+                caller, target.protocol.signal(), plan.encoding(), body, head.header(IDEMPOTENCY_KEY), null, 0,
+                head.asksFor(COUNT_ROWS), SOURCE, exchange.trace(), plan.transcoder());
+        exchange.admit(new HttpExport(source, exchange, request, plan, charset, HttpDryRuns.isAsked(head), wait));
+        return null;
+    }
+
+    /// Takes back what an admitted request holds.
+    private void leave(ExportRequest request) {
+        request.body().close();
+        shares.give(request.caller().tenant(), 1);
+        slots.release();
+    }
+}

@@ -1,0 +1,78 @@
+package io.openwit.source.http;
+
+import static io.netty.handler.codec.http.HttpResponseStatus.OK;
+
+import io.openwit.base.model.HttpPath;
+import io.openwit.base.model.Signal;
+import io.openwit.gateway.Encoding;
+import io.openwit.source.BodyReader.Packing;
+import io.openwit.source.Compression;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.loki.LokiJsonTranscoder;
+import io.openwit.wire.loki.LokiTranscoder;
+import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.rules.RowRules;
+import io.openwit.wire.transcode.Transcoder;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Loki's push, in protobuf and JSON.
+///
+/// Source: Loki's HTTP API, "Ingest logs".
+final class LokiProtocol extends HttpProtocol {
+    private static final String PUSH = "/loki/api/v1/push";
+    private static final String READY = "/ready";
+
+    @Override
+    public List<HttpPath> paths() {
+        return List.of(
+                new HttpPath(
+                        "POST", PUSH, "Takes log records as a Loki push.", CALLERS,
+                        "`Content-Type`: `application/json`; with any other type, the body is protobuf in a snappy"
+                                + " block unless it begins with `{`. Other headers are those of `/v1/logs`.",
+                        "204 when the rows are in the WAL. 400 if some are rejected; the others are stored." + ERRORS),
+                new HttpPath("GET", READY, "Tells Loki's clients that the port is open.", "Any client.", "", "200."));
+    }
+
+    @Override
+    boolean owns(String path) {
+        return path.equals(PUSH) || path.equals(READY);
+    }
+
+    @Override
+    Signal signal() {
+        return Signal.LOGS;
+    }
+
+    @Override
+    @Nullable
+    HttpAnswer probe(RequestHead head, String path) {
+        return path.equals(READY) && head.onlyReads() ? HttpAnswer.ofText(OK, "ready") : null;
+    }
+
+    @Override
+    boolean takes(String method, String path) {
+        return path.equals(PUSH) && super.takes(method, path);
+    }
+
+    @Override
+    Plan plan(RequestHead head, String path, Packing declared) {
+        if (head.contentType().equals(HttpAnswer.JSON_TYPE)) {
+            Transcoder json = LokiJsonTranscoder::toProtobuf;
+            return new Plan(Encoding.FOREIGN, json, declared, true, HttpAnswer::withoutPartialSuccess);
+        }
+        // Protobuf is in snappy once, whether the client declares that or not.
+        boolean isWrapped = !declared.equals(Packing.PLAIN) && declared.compression() != Compression.SNAPPY_FRAMED;
+        Packing packing = new Packing(isWrapped ? declared.compression() : Compression.IDENTITY, false, true);
+        return new Plan(Encoding.FOREIGN, LokiProtocol::anyToProtobuf, packing, false,
+                HttpAnswer::withoutPartialSuccess);
+    }
+
+    /// No push in protobuf begins with a brace.
+    private static void anyToProtobuf(byte[] body, int length, RowRules rules, ByteSink out, ReadResult result)
+            throws MalformedRequestException {
+        Transcoder transcoder = length > 0 && body[0] == '{' ? LokiJsonTranscoder::toProtobuf : new LokiTranscoder();
+        transcoder.toProtobuf(body, length, rules, out, result);
+    }
+}

@@ -1,0 +1,6 @@
+/// The HTTP source. It passes bodies to the gateway as raw bytes, and turns outcomes into HTTP answers. Each protocol
+/// is a [HttpProtocol].
+@NullMarked
+package io.openwit.source.http;
+
+import org.jspecify.annotations.NullMarked;

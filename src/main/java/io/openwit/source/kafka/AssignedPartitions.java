@@ -1,0 +1,180 @@
+package io.openwit.source.kafka;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// The partitions that this node reads, with their pauses, alarms and gauges. Not thread-safe.
+///
+/// The client polls for a paused partition as well, or the group would take the partition away. Records that come
+/// during a pause are dropped and read again.
+final class AssignedPartitions {
+    private static final Duration UNREADABLE_PAUSE = Duration.ofSeconds(1);
+
+    /// If a partition has no new error for this long after it resumed, it can be read again. Longer than one fetch
+    /// takes.
+    private static final long QUIET_NANOS = 5_000_000_000L;
+
+    private final KafkaClient client;
+    private final Clocks clocks;
+    private final Telemetry telemetry;
+    private final Map<Partition, PartitionReader> works = new TreeMap<>();
+
+    /// The partitions with an alarm, and why they cannot be read. The alarm ends when a partition is read again.
+    private final Map<Partition, String> unreadable = new TreeMap<>();
+
+    AssignedPartitions(KafkaClient client, Clocks clocks, Telemetry telemetry) {
+        this.client = client;
+        this.clocks = clocks;
+        this.telemetry = telemetry;
+    }
+
+    void begin(PartitionReader work) {
+        works.put(work.partition(), work);
+        telemetry.metrics().kafkaPartitions.set(works.size());
+    }
+
+    /// @return the state of the partition; null if it was not read
+    @Nullable
+    PartitionReader remove(Partition partition) {
+        PartitionReader work = works.remove(partition);
+        telemetry.metrics().kafkaPartitions.set(works.size());
+        telemetry.metrics().kafkaLag.remove(partition.topic(), Integer.toString(partition.number()));
+        telemetry.alarms().clear(Alarm.KAFKA_PARTITION_STOPPED, partition.toString());
+        readable(partition);
+        return work;
+    }
+
+    /// @return null if the partition is not read, or not yet
+    @Nullable
+    PartitionReader find(Partition partition) {
+        return works.get(partition);
+    }
+
+    /// @return null if the partition is paused or not read, so that its records do not count
+    @Nullable
+    PartitionReader findReading(Partition partition) {
+        PartitionReader work = works.get(partition);
+        return work == null || work.paused() ? null : work;
+    }
+
+    Collection<PartitionReader> all() {
+        return works.values();
+    }
+
+    // --- pauses
+
+    void pause(PartitionReader work, Duration time, String why) {
+        if (works.get(work.partition()) != work) {
+            return; // the partition has been revoked or placed anew
+        }
+        if (!work.paused()) {
+            client.pause(work.partition());
+            telemetry.metrics().kafkaPauses.labelValues(work.partition().topic()).inc();
+        }
+        work.pauseUntil(clocks.monotonicNanos() + time.toNanos(), why, clocks.wallNanos());
+    }
+
+    void pauseAll(Duration time, String why) {
+        works.values().forEach(work -> pause(work, time, why));
+    }
+
+    /// Resumes the partitions whose pause is over.
+    ///
+    /// @param hasRoom whether more records of a partition can be submitted
+    void goOn(Predicate<PartitionReader> hasRoom) {
+        long now = clocks.monotonicNanos();
+        for (PartitionReader work : works.values()) {
+            if (work.isDue(now) && hasRoom.test(work)) {
+                goOn(work);
+            }
+        }
+    }
+
+    /// Makes the client drop what it has fetched of a partition and fetch it again, unless the partition is paused.
+    void fetchAgain(PartitionReader work) {
+        if (!work.paused()) {
+            goOn(work);
+        }
+    }
+
+    private void goOn(PartitionReader work) {
+        try {
+            long from = work.toRead();
+            client.resume(work.partition(), from);
+            // Marked as resumed only after the seek, because records that come before it have to be read again.
+            work.resumed(from, clocks.monotonicNanos());
+        } catch (KafkaFailure e) {
+            unreadable(work, e.getMessage());
+        }
+    }
+
+    /// Stops a partition at a record until the operator has dealt with it.
+    void stop(PartitionReader work, long offset, String reason) {
+        Partition partition = work.partition();
+        client.pause(partition);
+        work.stop("on_error: stop: " + reason, clocks.wallNanos());
+        readable(partition);
+        telemetry.alarms().raise(Alarm.KAFKA_PARTITION_STOPPED, partition.toString(), partition + " offset " + offset
+                + ": " + reason
+                + "; the partition is stopped, because on_error is stop: restart the node when the record can be read,"
+                + " or set on_error to dead_letter to skip the record");
+    }
+
+    // --- trouble with reading
+
+    /// Pauses a partition that cannot be read, and tries it again later.
+    void unreadable(PartitionReader work, @Nullable String why) {
+        Partition partition = work.partition();
+        pause(work, UNREADABLE_PAUSE, "it cannot be read: " + why);
+        unreadable.put(partition, partition + " cannot be read: " + why);
+        telemetry.alarms()
+                .raise(Alarm.KAFKA_PARTITION_UNREADABLE, partition.toString(),
+                        partition + " cannot be read at offset " + work.toRead()
+                                + ", and is tried again: " + why);
+    }
+
+    /// Clears the alarms of partitions that can be read again, even if no record comes.
+    void lookAtUnreadable() {
+        long now = clocks.monotonicNanos();
+        for (Partition partition : Set.copyOf(unreadable.keySet())) {
+            PartitionReader work = findReading(partition);
+            if (work != null
+                    && work.damagedBatch() == null
+                    && now - work.resumedNanos() >= QUIET_NANOS
+                    && client.readsAgain(partition)) {
+                readable(partition);
+            }
+        }
+    }
+
+    void readable(Partition partition) {
+        if (!unreadable.isEmpty() && unreadable.remove(partition) != null) {
+            telemetry.alarms().clear(Alarm.KAFKA_PARTITION_UNREADABLE, partition.toString());
+        }
+    }
+
+    /// Why nothing is read; null if at least one partition can be read, or none is assigned.
+    @Nullable
+    String failure() {
+        return works.isEmpty() || unreadable.size() < works.size() ? null : unreadable.values().iterator().next();
+    }
+
+    // --- status
+
+    /// @param end empty if it is not known, which removes the lag
+    void showLag(PartitionReader work, OptionalLong end) {
+        String[] labels = {work.partition().topic(), Integer.toString(work.partition().number())};
+        end.ifPresentOrElse(
+                its -> telemetry.metrics().kafkaLag.labelValues(labels).set(Math.max(0, its - work.next())),
+                () -> telemetry.metrics().kafkaLag.remove(labels));
+    }
+}

@@ -1,0 +1,461 @@
+package io.openwit.source.kafka;
+
+import static java.util.Objects.requireNonNull;
+
+import io.openwit.base.model.FailureText;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Properties;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.CloseOptions;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.LogTruncationException;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.FencedInstanceIdException;
+import org.apache.kafka.common.errors.OffsetMetadataTooLarge;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.serialization.ByteBufferDeserializer;
+import org.jspecify.annotations.Nullable;
+
+/// Apache's own client. Not thread-safe.
+final class JavaKafkaClient implements KafkaClient {
+    private static final Duration ANSWER_LIMIT = Duration.ofSeconds(3);
+    private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
+
+    /// Matches the messages of a wrong checksum. The group is the first offset of the batch, if the message has it.
+    private static final Pattern DAMAGED = Pattern.compile("at offset (\\d+) is invalid, cause: |corrupt message");
+
+    private static final String NAME = "Apache's Java client " + version();
+
+    private final Properties properties = new Properties();
+    private final Pattern topics;
+    private final BrokerQueries queries;
+    private KafkaConsumer<ByteBuffer, ByteBuffer> consumer;
+
+    /// The ids of the topics that [#consumer] may know. The admin client's thread adds them.
+    private final Map<String, String> topicIds = new ConcurrentHashMap<>();
+
+    /// Set by the admin client's thread when a topic has another id.
+    private volatile boolean hasRecreatedTopic;
+
+    /// Whether the next poll calls [#replaceConsumer].
+    private boolean isOutdated;
+
+    private boolean isMember;
+
+    /// Receiver of the current or last poll. Rebalances and commits during [#close] are reported to it, too.
+    private @Nullable Receiver receiver;
+
+    /// Set when the client can never read again; each further poll throws it.
+    private @Nullable KafkaFailure end;
+
+    /// @param subscription a regular expression
+    /// @param queries closed with this
+    /// @throws KafkaFailure the properties are wrong
+    JavaKafkaClient(Map<String, String> properties, String subscription, BrokerQueries queries) throws KafkaFailure {
+        this.queries = queries;
+        topics = Pattern.compile(subscription);
+        this.properties.putAll(properties);
+        this.properties.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "false");
+        this.properties.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none");
+        consumer = open();
+    }
+
+    /// Opens a consumer, which joins the group with its first poll.
+    private KafkaConsumer<ByteBuffer, ByteBuffer> open() throws KafkaFailure {
+        KafkaConsumer<ByteBuffer, ByteBuffer> opened =
+                ask(() -> new KafkaConsumer<>(properties, new ByteBufferDeserializer(), new ByteBufferDeserializer()));
+        opened.subscribe(topics, new Rebalances());
+        return opened;
+    }
+
+    private static String version() {
+        Properties build = new Properties();
+        try (InputStream written = KafkaConsumer.class.getResourceAsStream("/kafka/kafka-version.properties")) {
+            build.load(requireNonNull(written));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return build.getProperty("version");
+    }
+
+    @Override
+    public String name() {
+        return NAME;
+    }
+
+    @Override
+    public List<String> topics(Duration limit) throws KafkaFailure {
+        return ask(() -> consumer.listTopics(limit)).keySet().stream().filter(topics.asMatchPredicate()).toList();
+    }
+
+    @Override
+    public CompletableFuture<Map<String, TopicId>> topicIds(Set<String> asked) {
+        return queries.topicIds(asked);
+    }
+
+    @Override
+    public CompletableFuture<Set<String>> hidden(Set<String> asked) {
+        return queries.hidden(asked);
+    }
+
+    @Override
+    public CompletableFuture<Survey> survey(Set<Partition> own) {
+        // Acts one survey late, so that [RecreatedTopics] has committed the start of the new topic by then.
+        isOutdated = hasRecreatedTopic;
+        return queries.survey(topics, own).thenApply(survey -> {
+            survey.topicIds().forEach((topic, id) -> {
+                if (!id.equals(topicIds.computeIfAbsent(topic, _ -> id))) {
+                    hasRecreatedTopic = true;
+                }
+            });
+            return survey;
+        });
+    }
+
+    @Override
+    public boolean isMember() {
+        return isMember;
+    }
+
+    @Override
+    public void poll(Duration limit, Receiver to) throws KafkaFailure {
+        if (end != null) {
+            throw end;
+        }
+        receiver = to;
+        if (isOutdated) {
+            replaceConsumer();
+        }
+        try {
+            ConsumerRecords<ByteBuffer, ByteBuffer> records = consumer.poll(limit);
+            for (ConsumerRecord<ByteBuffer, ByteBuffer> record : records) {
+                to.record(new Lent(record));
+            }
+            records.nextOffsets().forEach((partition, next) -> to.reached(own(partition), next.offset()));
+        } catch (OffsetOutOfRangeException e) {
+            Map<TopicPartition, OffsetAndMetadata> kept =
+                    e instanceof LogTruncationException lostEnd ? lostEnd.divergentOffsets() : Map.of();
+            for (TopicPartition partition : e.offsetOutOfRangePartitions().keySet()) {
+                OffsetAndMetadata next = kept.get(partition);
+                if (next != null) {
+                    consumer.seek(partition, next.offset()); // as librdkafka does by itself
+                } else {
+                    consumer.pause(Set.of(partition));
+                    to.outOfRange(own(partition));
+                }
+            }
+        } catch (FencedInstanceIdException e) {
+            end = KafkaFailure.fenced(words(e));
+            // The client would go on reading partitions that belong to another member.
+            to.revoked(consumer.assignment().stream().map(JavaKafkaClient::own).toList(), true);
+            throw end;
+        } catch (TopicAuthorizationException e) {
+            List<Partition> forbidden = consumer.assignment().stream()
+                    .filter(partition -> e.unauthorizedTopics().contains(partition.topic()))
+                    .map(JavaKafkaClient::own)
+                    .toList();
+            if (forbidden.isEmpty()) {
+                throw failure(e);
+            }
+            forbidden.forEach(partition -> to.unreadable(partition, words(e)));
+        } catch (KafkaException e) {
+            TopicPartition partition = unread(e).orElseThrow(() -> failure(e));
+            forget(partition);
+            String words = words(e);
+            Matcher damaged = DAMAGED.matcher(words);
+            if (damaged.find()) {
+                to.damaged(own(partition), damaged.group(1) == null ? -1 : Long.parseLong(damaged.group(1)), words);
+            } else {
+                to.unreadable(own(partition), words);
+            }
+        }
+    }
+
+    /// Leaves the group and joins it with a new consumer, because a topic was recreated.
+    ///
+    /// A consumer keeps the leader epochs of the old topic's partitions, and resets only those that the new topic has
+    /// when it first sees it. It ignores partitions that are added later, because their epochs are lower. It then
+    /// neither reads them nor, as the group's leader, assigns them. Source: Kafka's `Metadata.updateLatestMetadata`.
+    private void replaceConsumer() throws KafkaFailure {
+        KafkaConsumer<ByteBuffer, ByteBuffer> next = open();
+        try {
+            // A member with a `group.instance.id` has to leave as well, or the group would keep its assignments.
+            consumer.close(CloseOptions.timeout(CLOSE_LIMIT)
+                    .withGroupMembershipOperation(CloseOptions.GroupMembershipOperation.LEAVE_GROUP));
+        } catch (KafkaException e) {
+            throw failure(e);
+        } finally {
+            consumer = next;
+            topicIds.clear();
+            hasRecreatedTopic = false;
+            isOutdated = false;
+            isMember = false;
+        }
+    }
+
+    /// The partition whose next record cannot be read. Only the message of the exception names it.
+    private Optional<TopicPartition> unread(KafkaException e) {
+        String words = String.valueOf(e.getMessage());
+        return consumer.assignment().stream()
+                .filter(partition -> words.contains(" from " + partition + ". ")
+                        || words.endsWith(" topic-partition " + partition))
+                .findFirst();
+    }
+
+    /// Drops the fetched bytes of a partition. The client would keep them until the position changes, and fail on them
+    /// again, though the bytes at the broker may be intact.
+    private void forget(TopicPartition partition) {
+        Set<TopicPartition> others = new HashSet<>(consumer.assignment());
+        others.removeAll(consumer.paused());
+        others.remove(partition);
+        consumer.pause(others);
+        consumer.seek(partition, consumer.position(partition, ANSWER_LIMIT) + 1);
+        try {
+            consumer.poll(Duration.ZERO); // drops the bytes, as the position has changed
+        } catch (KafkaException e) {
+            // The next poll reports other failures again.
+        }
+        others.retainAll(consumer.assignment());
+        consumer.resume(others);
+    }
+
+    private record Lent(ConsumerRecord<ByteBuffer, ByteBuffer> record) implements KafkaRecord {
+        @Override
+        public Partition partition() {
+            return new Partition(record.topic(), record.partition());
+        }
+
+        @Override
+        public long offset() {
+            return record.offset();
+        }
+
+        @Override
+        public long timeMillis() {
+            return record.timestamp();
+        }
+
+        @Override
+        public @Nullable ByteBuffer value() {
+            return record.value();
+        }
+
+        @Override
+        public @Nullable ByteBuffer key() {
+            return record.key();
+        }
+
+        @Override
+        public List<Header> headers() {
+            List<Header> headers = new ArrayList<>();
+            record.headers().forEach(header -> headers.add(
+                    new Header(header.key(), header.value() == null ? new byte[0] : header.value())));
+            return headers;
+        }
+    }
+
+    private final class Rebalances implements ConsumerRebalanceListener {
+        @Override
+        public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+            isMember = true;
+            consumer.pause(partitions);
+            // A later call of resume sets the position. Without one the client would look for it in every poll, and
+            // bring no records of other partitions.
+            partitions.forEach(partition -> consumer.seek(partition, 0));
+            Receiver to = receiver;
+            if (to != null) {
+                partitions.forEach(partition -> to.assigned(own(partition)));
+            }
+        }
+
+        @Override
+        public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+            tell(partitions, false);
+        }
+
+        @Override
+        public void onPartitionsLost(Collection<TopicPartition> partitions) {
+            isMember = false;
+            tell(partitions, true);
+        }
+
+        private void tell(Collection<TopicPartition> partitions, boolean lost) {
+            Receiver to = receiver;
+            if (to != null) {
+                to.revoked(partitions.stream().map(JavaKafkaClient::own).toList(), lost);
+            }
+        }
+    }
+
+    @Override
+    public void pause(Partition partition) {
+        consumer.pause(Set.of(theirs(partition)));
+    }
+
+    @Override
+    public void resume(Partition partition, long offset) throws KafkaFailure {
+        try {
+            consumer.seek(theirs(partition), offset);
+            consumer.resume(Set.of(theirs(partition)));
+        } catch (IllegalStateException e) {
+            throw new KafkaFailure(partition + " is not assigned to this node", e);
+        }
+    }
+
+    @Override
+    public void commit(Map<Partition, CommittedProgress> progress, boolean wait) throws KafkaFailure {
+        Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+        progress.forEach(
+                (partition, its) -> offsets.put(theirs(partition), new OffsetAndMetadata(its.next(), its.behind())));
+        try {
+            if (wait) {
+                consumer.commitSync(offsets, ANSWER_LIMIT);
+            } else {
+                consumer.commitAsync(offsets, this::committed);
+            }
+        } catch (KafkaException e) {
+            throw failure(e);
+        }
+    }
+
+    /// Called by the client during a poll.
+    private void committed(Map<TopicPartition, OffsetAndMetadata> offsets, @Nullable Exception failure) {
+        Receiver to = receiver;
+        if (to == null) {
+            return;
+        }
+        if (failure == null) {
+            offsets.forEach((partition, next) -> to.committed(own(partition), progress(next)));
+        } else {
+            to.notCommitted(failure(failure));
+        }
+    }
+
+    @Override
+    public Map<Partition, CommittedProgress> committed(Collection<Partition> partitions) throws KafkaFailure {
+        Map<Partition, CommittedProgress> committed = new HashMap<>();
+        ask(() -> consumer.committed(theirs(partitions), ANSWER_LIMIT)).forEach((partition, next) -> {
+            if (next != null) {
+                committed.put(own(partition), progress(next));
+            }
+        });
+        return committed;
+    }
+
+    @Override
+    public Map<Partition, Range> ranges(Collection<Partition> partitions) throws KafkaFailure {
+        Set<TopicPartition> theirs = theirs(partitions);
+        Map<Partition, Range> ranges = new HashMap<>();
+        Map<TopicPartition, Long> firsts = ask(() -> consumer.beginningOffsets(theirs, ANSWER_LIMIT));
+        Map<TopicPartition, Long> ends = ask(() -> consumer.endOffsets(theirs, ANSWER_LIMIT));
+        for (TopicPartition partition : theirs) {
+            ranges.put(own(partition), new Range(value(firsts, partition), value(ends, partition)));
+        }
+        return ranges;
+    }
+
+    @Override
+    public Map<Partition, Long> highWatermarks(Collection<Partition> partitions) throws KafkaFailure {
+        Map<Partition, Long> ends = queries.highWatermarks(partitions)
+                .completeOnTimeout(Map.of(), ANSWER_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+        if (ends.size() < partitions.size()) {
+            throw new KafkaFailure("the brokers do not give the high watermarks of " + partitions);
+        }
+        return ends;
+    }
+
+    /// This client reports a trouble at each fetch.
+    @Override
+    public boolean readsAgain(Partition partition) {
+        return true;
+    }
+
+    @Override
+    public OptionalLong end(Partition partition) {
+        TopicPartition its = theirs(partition);
+        try {
+            OptionalLong lag = consumer.currentLag(its);
+            return lag.isEmpty() ? lag : OptionalLong.of(consumer.position(its, Duration.ZERO) + lag.getAsLong());
+        } catch (KafkaException e) {
+            return OptionalLong.empty(); // the client has not heard from a new leader yet
+        }
+    }
+
+    private static long value(Map<TopicPartition, Long> offsets, TopicPartition partition) throws KafkaFailure {
+        Long offset = offsets.get(partition);
+        if (offset == null) {
+            throw new KafkaFailure("the broker gives no offsets of " + partition);
+        }
+        return offset;
+    }
+
+    @Override
+    public void close() {
+        consumer.close(CloseOptions.timeout(CLOSE_LIMIT));
+        queries.close();
+    }
+
+    private static CommittedProgress progress(OffsetAndMetadata next) {
+        return new CommittedProgress(next.offset(), next.metadata());
+    }
+
+    private static Partition own(TopicPartition partition) {
+        return new Partition(partition.topic(), partition.partition());
+    }
+
+    private static Set<TopicPartition> theirs(Collection<Partition> partitions) {
+        return partitions.stream().map(JavaKafkaClient::theirs).collect(Collectors.toSet());
+    }
+
+    static TopicPartition theirs(Partition partition) {
+        return new TopicPartition(partition.topic(), partition.number());
+    }
+
+    private static KafkaFailure failure(Exception e) {
+        return new KafkaFailure(words(e), e, e instanceof OffsetMetadataTooLarge);
+    }
+
+    private static <T> T ask(Supplier<T> question) throws KafkaFailure {
+        try {
+            return question.get();
+        } catch (KafkaException e) {
+            throw failure(e);
+        }
+    }
+
+    /// The messages of an exception and its causes, which most often say more.
+    private static String words(Exception e) {
+        return Stream.iterate((Throwable) e, cause -> cause != null, Throwable::getCause)
+                .map(FailureText::of)
+                .distinct()
+                .collect(Collectors.joining(": "));
+    }
+}

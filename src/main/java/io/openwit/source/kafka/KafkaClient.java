@@ -1,0 +1,139 @@
+package io.openwit.source.kafka;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// A consumer in a group, as far as [KafkaSource] needs it. Owned by the thread that polls.
+public interface KafkaClient extends AutoCloseable {
+    /// The client and its version, for people: `librdkafka 2.0.2`.
+    String name();
+
+    /// Asks the brokers for the topics that exist and match the subscription.
+    ///
+    /// @throws KafkaFailure the brokers cannot be reached, or refuse the client; the message says which
+    List<String> topics(Duration limit) throws KafkaFailure;
+
+    /// Asks for the ids of topics. Does not wait.
+    ///
+    /// @return completes without the topics that the brokers do not know or give no id
+    CompletableFuture<Map<String, TopicId>> topicIds(Set<String> topics);
+
+    /// Asks which of these topics the node has no permission to see, whether they exist or not. Does not wait.
+    CompletableFuture<Set<String>> hidden(Set<String> topics);
+
+    /// Asks the brokers about all subscribed topics and about the group. Does not wait.
+    ///
+    /// @param own the partitions whose ends are wanted
+    /// @return never fails; completes with [Survey#NONE] if the brokers do not answer
+    CompletableFuture<Survey> survey(Set<Partition> own);
+
+    /// Whether the consumer has joined its group, with or without partitions, and has not lost its place since.
+    boolean isMember();
+
+    /// Waits for records, for at most `limit`, and passes them to `to`. The caller polls again within
+    /// `max.poll.interval.ms`, also while every partition is paused, or the group takes the partitions away.
+    ///
+    /// @throws KafkaFailure the brokers cannot be reached, or refuse the client; a later poll may succeed, unless the
+    ///     message rules it out
+    void poll(Duration limit, Receiver to) throws KafkaFailure;
+
+    /// Stops the records of a partition until [#resume].
+    void pause(Partition partition);
+
+    /// Lets the records of a partition come again, from `offset` on.
+    void resume(Partition partition, long offset) throws KafkaFailure;
+
+    /// Commits the progress of each partition.
+    ///
+    /// @param wait whether to return only when the broker has confirmed it; otherwise a later poll calls
+    ///     [Receiver#committed] or [Receiver#notCommitted]
+    void commit(Map<Partition, CommittedProgress> progress, boolean wait) throws KafkaFailure;
+
+    /// Asks for the progress that was committed last. One request asks for all partitions, as it may wait behind a
+    /// fetch that the broker holds back.
+    ///
+    /// @return without the partitions of which nothing was ever committed
+    Map<Partition, CommittedProgress> committed(Collection<Partition> partitions) throws KafkaFailure;
+
+    /// Asks which records of each partition this client may read. One request, as in [#committed].
+    ///
+    /// With `isolation.level: read_committed`, the default, a range ends where the oldest open transaction begins: at
+    /// the last stable offset. The partition goes on behind it, up to the high watermark, and the group may have
+    /// committed an offset there.
+    Map<Partition, Range> ranges(Collection<Partition> partitions) throws KafkaFailure;
+
+    /// Asks where each partition ends, whatever the isolation level. One request, as in [#committed].
+    ///
+    /// @return for each partition the offset behind its last replicated record
+    /// @throws KafkaFailure the leader of a partition gives no answer
+    Map<Partition, Long> highWatermarks(Collection<Partition> partitions) throws KafkaFailure;
+
+    /// Whether a partition can be read again after [Receiver#unreadable]. The caller asks some seconds after [#resume],
+    /// as a client may report a trouble only once.
+    boolean readsAgain(Partition partition);
+
+    /// The partition's end as the last fetch gave it, however long ago. Does not wait. With `read_committed`, Apache's
+    /// client gives the last stable offset instead of the high watermark.
+    ///
+    /// @return empty while the client has heard nothing of the partition
+    OptionalLong end(Partition partition);
+
+    /// Leaves the group. The next owner of a partition reads again what was not committed.
+    @Override
+    void close();
+
+    /// Distinguishes topics of the same name.
+    ///
+    /// @param cluster id of the cluster; a mirrored topic has another id there, and may go on at the same offsets
+    /// @param topic changes when a topic is deleted and created again
+    record TopicId(String cluster, String topic) {}
+
+    /// @param first inclusive
+    /// @param end exclusive
+    record Range(long first, long end) {}
+
+    /// Called by [KafkaClient#poll], on its thread. After the first trouble with a partition, calls for that partition
+    /// have no meaning until [KafkaClient#resume].
+    interface Receiver {
+        /// The next record of a partition. An offset lower than the one before means that the brokers have lost the
+        /// partition's end, and that its offsets belong to new records from here on. librdkafka tells this from 2.1 on.
+        void record(KafkaRecord record);
+
+        /// The partition has no record for consumers between the last one, or [KafkaClient#resume], and `offset`.
+        /// Called at least at the end of a partition, where control records and aborted transactions may stand.
+        void reached(Partition partition, long offset);
+
+        /// The group has assigned the partition to this consumer. No record of it comes until [KafkaClient#resume].
+        void assigned(Partition partition);
+
+        /// The group takes partitions away. This consumer can still commit during the call.
+        ///
+        /// @param lost whether the partitions have another owner already, so that a commit fails
+        void revoked(Collection<Partition> partitions, boolean lost);
+
+        /// The broker has confirmed a commit.
+        void committed(Partition partition, CommittedProgress progress);
+
+        /// A commit has failed.
+        void notCommitted(KafkaFailure why);
+
+        /// The next records of the partition cannot be read at this time. No record of it comes until
+        /// [KafkaClient#resume].
+        void unreadable(Partition partition, @Nullable String why);
+
+        /// The next records of the partition have a wrong checksum. No record of it comes until [KafkaClient#resume].
+        ///
+        /// @param batch the first offset of the damaged batch; negative if the client does not tell it
+        void damaged(Partition partition, long batch, String why);
+
+        /// The broker does not have the offset that the client asked for. No record of the partition comes until
+        /// [KafkaClient#resume].
+        void outOfRange(Partition partition);
+    }
+}

@@ -1,0 +1,204 @@
+package io.openwit.source.kafka;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import io.openwit.base.natives.CFunction;
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemoryLayout;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.SymbolLookup;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandles;
+
+/// The functions of `librdkafka.so.1` that a consumer calls, and the layout of its structures.
+///
+/// Source: `rdkafka.h` of version 2; the layouts are part of the library's stable ABI on 64-bit systems.
+final class Librdkafka {
+    static final String LIBRARY = "librdkafka.so.1";
+
+    /// `rd_kafka_resp_err_t`.
+    static final int NO_ERROR = 0;
+
+    /// `rd_kafka_conf_res_t`: the property is unknown.
+    static final int CONF_UNKNOWN = -2;
+
+    static final int PARTITION_EOF = -191;
+    static final int BAD_MESSAGE = -199;
+    static final int INVALID_MESSAGE = 2;
+    static final int ASSIGN_PARTITIONS = -175;
+    static final int REVOKE_PARTITIONS = -174;
+    static final int AUTO_OFFSET_RESET = -140;
+    static final int FATAL = -150;
+    static final int GROUP_AUTHORIZATION_FAILED = 30;
+    static final int OFFSET_METADATA_TOO_LARGE = 12;
+
+    /// The offset of a partition for which nothing was committed.
+    static final long OFFSET_INVALID = -1001;
+
+    /// Special times for [#offsetsForTimes]: the oldest record, and the next one to arrive. Source: ListOffsets of the
+    /// Kafka protocol.
+    static final long EARLIEST = -2;
+    static final long LATEST = -1;
+
+    /// `rd_kafka_type_t`.
+    static final int CONSUMER = 1;
+
+    /// `rd_kafka_message_t`. If the message is an error, its value is a text that describes it.
+    static final long MESSAGE_BYTES = 72;
+    static final long MESSAGE_ERROR = 0;
+    static final long MESSAGE_TOPIC = 8;
+    static final long MESSAGE_PARTITION = 16;
+    static final long MESSAGE_VALUE = 24;
+    static final long MESSAGE_VALUE_BYTES = 32;
+    static final long MESSAGE_KEY = 40;
+    static final long MESSAGE_KEY_BYTES = 48;
+    static final long MESSAGE_OFFSET = 56;
+
+    /// `rd_kafka_topic_partition_list_t`.
+    static final long LIST_COUNT = 0;
+    static final long LIST_ELEMENTS = 8;
+
+    /// `rd_kafka_topic_partition_t`.
+    static final long ELEMENT_BYTES = 64;
+    static final long ELEMENT_TOPIC = 0;
+    static final long ELEMENT_PARTITION = 8;
+    static final long ELEMENT_OFFSET = 16;
+    static final long ELEMENT_METADATA = 24;
+    static final long ELEMENT_METADATA_BYTES = 32;
+    static final long ELEMENT_ERROR = 48;
+
+    /// `rd_kafka_metadata_t` and its topics.
+    static final long METADATA_TOPIC_COUNT = 16;
+    static final long METADATA_TOPICS = 24;
+    static final long METADATA_TOPIC_BYTES = 32;
+
+    /// In versions from the first of these to before the second, a seek takes its timeout in microseconds instead of
+    /// milliseconds.
+    private static final int HASTY_SEEKS = 0x01090000;
+    private static final int PATIENT_SEEKS = 0x02010000;
+
+    private static final MemoryLayout SIZE = JAVA_LONG;
+
+    private final Linker linker = Linker.nativeLinker();
+
+    @SuppressWarnings("restricted")
+    private final SymbolLookup symbols = SymbolLookup.libraryLookup(LIBRARY, Arena.global());
+
+    private final CFunction version = function("rd_kafka_version", JAVA_INT);
+    final CFunction versionText = function("rd_kafka_version_str", ADDRESS);
+    final CFunction newConfig = function("rd_kafka_conf_new", ADDRESS);
+    final CFunction set = function("rd_kafka_conf_set", JAVA_INT, ADDRESS, ADDRESS, ADDRESS, ADDRESS, SIZE);
+    final CFunction destroyConfig = procedure("rd_kafka_conf_destroy", ADDRESS);
+    final CFunction onRebalance = procedure("rd_kafka_conf_set_rebalance_cb", ADDRESS, ADDRESS);
+    final CFunction onCommit = procedure("rd_kafka_conf_set_offset_commit_cb", ADDRESS, ADDRESS);
+    final CFunction onError = procedure("rd_kafka_conf_set_error_cb", ADDRESS, ADDRESS);
+    final CFunction onLog = procedure("rd_kafka_conf_set_log_cb", ADDRESS, ADDRESS);
+    final CFunction newClient = function("rd_kafka_new", ADDRESS, JAVA_INT, ADDRESS, ADDRESS, SIZE);
+    final CFunction pollConsumer = function("rd_kafka_poll_set_consumer", JAVA_INT, ADDRESS);
+    final CFunction subscribe = function("rd_kafka_subscribe", JAVA_INT, ADDRESS, ADDRESS);
+    final CFunction poll = function("rd_kafka_poll", JAVA_INT, ADDRESS, JAVA_INT);
+    final CFunction consume = function("rd_kafka_consumer_poll", ADDRESS, ADDRESS, JAVA_INT);
+    final CFunction destroyMessage = procedure("rd_kafka_message_destroy", ADDRESS);
+    final CFunction timestamp = function("rd_kafka_message_timestamp", JAVA_LONG, ADDRESS, ADDRESS);
+    final CFunction headers = function("rd_kafka_message_headers", JAVA_INT, ADDRESS, ADDRESS);
+    final CFunction header = function("rd_kafka_header_get_all", JAVA_INT, ADDRESS, SIZE, ADDRESS, ADDRESS, ADDRESS);
+    final CFunction topicName = function("rd_kafka_topic_name", ADDRESS, ADDRESS);
+    final CFunction newList = function("rd_kafka_topic_partition_list_new", ADDRESS, JAVA_INT);
+    final CFunction addToList = function("rd_kafka_topic_partition_list_add", ADDRESS, ADDRESS, ADDRESS, JAVA_INT);
+    final CFunction destroyList = procedure("rd_kafka_topic_partition_list_destroy", ADDRESS);
+
+    /// `malloc` of the C library, because librdkafka frees its structures with `free`.
+    final CFunction allocate = function("malloc", ADDRESS, SIZE);
+
+    final CFunction assign = function("rd_kafka_assign", JAVA_INT, ADDRESS, ADDRESS);
+    final CFunction assignMore = function("rd_kafka_incremental_assign", ADDRESS, ADDRESS, ADDRESS);
+    final CFunction assignFewer = function("rd_kafka_incremental_unassign", ADDRESS, ADDRESS, ADDRESS);
+    final CFunction assignmentLost = function("rd_kafka_assignment_lost", JAVA_INT, ADDRESS);
+    final CFunction pause = function("rd_kafka_pause_partitions", JAVA_INT, ADDRESS, ADDRESS);
+    final CFunction resume = function("rd_kafka_resume_partitions", JAVA_INT, ADDRESS, ADDRESS);
+    final CFunction seek = function("rd_kafka_seek_partitions", ADDRESS, ADDRESS, ADDRESS, JAVA_INT);
+    final CFunction commit = function("rd_kafka_commit", JAVA_INT, ADDRESS, ADDRESS, JAVA_INT);
+    final CFunction committed = function("rd_kafka_committed", JAVA_INT, ADDRESS, ADDRESS, JAVA_INT);
+    final CFunction offsetsForTimes = function("rd_kafka_offsets_for_times", JAVA_INT, ADDRESS, ADDRESS, JAVA_INT);
+    final CFunction knownRange =
+            function("rd_kafka_get_watermark_offsets", JAVA_INT, ADDRESS, ADDRESS, JAVA_INT, ADDRESS, ADDRESS);
+    final CFunction metadata =
+            function("rd_kafka_metadata", JAVA_INT, ADDRESS, JAVA_INT, ADDRESS, ADDRESS, JAVA_INT);
+    final CFunction destroyMetadata = procedure("rd_kafka_metadata_destroy", ADDRESS);
+    final CFunction errorWords = function("rd_kafka_err2str", ADDRESS, JAVA_INT);
+    final CFunction errorText = function("rd_kafka_error_string", ADDRESS, ADDRESS);
+    final CFunction destroyError = procedure("rd_kafka_error_destroy", ADDRESS);
+    final CFunction closeConsumer = function("rd_kafka_consumer_close", JAVA_INT, ADDRESS);
+    final CFunction destroyClient = procedure("rd_kafka_destroy", ADDRESS);
+
+    /// @throws KafkaFailure the library is not installed, or too old
+    static Librdkafka load() throws KafkaFailure {
+        try {
+            return new Librdkafka();
+        } catch (IllegalArgumentException e) {
+            throw new KafkaFailure(
+                    LIBRARY + " is not installed, or older than 1.6: install the package librdkafka1 ("
+                            + e.getMessage() + ")",
+                    e);
+        }
+    }
+
+    private Librdkafka() {}
+
+    private CFunction function(String name, MemoryLayout result, MemoryLayout... arguments) {
+        return handle(name, FunctionDescriptor.of(result, arguments));
+    }
+
+    private CFunction procedure(String name, MemoryLayout... arguments) {
+        return handle(name, FunctionDescriptor.ofVoid(arguments));
+    }
+
+    @SuppressWarnings("restricted")
+    private CFunction handle(String name, FunctionDescriptor type) {
+        MemorySegment address = symbols.find(name)
+                .orElseThrow(() -> new IllegalArgumentException("it has no function " + name));
+        return new CFunction(linker.downcallHandle(address, type));
+    }
+
+    /// The timeout of a seek in the unit that this version takes.
+    int seekLimit(int millis) {
+        return seekLimit(millis, (int) version.call());
+    }
+
+    static int seekLimit(int millis, int version) {
+        return version >= HASTY_SEEKS && version < PATIENT_SEEKS ? millis * 1_000 : millis;
+    }
+
+    /// Makes a method callable for the library while `arena` is open.
+    ///
+    /// @param method takes the client, an error code, an address and the opaque pointer
+    @SuppressWarnings("restricted")
+    MemorySegment callback(Object target, MethodHandles.Lookup lookup, String method, Arena arena) {
+        FunctionDescriptor type = FunctionDescriptor.ofVoid(ADDRESS, JAVA_INT, ADDRESS, ADDRESS);
+        try {
+            return linker.upcallStub(lookup.bind(target, method, type.toMethodType()), type, arena);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("no such method: " + method, e);
+        }
+    }
+
+    /// Reads a text that ends with a zero byte; empty for a null pointer.
+    @SuppressWarnings("restricted")
+    static String text(MemorySegment address) {
+        return address.address() == 0 ? "" : address.reinterpret(Long.MAX_VALUE).getString(0);
+    }
+
+    /// The memory behind a pointer that the library gave.
+    @SuppressWarnings("restricted")
+    static MemorySegment at(MemorySegment address, long bytes) {
+        return address.reinterpret(bytes);
+    }
+
+    static MemorySegment pointer(MemorySegment structure, long offset) {
+        return structure.get(ValueLayout.ADDRESS, offset);
+    }
+}

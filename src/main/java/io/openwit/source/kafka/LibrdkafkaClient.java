@@ -1,0 +1,530 @@
+package io.openwit.source.kafka;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import io.openwit.base.model.FailureText;
+import io.openwit.base.natives.CFunction;
+import io.openwit.source.kafka.LibrdkafkaPartitionList.Element;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandles;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// librdkafka through the foreign-function interface. The node reads records in the library's memory. Not thread-safe.
+final class LibrdkafkaClient implements KafkaClient {
+    /// Records of one poll.
+    private static final int MAX_RECORDS = 1_000;
+
+    private static final int ERROR_BYTES = 512;
+    private static final int ANSWER_LIMIT_MILLIS = 3_000;
+
+    private static final int QUIET_MILLIS = 50;
+
+    /// Limits [#hearGroup]. It is more than the number of records that the library fetches ahead
+    /// (`queued.min.messages`).
+    private static final int MAX_LAST_POLLS = 1_000_000;
+
+    private final Librdkafka library;
+    private final Map<String, String> properties;
+    private final Pattern topics;
+    private final BrokerQueries queries;
+    private final Arena arena = Arena.ofShared();
+    private final MemorySegment client;
+
+    /// The assigned partitions that the library reads, paused or not.
+    private final Set<Partition> taken = new HashSet<>();
+
+    /// Partitions with an error, until a record or the end of the partition comes. The library reports an error only
+    /// once.
+    private final Set<Partition> troubled = new HashSet<>();
+
+    /// Receiver of the current or last poll. Rebalances and commits during [#close] are reported to it, too.
+    private @Nullable Receiver receiver;
+
+    /// Whether a rebalance came since [#hearGroup] polled last.
+    private boolean rebalanced;
+
+    private boolean isMember;
+
+    /// Why the group refuses this member; empty if it does not. The library reports it only once.
+    private String refusal = "";
+
+    /// Set when the client can never read again; each further poll throws it.
+    private @Nullable KafkaFailure end;
+
+    /// The last error that the library reported of its connections.
+    private volatile String trouble = "";
+
+    /// @param subscription a regular expression that begins with `^`
+    /// @param queries closed with this
+    /// @throws KafkaFailure the properties are wrong
+    LibrdkafkaClient(Librdkafka library, Map<String, String> properties, String subscription, BrokerQueries queries)
+            throws KafkaFailure {
+        this.library = library;
+        this.properties = properties;
+        this.queries = queries;
+        topics = Pattern.compile(subscription);
+        try {
+            client = open(properties, arena);
+            int error = (int) library.pollConsumer.call(client);
+            check(error, "rd_kafka_poll_set_consumer");
+            try (LibrdkafkaPartitionList list = list(List.of(new Partition(subscription, -1)), Librdkafka.OFFSET_INVALID)) {
+                check((int) library.subscribe.call(client, list.handle), "subscribe to " + subscription);
+            }
+        } catch (KafkaFailure | RuntimeException | Error e) {
+            arena.close();
+            throw e;
+        }
+    }
+
+    /// @param arena outlives the client that this opens
+    private MemorySegment open(Map<String, String> properties, Arena arena) throws KafkaFailure {
+        MemorySegment config = (MemorySegment) library.newConfig.call();
+        MemorySegment why = arena.allocate(ERROR_BYTES);
+        try {
+            for (Map.Entry<String, String> property : properties.entrySet()) {
+                set(config, property.getKey(), property.getValue(), why);
+            }
+            set(config, "enable.auto.commit", "false", why);
+            set(config, "auto.offset.reset", "error", why);
+            set(config, "enable.partition.eof", "true", why); // calls Receiver.reached at the end of a partition
+        } catch (KafkaFailure e) {
+            library.destroyConfig.call(config);
+            throw e;
+        }
+        MethodHandles.Lookup lookup = MethodHandles.lookup();
+        library.onRebalance.call(config, library.callback(this, lookup, "rebalance", arena));
+        library.onCommit.call(config, library.callback(this, lookup, "committed", arena));
+        library.onError.call(config, library.callback(this, lookup, "noteTrouble", arena));
+        library.onLog.call(config, MemorySegment.NULL); // the error callback has the same messages
+        MemorySegment opened =
+                (MemorySegment) library.newClient.call(Librdkafka.CONSUMER, config, why, (long) ERROR_BYTES);
+        if (opened.address() == 0) {
+            library.destroyConfig.call(config);
+            throw new KafkaFailure(why.getString(0));
+        }
+        return opened;
+    }
+
+    private void set(MemorySegment config, String name, String value, MemorySegment why) throws KafkaFailure {
+        try (Arena call = Arena.ofConfined()) {
+            int result = (int) library.set.call(
+                    config, call.allocateFrom(name), call.allocateFrom(value), why, (long) ERROR_BYTES);
+            // A library that does not know this property has the classic protocol only.
+            boolean isNeedless = result == Librdkafka.CONF_UNKNOWN && name.equals(KafkaClients.PROTOCOL);
+            if (result != 0 && !isNeedless) {
+                throw new KafkaFailure(result == Librdkafka.CONF_UNKNOWN
+                        ? "librdkafka does not know ingestion.kafka.properties." + name + ", "
+                                + JavaClientProperties.otherThanUnknown(name)
+                        : "librdkafka does not accept ingestion.kafka.properties." + name + ": " + why.getString(0));
+            }
+        }
+    }
+
+    @Override
+    public String name() {
+        return "librdkafka " + Librdkafka.text((MemorySegment) library.versionText.call());
+    }
+
+    // --- called by the library, during a poll or close
+
+    /// Handles the partitions that the group assigns or revokes, and acknowledges them.
+    @SuppressWarnings("unused") // called by its name
+    private void rebalance(MemorySegment handle, int what, MemorySegment partitions, MemorySegment opaque) {
+        rebalanced = true;
+        try {
+            List<Partition> theirs = LibrdkafkaPartitionList.elements(partitions).stream().map(Element::partition).toList();
+            Receiver to = receiver;
+            if (what == Librdkafka.ASSIGN_PARTITIONS) {
+                refusal = "";
+                isMember = true;
+                // Acknowledges the rebalance with an empty list. [#resume] takes each partition when its offset is
+                // known: some partitions that were taken at once and moved by a seek brought no records.
+                take(List.of(), Librdkafka.OFFSET_INVALID);
+                if (to != null) {
+                    theirs.forEach(to::assigned);
+                }
+                return;
+            }
+            boolean lost =
+                    what != Librdkafka.REVOKE_PARTITIONS || (int) library.assignmentLost.call(client) != 0;
+            isMember &= !lost;
+            try {
+                if (to != null) {
+                    to.revoked(theirs, lost);
+                }
+            } finally {
+                // Runs even if the receiver fails, as the whole group waits for it.
+                leave(theirs.stream().filter(taken::contains).toList());
+                if (what != Librdkafka.REVOKE_PARTITIONS) {
+                    library.assign.call(client, MemorySegment.NULL);
+                    taken.clear();
+                }
+            }
+        } catch (Throwable e) {
+            // An exception cannot pass through native code.
+            trouble = "a rebalance failed: " + FailureText.of(e);
+        }
+    }
+
+    @SuppressWarnings("unused") // called by its name
+    private void committed(MemorySegment handle, int error, MemorySegment offsets, MemorySegment opaque) {
+        Receiver to = receiver;
+        if (to == null) {
+            return;
+        }
+        try {
+            List<Element> elements = offsets.address() == 0 ? List.of() : LibrdkafkaPartitionList.elements(offsets);
+            // If a single partition has failed, its element has the same error.
+            if (error != Librdkafka.NO_ERROR
+                    && elements.stream().allMatch(element -> element.error() == Librdkafka.NO_ERROR)) {
+                to.notCommitted(failure(error, words(error)));
+                return;
+            }
+            for (Element element : elements) {
+                if (element.error() != Librdkafka.NO_ERROR) {
+                    to.notCommitted(failure(element.error(), element.partition() + ": " + words(element.error())));
+                } else if (element.offset() >= 0) {
+                    to.committed(element.partition(), element.progress());
+                }
+            }
+        } catch (Throwable e) {
+            // An exception cannot pass through native code.
+            trouble = "the answer to a commit was not handled: " + FailureText.of(e);
+        }
+    }
+
+    @SuppressWarnings("unused") // called by its name
+    private void noteTrouble(MemorySegment handle, int error, MemorySegment reason, MemorySegment opaque) {
+        trouble = Librdkafka.text(reason);
+    }
+
+    // --- records
+
+    /// Design note: one call per record. `rd_kafka_consume_batch_queue` returns many, but up to 2.0.2 it loses some of
+    /// them if a rebalance comes while it collects them. It also waits until the time is over.
+    @Override
+    public void poll(Duration limit, Receiver to) throws KafkaFailure {
+        if (end != null) {
+            throw end;
+        }
+        receiver = to;
+        try {
+            MemorySegment message =
+                    (MemorySegment) library.consume.handle().invokeExact(client, (int) limit.toMillis());
+            for (int records = 1; message.address() != 0; records++) {
+                try {
+                    read(Librdkafka.at(message, Librdkafka.MESSAGE_BYTES), to);
+                } finally {
+                    library.destroyMessage.handle().invokeExact(message);
+                }
+                if (records == MAX_RECORDS) {
+                    return;
+                }
+                message = (MemorySegment) library.consume.handle().invokeExact(client, 0);
+            }
+        } catch (KafkaFailure e) {
+            throw e;
+        } catch (Throwable e) {
+            throw CFunction.mistake(e);
+        }
+    }
+
+    private void read(MemorySegment message, Receiver to) throws Throwable {
+        int error = message.get(JAVA_INT, Librdkafka.MESSAGE_ERROR);
+        MemorySegment topic = Librdkafka.pointer(message, Librdkafka.MESSAGE_TOPIC);
+        Partition partition = topic.address() == 0
+                ? new Partition("", -1)
+                : new Partition(
+                        Librdkafka.text((MemorySegment) library.topicName.handle().invokeExact(topic)),
+                        message.get(JAVA_INT, Librdkafka.MESSAGE_PARTITION));
+        if (error == Librdkafka.PARTITION_EOF) {
+            troubled.remove(partition);
+            to.reached(partition, message.get(JAVA_LONG, Librdkafka.MESSAGE_OFFSET));
+        } else if (error == Librdkafka.AUTO_OFFSET_RESET) {
+            if (taken.contains(partition)) {
+                leave(List.of(partition));
+                to.outOfRange(partition);
+            }
+        } else if (error == Librdkafka.GROUP_AUTHORIZATION_FAILED) {
+            refusal = words(error);
+        } else if (error == Librdkafka.FATAL) {
+            end = KafkaFailure.fenced(Librdkafka.text(Librdkafka.pointer(message, Librdkafka.MESSAGE_VALUE)));
+            // The library has given up its partitions without a rebalance.
+            to.revoked(List.copyOf(taken), true);
+            taken.clear();
+            throw end;
+        } else if (error != Librdkafka.NO_ERROR && topic.address() == 0) {
+            // The error is one of the whole client: most often the group refuses it, and the library reports that at
+            // each attempt.
+            throw new KafkaFailure(Librdkafka.text(Librdkafka.pointer(message, Librdkafka.MESSAGE_VALUE)));
+        } else if (error != Librdkafka.NO_ERROR && partition.number() < 0) {
+            trouble = words(error); // an error of one topic; the library reads the others
+        } else if (error == Librdkafka.BAD_MESSAGE || error == Librdkafka.INVALID_MESSAGE) {
+            to.damaged(
+                    partition,
+                    error == Librdkafka.BAD_MESSAGE ? message.get(JAVA_LONG, Librdkafka.MESSAGE_OFFSET) : -1,
+                    Librdkafka.text(Librdkafka.pointer(message, Librdkafka.MESSAGE_VALUE)));
+        } else if (error != Librdkafka.NO_ERROR) {
+            troubled.add(partition);
+            to.unreadable(partition, words(error));
+        } else {
+            refusal = "";
+            if (!troubled.isEmpty()) {
+                troubled.remove(partition);
+            }
+            to.record(new LibrdkafkaRecord(library, message, partition));
+        }
+    }
+
+    // --- partitions
+
+    @Override
+    public void pause(Partition partition) {
+        if (!taken.contains(partition)) {
+            return;
+        }
+        try (LibrdkafkaPartitionList list = list(List.of(partition), Librdkafka.OFFSET_INVALID)) {
+            // It fails only if the group has taken the partition away.
+            library.pause.call(client, list.handle);
+        }
+    }
+
+    @Override
+    public void resume(Partition partition, long offset) throws KafkaFailure {
+        if (!taken.contains(partition)) {
+            take(List.of(partition), offset);
+            return;
+        }
+        try (LibrdkafkaPartitionList list = list(List.of(partition), offset)) {
+            // The seek comes last, as a resume goes back to where the partition was paused.
+            check((int) library.resume.call(client, list.handle), "resume " + partition);
+            int limit = library.seekLimit(ANSWER_LIMIT_MILLIS);
+            check((MemorySegment) library.seek.call(client, list.handle, limit));
+            check(list.elements().getFirst().error(), "seek in " + partition);
+        }
+    }
+
+    @Override
+    public void commit(Map<Partition, CommittedProgress> progress, boolean wait) throws KafkaFailure {
+        try (LibrdkafkaPartitionList list = new LibrdkafkaPartitionList(library, progress.keySet(), progress::get)) {
+            check((int) library.commit.call(client, list.handle, wait ? 0 : 1), "commit");
+        }
+    }
+
+    @Override
+    public Map<Partition, CommittedProgress> committed(Collection<Partition> partitions) throws KafkaFailure {
+        return ask(client, library.committed, partitions, Librdkafka.OFFSET_INVALID, "committed offsets").stream()
+                .filter(element -> element.offset() >= 0)
+                .collect(Collectors.toMap(Element::partition, Element::progress));
+    }
+
+    @Override
+    public Map<Partition, Range> ranges(Collection<Partition> partitions) throws KafkaFailure {
+        Iterator<Element> firsts =
+                ask(client, library.offsetsForTimes, partitions, Librdkafka.EARLIEST, "first offsets").iterator();
+        Map<Partition, Range> ranges = new HashMap<>();
+        for (Element end : ask(client, library.offsetsForTimes, partitions, Librdkafka.LATEST, "last offsets")) {
+            ranges.put(end.partition(), new Range(firsts.next().offset(), end.offset()));
+        }
+        return ranges;
+    }
+
+    /// Opens a second client for the request, outside the group, with `isolation.level: read_uncommitted`. With
+    /// `read_committed` the library answers with the last stable offset, and the isolation level belongs to a whole
+    /// client.
+    ///
+    /// Source: librdkafka's `CHANGELOG.md`, 1.8.0.
+    @Override
+    public Map<Partition, Long> highWatermarks(Collection<Partition> partitions) throws KafkaFailure {
+        if (partitions.isEmpty()) {
+            return Map.of();
+        }
+        Map<String, String> uncommitted = new HashMap<>(properties);
+        uncommitted.keySet().removeAll(Set.of("group.id", "group.instance.id"));
+        uncommitted.put("isolation.level", "read_uncommitted");
+        try (Arena its = Arena.ofShared()) {
+            MemorySegment asking = open(uncommitted, its);
+            try {
+                library.poll.call(asking, 0); // fetches the token for a login with OAUTHBEARER
+                return ask(asking, library.offsetsForTimes, partitions, Librdkafka.LATEST, "high watermarks").stream()
+                        .collect(Collectors.toMap(Element::partition, Element::offset));
+            } finally {
+                library.destroyClient.call(asking);
+            }
+        }
+    }
+
+    /// Asks the brokers for an offset of each partition.
+    ///
+    /// @param question takes the client, a list of partitions and a limit, and writes the answers into the list
+    /// @param offset value of each partition in the list before the call
+    /// @param what names the request in messages
+    /// @return in the order of the partitions
+    private List<Element> ask(
+            MemorySegment client, CFunction question, Collection<Partition> partitions, long offset, String what)
+            throws KafkaFailure {
+        if (partitions.isEmpty()) {
+            return List.of();
+        }
+        try (LibrdkafkaPartitionList list = list(partitions, offset)) {
+            check((int) question.call(client, list.handle, ANSWER_LIMIT_MILLIS), what + " of " + partitions);
+            List<Element> answers = list.elements();
+            for (Element element : answers) {
+                check(element.error(), what + " of " + element.partition());
+            }
+            return answers;
+        }
+    }
+
+    @Override
+    public boolean readsAgain(Partition partition) {
+        return !troubled.contains(partition);
+    }
+
+    @Override
+    public OptionalLong end(Partition partition) {
+        try (Arena call = Arena.ofConfined()) {
+            MemorySegment low = call.allocate(JAVA_LONG);
+            MemorySegment high = call.allocate(JAVA_LONG);
+            int error = (int) library.knownRange.call(
+                    client, call.allocateFrom(partition.topic()), partition.number(), low, high);
+            long end = high.get(JAVA_LONG, 0);
+            return error == Librdkafka.NO_ERROR && end >= 0 ? OptionalLong.of(end) : OptionalLong.empty();
+        }
+    }
+
+    @Override
+    public CompletableFuture<Map<String, TopicId>> topicIds(Set<String> asked) {
+        return queries.topicIds(asked);
+    }
+
+    @Override
+    public CompletableFuture<Set<String>> hidden(Set<String> asked) {
+        return queries.hidden(asked);
+    }
+
+    @Override
+    public CompletableFuture<Survey> survey(Set<Partition> own) {
+        return queries.survey(topics, own);
+    }
+
+    @Override
+    public boolean isMember() {
+        return isMember;
+    }
+
+    @Override
+    public List<String> topics(Duration limit) throws KafkaFailure {
+        try (Arena call = Arena.ofConfined()) {
+            MemorySegment found = call.allocate(ADDRESS);
+            int millis = (int) limit.toMillis();
+            int error = (int) library.metadata.call(client, 1, MemorySegment.NULL, found, millis);
+            check(error, "the brokers do not answer");
+            MemorySegment metadata =
+                    Librdkafka.at(found.get(ADDRESS, 0), Librdkafka.METADATA_TOPICS + ADDRESS.byteSize());
+            int count = metadata.get(JAVA_INT, Librdkafka.METADATA_TOPIC_COUNT);
+            MemorySegment all = Librdkafka.at(
+                    Librdkafka.pointer(metadata, Librdkafka.METADATA_TOPICS), count * Librdkafka.METADATA_TOPIC_BYTES);
+            List<String> names = new ArrayList<>();
+            for (int i = 0; i < count; i++) {
+                names.add(Librdkafka.text(Librdkafka.pointer(all, i * Librdkafka.METADATA_TOPIC_BYTES)));
+            }
+            library.destroyMetadata.call(found.get(ADDRESS, 0));
+            trouble = ""; // the connection works again
+            if (!refusal.isEmpty()) {
+                throw new KafkaFailure(refusal);
+            }
+            return names.stream().filter(topics.asMatchPredicate()).toList();
+        }
+    }
+
+    /// May hang, so the caller limits its wait.
+    ///
+    /// Design note: up to 2.3 `rd_kafka_consumer_close` hangs if an unread rebalance gives this member no partition. So
+    /// the client reads all rebalances first. Another one may still come between the two calls, and 2.0.2 was seen to
+    /// wait for one of its own threads after it had left the group.
+    @Override
+    public void close() {
+        queries.close();
+        hearGroup();
+        library.closeConsumer.call(client);
+        library.destroyClient.call(client);
+        arena.close();
+    }
+
+    /// Drops the fetched records and serves rebalances, until neither has come for [#QUIET_MILLIS].
+    private void hearGroup() {
+        for (int polls = 0; polls < MAX_LAST_POLLS; polls++) {
+            rebalanced = false;
+            MemorySegment message = (MemorySegment) library.consume.call(client, QUIET_MILLIS);
+            if (message.address() != 0) {
+                library.destroyMessage.call(message);
+            } else if (!rebalanced) {
+                return;
+            }
+        }
+    }
+
+    /// Begins to read partitions, from this offset.
+    private void take(List<Partition> partitions, long offset) throws KafkaFailure {
+        try (LibrdkafkaPartitionList list = list(partitions, offset)) {
+            check((MemorySegment) library.assignMore.call(client, list.handle));
+            taken.addAll(partitions);
+        }
+    }
+
+    /// Stops reading partitions.
+    private void leave(List<Partition> partitions) throws KafkaFailure {
+        try (LibrdkafkaPartitionList list = list(partitions, Librdkafka.OFFSET_INVALID)) {
+            partitions.forEach(taken::remove);
+            partitions.forEach(troubled::remove);
+            // Otherwise the library would keep the partition paused when the group assigns it again.
+            library.resume.call(client, list.handle);
+            check((MemorySegment) library.assignFewer.call(client, list.handle));
+        }
+    }
+
+    private LibrdkafkaPartitionList list(Collection<Partition> partitions, long offset) {
+        return new LibrdkafkaPartitionList(library, partitions, offset);
+    }
+
+    // --- errors
+
+    private void check(int error, String what) throws KafkaFailure {
+        if (error != Librdkafka.NO_ERROR) {
+            throw failure(error, what + ": " + words(error) + (trouble.isEmpty() ? "" : ": " + trouble));
+        }
+    }
+
+    private static KafkaFailure failure(int error, String words) {
+        return new KafkaFailure(words, null, error == Librdkafka.OFFSET_METADATA_TOO_LARGE);
+    }
+
+    private void check(MemorySegment error) throws KafkaFailure {
+        if (error.address() != 0) {
+            String words = Librdkafka.text((MemorySegment) library.errorText.call(error));
+            library.destroyError.call(error);
+            throw new KafkaFailure(words);
+        }
+    }
+
+    private String words(int error) {
+        return Librdkafka.text((MemorySegment) library.errorWords.call(error));
+    }
+}

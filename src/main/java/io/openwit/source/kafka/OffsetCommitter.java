@@ -1,0 +1,133 @@
+package io.openwit.source.kafka;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+
+/// Commits the progress of each partition until the broker has confirmed it. Not thread-safe.
+final class OffsetCommitter {
+    /// Limits one commit. Brokers write a commit as one batch, and accept no batch above 1 MB (`message.max.bytes`).
+    private static final int MAX_CHARS = 512 << 10;
+
+    /// Room for what a partition has besides its text: the names of topic and group, and numbers.
+    private static final int PARTITION_CHARS = 500;
+
+    /// If the broker confirms nothing for this long, an alarm is raised.
+    private static final long CONFIRM_LIMIT_NANOS = 60_000_000_000L;
+
+    private final KafkaClient client;
+    private final Duration interval;
+    private final Clocks clocks;
+    private final Telemetry telemetry;
+    private long nextNanos;
+
+    /// When the oldest unconfirmed commit was sent. Valid only while [#awaited].
+    private long toldNanos;
+
+    private boolean awaited;
+
+    /// Set when the brokers refuse texts as long as those of [CommittedProgress]. Later commits have only the offsets.
+    private boolean brief;
+
+    /// Why the last failed commit failed.
+    private String failure = "the broker does not answer";
+
+    OffsetCommitter(KafkaClient client, Duration interval, Clocks clocks, Telemetry telemetry) {
+        this.client = client;
+        this.interval = interval;
+        this.clocks = clocks;
+        this.telemetry = telemetry;
+        nextNanos = clocks.monotonicNanos();
+    }
+
+    /// Returns whether the next commit is due. If so, it also schedules the one after it.
+    boolean isDue(long now) {
+        if (now - nextNanos < 0) {
+            return false;
+        }
+        nextNanos = now + interval.toNanos();
+        return true;
+    }
+
+    /// Commits the progress that the broker has not confirmed yet.
+    ///
+    /// @param wait whether to return only when the broker has confirmed it
+    void tell(Collection<PartitionReader> works, boolean wait) throws KafkaFailure {
+        Map<PartitionReader, CommittedProgress> together = new HashMap<>();
+        int chars = 0;
+        for (PartitionReader work : works) {
+            CommittedProgress progress = brief ? work.progress().alone() : work.progress();
+            if (progress.equals(work.committed())) {
+                continue;
+            }
+            int its = PARTITION_CHARS + progress.behind().length();
+            if (chars + its > MAX_CHARS) {
+                commit(together, wait);
+                together.clear();
+                chars = 0;
+            }
+            together.put(work, progress);
+            chars += its;
+        }
+        if (!together.isEmpty()) {
+            commit(together, wait);
+        } else if (!wait) {
+            answered(); // the partitions of the awaited commit have been revoked
+        }
+    }
+
+    private void commit(Map<PartitionReader, CommittedProgress> works, boolean wait) throws KafkaFailure {
+        if (!awaited) {
+            awaited = true;
+            toldNanos = clocks.monotonicNanos();
+        }
+        Map<Partition, CommittedProgress> news = new HashMap<>();
+        works.forEach((work, progress) -> news.put(work.partition(), progress));
+        try {
+            client.commit(news, wait);
+        } catch (KafkaFailure e) {
+            if (brief || !e.isTooLong()) {
+                throw e;
+            }
+            brief = true;
+            works.replaceAll((_, progress) -> progress.alone());
+            commit(works, wait);
+            return;
+        }
+        if (wait) {
+            works.forEach(this::confirmed);
+        }
+    }
+
+    /// Notes that the broker has confirmed the progress of a partition.
+    void confirmed(PartitionReader work, CommittedProgress progress) {
+        work.committed(progress);
+        if (awaited) {
+            telemetry.metrics().kafkaCommitSeconds.observe((clocks.monotonicNanos() - toldNanos) / 1e9);
+            answered();
+        }
+    }
+
+    private void answered() {
+        awaited = false;
+        telemetry.alarms().clear(Alarm.KAFKA_COMMITS_FAIL);
+    }
+
+    void failed(KafkaFailure why) {
+        failure = String.valueOf(why.getMessage());
+        brief |= why.isTooLong();
+    }
+
+    /// Raises the alarm when nothing has been confirmed for too long.
+    void look(long now) {
+        if (awaited && now - toldNanos >= CONFIRM_LIMIT_NANOS) {
+            telemetry.alarms().raise(Alarm.KAFKA_COMMITS_FAIL,
+                    "Kafka has confirmed no offset for a minute or longer: " + failure
+                            + "; records are still read, but a restart reads them again");
+        }
+    }
+}

@@ -1,0 +1,282 @@
+package io.openwit.source.kafka;
+
+import static java.util.Objects.requireNonNull;
+
+import io.openwit.base.keys.Settings;
+import io.openwit.base.model.Clocks;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.source.kafka.KafkaClient.Range;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// Decides at which offset the node begins to read a partition: one that the group has just assigned, or one whose next
+/// record is gone. Not thread-safe.
+final class StartOffsetChooser {
+    private static final Logger LOG = Logger.getLogger(StartOffsetChooser.class.getName());
+
+    /// Progress of a partition whose committed offset has to be looked up.
+    private static final CommittedProgress NOT_KNOWN = new CommittedProgress(-1, "");
+
+    /// Progress of a partition that is read from its first record, whatever the group has committed.
+    private static final CommittedProgress BEGINNING = new CommittedProgress(-2, "");
+
+    private static final long PAUSE_NANOS = 1_000_000_000L;
+
+    /// Limits how long a partition whose lookup failed waits before it is looked up again: this many times as long as
+    /// one lookup of all failed partitions takes. The node reads the other partitions meanwhile.
+    private static final int MAX_PAUSE_FACTOR = 10;
+
+    /// Partitions in one lookup.
+    private static final int MAX_TOGETHER = 1_000;
+
+    private final List<TopicRule> topics;
+    private final boolean fromEarliest;
+    private final KafkaClient client;
+    private final LostRecords lost;
+    private final Clocks clocks;
+    private final Telemetry telemetry;
+
+    /// Assigned partitions that the node does not read yet, with the progress known of each.
+    private final Map<Partition, CommittedProgress> unplaced = new TreeMap<>();
+
+    /// Records that were not settled when the node stopped reading a partition. They are lost if its topic is
+    /// recreated.
+    private final Map<Partition, Range> unread = new HashMap<>();
+
+    /// Partitions that were restarted since the last [#takeReadAnew], because they ended before the committed offset.
+    private final Set<Partition> readAnew = new HashSet<>();
+
+    /// Partitions without a committed offset that began after their first record, because `auto_offset_reset` is
+    /// `latest`.
+    private final Set<Partition> skipped = new HashSet<>();
+
+    /// Partitions whose last lookup failed.
+    private final Map<Partition, Retry> retries = new HashMap<>();
+
+    /// Size of the next lookup. It halves after a failure, so that a partition without an answer is soon looked up
+    /// alone.
+    private int together = MAX_TOGETHER;
+
+    /// @param failures consecutive ones
+    /// @param nanos monotonic time of the next lookup
+    private record Retry(int failures, long nanos) {}
+
+    StartOffsetChooser(
+            Settings keys, List<TopicRule> topics, KafkaClient client, LostRecords lost, Clocks clocks,
+            Telemetry telemetry) {
+        this.topics = topics;
+        fromEarliest = keys.get(KafkaSettings.KAFKA_OFFSET_RESET) == KafkaSettings.OffsetReset.EARLIEST;
+        this.client = client;
+        this.lost = lost;
+        this.clocks = clocks;
+        this.telemetry = telemetry;
+    }
+
+    /// Adds a partition that the group has just assigned.
+    void add(Partition partition) {
+        if (ruleOf(partition).isPresent()) {
+            unplaced.put(partition, NOT_KNOWN);
+        } else {
+            LOG.warning("partition not read, because the topic's name has no valid tenant: " + partition);
+        }
+    }
+
+    /// Adds a partition whose next record the broker does not have.
+    void add(Partition partition, CommittedProgress known) {
+        unplaced.put(partition, known);
+    }
+
+    /// Remembers what was not read of a partition that the node reads no more.
+    void left(PartitionReader work) {
+        skipped.remove(work.partition());
+        if (work.committed() != null) {
+            work.unread().ifPresent(range -> unread.put(work.partition(), range));
+        }
+    }
+
+    /// Reads a partition again from `offset`, because the brokers have lost its end and given the offsets to new
+    /// records.
+    void goBack(PartitionReader work, long offset) {
+        Partition partition = work.partition();
+        LOG.log(Level.WARNING, "the brokers have lost the end of a partition: {0} read again from={1}", new Object[] {
+            partition, Long.toString(offset)
+        });
+        long unsettled = Math.max(offset, work.next());
+        if (unsettled < work.position()) {
+            String why = "the brokers have lost the partition's end; some of these records may be stored nevertheless";
+            lost.add(partition, unsettled, work.position() - 1, why);
+        }
+        unplaced.put(partition, new CommittedProgress(offset, "").in(work.topic()));
+    }
+
+    /// Reads a partition of a recreated topic from its beginning, whatever the group has committed.
+    ///
+    /// @param before records of the old topic that were not read when it was last seen; null for none
+    void restart(Partition partition, @Nullable Range before) {
+        LOG.warning("the topic was deleted and created again, and is read from its beginning: " + partition);
+        if (before != null) {
+            String why = "the topic was created again; some of these records may have been read";
+            lost.add(partition, before.first(), before.end() - 1, why);
+        }
+        unread.remove(partition);
+        unplaced.put(partition, BEGINNING);
+    }
+
+    /// Partitions that were restarted since the last call, because they ended before the committed offset.
+    Set<Partition> takeReadAnew() {
+        Set<Partition> taken = Set.copyOf(readAnew);
+        readAnew.clear();
+        return taken;
+    }
+
+    boolean hasSkipped(Partition partition) {
+        return skipped.contains(partition);
+    }
+
+    void remove(Partition partition) {
+        unplaced.remove(partition);
+        retries.remove(partition);
+        telemetry.alarms().clear(Alarm.KAFKA_PARTITION_UNPLACED, partition.toString());
+    }
+
+    /// Assigned partitions that the node does not read yet.
+    Set<Partition> unplaced() {
+        return unplaced.keySet();
+    }
+
+    /// The status of each partition in [#unplaced].
+    List<PartitionStatus> statuses() {
+        return unplaced.entrySet().stream().map(entry -> status(entry.getKey(), entry.getValue())).toList();
+    }
+
+    private PartitionStatus status(Partition partition, CommittedProgress known) {
+        Optional<TopicRule> rule = ruleOf(partition);
+        return new PartitionStatus(
+                partition,
+                rule.map(TopicRule::toString).orElse(""),
+                rule.flatMap(its -> its.findStream(partition.topic(), List.of())).map(TopicRule.Stream::tenant),
+                known.next(),
+                -1,
+                OptionalLong.empty(),
+                Optional.empty());
+    }
+
+    private Optional<TopicRule> ruleOf(Partition partition) {
+        return topics.stream().filter(each -> each.matches(partition.topic())).findFirst();
+    }
+
+    /// Looks up many partitions at once and begins to read them. After a failure the next lookup has fewer partitions,
+    /// and a partition that fails alone is tried again later. So it delays the others by one timeout at most.
+    ///
+    /// @param begun takes each partition that the node reads from this call on
+    void place(Consumer<PartitionReader> begun) {
+        List<Partition> due = due();
+        if (due.isEmpty()) {
+            return;
+        }
+        long began = clocks.monotonicNanos();
+        try {
+            Map<Partition, Range> ranges = client.ranges(due);
+            Map<Partition, CommittedProgress> committed =
+                    client.committed(due.stream().filter(partition -> known(partition).equals(NOT_KNOWN)).toList());
+            // An open transaction hides the records behind it, so only the high watermark tells whether a partition has
+            // shrunk.
+            Map<Partition, Long> ends = client.highWatermarks(due.stream()
+                    .filter(each -> {
+                        CommittedProgress known = committed.getOrDefault(each, known(each));
+                        return known.end() > requireNonNull(ranges.get(each)).end();
+                    })
+                    .toList());
+            for (Partition partition : due) {
+                Range range = requireNonNull(ranges.get(partition));
+                long end = ends.getOrDefault(partition, range.end());
+                PartitionReader work = begin(partition, range, end, committed.get(partition));
+                if (retries.containsKey(partition)) {
+                    retries.clear(); // the same broker may answer for the others again
+                }
+                remove(partition);
+                begun.accept(work);
+            }
+            together = Math.min(MAX_TOGETHER, 2 * together);
+        } catch (KafkaFailure e) {
+            together = Math.max(1, due.size() / 2);
+            if (due.size() == 1) {
+                later(due.getFirst(), e, clocks.monotonicNanos() - began);
+            }
+        }
+    }
+
+    private CommittedProgress known(Partition partition) {
+        return unplaced.getOrDefault(partition, NOT_KNOWN);
+    }
+
+    /// The partitions of the next lookup.
+    private List<Partition> due() {
+        long now = clocks.monotonicNanos();
+        return unplaced.keySet().stream()
+                .filter(each -> !(retries.get(each) instanceof Retry retry) || now - retry.nanos >= 0)
+                .limit(together)
+                .toList();
+    }
+
+    /// The first failure may be no more than a rebalance. The pause grows with each further one.
+    private void later(Partition partition, KafkaFailure why, long nanos) {
+        Retry before = retries.remove(partition);
+        int failures = before == null ? 1 : before.failures + 1;
+        long pause = Math.max(PAUSE_NANOS, Math.min(failures, MAX_PAUSE_FACTOR) * nanos * (retries.size() + 1));
+        retries.put(partition, new Retry(failures, clocks.monotonicNanos() + pause));
+        telemetry.alarms().raise(Alarm.KAFKA_PARTITION_UNPLACED, partition.toString(),
+                partition + " is not read yet: " + why.getMessage());
+    }
+
+    /// Begins at the committed offset. Without one, or if its record is gone, `auto_offset_reset` decides, and lost
+    /// records are reported.
+    ///
+    /// @param range records that this client may read
+    /// @param end the high watermark, which may be behind that range
+    private PartitionReader begin(Partition partition, Range range, long end, @Nullable CommittedProgress committed)
+            throws KafkaFailure {
+        CommittedProgress known = committed == null ? known(partition) : committed;
+        boolean fromFirst = fromEarliest || known.equals(BEGINNING);
+        boolean isKnown = known.next() >= 0;
+        long wanted = known.next();
+        // The broker lacks records that are settled already, so their offsets belong to other records, or soon will.
+        boolean hasShrunk = known.end() > end;
+        boolean there = wanted >= range.first() && !hasShrunk;
+        long begin = there ? wanted : fromFirst ? range.first() : range.end();
+        client.resume(partition, begin);
+        if (hasShrunk && begin == range.first()) {
+            readAnew.add(partition);
+        }
+        if (!isKnown && begin > range.first()) {
+            skipped.add(partition);
+        }
+        Range before = unread.remove(partition);
+        // The brokers delete committed offsets together with their topic.
+        if (before != null && (!isKnown || hasShrunk)) {
+            String why = "the topic was created again before they were read, or the broker has lost its end";
+            lost.add(partition, before.first(), before.end() - 1, why);
+        } else if (hasShrunk) {
+            lost.add(partition, end, known.end() - 1, "the topic was created again, or the broker has lost its end");
+        } else if (isKnown && wanted < range.first()) {
+            String why = "the broker deleted them before they were read; its retention is too short";
+            lost.add(partition, wanted, known.lastOpen(begin), why);
+        }
+        LOG.log(Level.INFO, "partition assigned: {0} from={1}", new Object[] {partition, begin});
+        boolean holds = isKnown && !hasShrunk;
+        CommittedProgress progress = holds ? known : new CommittedProgress(begin, "");
+        return new PartitionReader(
+                partition, ruleOf(partition).orElseThrow(), begin, progress, holds && committed != null);
+    }
+}

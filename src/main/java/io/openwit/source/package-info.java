@@ -1,0 +1,11 @@
+/// The ways in for clients. This package reads and decompresses bodies for all sources.
+///
+/// | sub-package | has |
+/// |---|---|
+/// | `grpc` | OTLP over gRPC, the Arrow API for exporters, the health service |
+/// | `http` | OTLP and log lines over HTTP/1.1 and HTTP/2 |
+/// | `kafka` | the consumer of topics, with its two clients |
+@NullMarked
+package io.openwit.source;
+
+import org.jspecify.annotations.NullMarked;

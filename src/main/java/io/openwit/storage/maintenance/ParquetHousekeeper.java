@@ -1,0 +1,212 @@
+package io.openwit.storage.maintenance;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.job.Job;
+import io.openwit.base.model.FailureText;
+import io.openwit.base.stepper.Backoff;
+import io.openwit.base.stepper.Stepper;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
+import io.openwit.storage.files.DayPartition;
+import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.OneLine;
+import io.openwit.storage.files.StorageCatalogue;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// Merges small Parquet files ([ParquetCompaction]), drops old ones ([RetentionExpiry]), watches their size
+/// ([StorageSizeWatch]), and closes gaps. Its steps run on the thread `storage-keeper`.
+///
+/// New queries switch to the merged files atomically. A replaced or dropped file is deleted as soon as no running query
+/// reads it, and the keeper goes on meanwhile.
+public final class ParquetHousekeeper implements Stepper {
+    private static final Logger LOG = Logger.getLogger(ParquetHousekeeper.class.getName());
+    private static final Duration LOOK_EVERY = Duration.ofSeconds(10);
+    private static final Duration RETRY = Duration.ofMinutes(1);
+
+    /// The subject of `storage-retention-failed` for the size limits.
+    private static final String SIZE = "size";
+
+    /// Partitions that one step of the survey visits.
+    private static final int MAX_VISITS = 256;
+
+    private final DiskStore store;
+    private final Disk disk;
+    private final StorageCatalogue catalogue;
+    private final ParquetCompaction compaction;
+    private final RetentionExpiry expiry;
+    private final DiskUsageCounter census;
+    private final StorageSizeWatch room;
+    private final MergeQueue merges = new MergeQueue();
+    private final long startNanos;
+    private final Job rounds;
+    private final Job looks;
+    private final Job limits;
+
+    /// Visits each partition once after a start: marks its files, and finds those that are not merged.
+    private @Nullable PartitionIterator survey;
+
+    /// Whether the size limits have not been applied since the last look.
+    private boolean isLimitDue;
+
+    public ParquetHousekeeper(DiskStore store) {
+        this.store = store;
+        disk = store.layout.disk();
+        catalogue = store.catalogue;
+        compaction = new ParquetCompaction(store);
+        expiry = new RetentionExpiry(store);
+        census = new DiskUsageCounter(store);
+        room = new StorageSizeWatch(store);
+        startNanos = store.clocks.monotonicNanos();
+        Alarms alarms = store.telemetry.alarms();
+        rounds = Job.inRounds(Duration.ZERO, store.clocks, this::round).retrying(new Backoff(RETRY, RETRY)).alarm(
+                alarms, Alarm.STORAGE_COMPACTION_FAILED, "", 1,
+                e -> "Parquet files cannot be listed or deleted: " + FailureText.of(e));
+        looks = Job.every(LOOK_EVERY, store.clocks, this::dropDays).alarm(alarms, Alarm.STORAGE_RETENTION_FAILED, "", 1,
+                e -> "no days are dropped, because the first day to keep cannot be saved: " + FailureText.of(e));
+        limits = Job.every(Duration.ZERO, store.clocks, room::limit)
+                .alarm(alarms, Alarm.STORAGE_RETENTION_FAILED, SIZE, 1,
+                        e -> "no days are dropped for size: " + FailureText.of(e));
+    }
+
+    @Override
+    public boolean step() {
+        return !store.isStopping() && rounds.step();
+    }
+
+    /// Survey and census pause between their steps, and the end of a query does not wake the keeper.
+    @Override
+    public boolean polls() {
+        return survey == null || survey.current().isPresent() || !census.isComplete()
+                || catalogue.hasLeaving(_ -> true);
+    }
+
+    /// Deletes replaced files, drops old files, or merges small ones.
+    private boolean round() throws IOException {
+        long now = store.clocks.monotonicNanos();
+        // No merge follows a failed deletion, because the file of a failed merge must not overlap with a later one.
+        boolean hasWorked = deleteUnread();
+        if (looks.isDue()) {
+            looks.step();
+            look(now);
+            room.watch(now);
+        }
+        hasWorked |= retain();
+        // The survey is not urgent, so it does not count as work, and a pause follows each of its steps.
+        survey();
+        Optional<DayPartition> due = merges.takeDue();
+        due.ifPresent(partition -> merge(partition, now));
+        return due.isPresent() || hasWorked;
+    }
+
+    private boolean deleteUnread() throws IOException {
+        Map<Path, DayPartition> unread = catalogue.deletable();
+        store.layout.expected().remove(unread.keySet());
+        for (Map.Entry<Path, DayPartition> file : unread.entrySet()) {
+            disk.delete(file.getKey());
+            store.parquet.forget(file.getValue(), file.getKey());
+        }
+        for (DayPartition partition : new TreeSet<>(unread.values())) {
+            Path directory = store.layout.directory(partition);
+            if (disk.exists(directory)) {
+                disk.syncDirectory(directory);
+            }
+            if (store.retention.drops(partition)) {
+                store.layout.deleteIfEmpty(partition);
+            }
+        }
+        catalogue.deleted(unread.keySet());
+        return !unread.isEmpty();
+    }
+
+    private void dropDays() throws IOException {
+        store.retention.look();
+        isLimitDue = true;
+    }
+
+    private void look(long now) {
+        catalogue.takeChanged().forEach(merges::changed);
+        merges.look(now);
+        store.parquet.look();
+        try {
+            store.quarantine.look();
+            store.closeSettledGaps(partition -> true);
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "cannot check whether missing rows are back: {0}", FailureText.of(e));
+        }
+    }
+
+    /// Drops days, counts what is left, and then applies the size limits to it.
+    ///
+    /// @return whether there is more to do at once
+    private boolean retain() throws IOException {
+        if (expiry.step()) {
+            return true;
+        }
+        boolean hasCounted = census.step();
+        if (hasCounted && census.isComplete()) {
+            room.publish();
+        }
+        if (isLimitDue && census.isComplete()) {
+            isLimitDue = false;
+            limits.step();
+        }
+        // Without a size limit only metrics and the alarm wait for the census, so a pause follows each of its steps.
+        return hasCounted && store.config.retention().limitsSize() || !expiry.isDone();
+    }
+
+    private void survey() throws IOException {
+        PartitionIterator tour = survey != null ? survey : PartitionIterator.newestFirst(store.layout);
+        survey = tour;
+        for (int visits = 0; visits < MAX_VISITS && tour.current().isPresent(); visits++) {
+            DayPartition partition = tour.current().orElseThrow();
+            try (StorageCatalogue.View view = catalogue.view(partition::equals)) {
+                List<Path> files = store.parquet.paths(partition, view);
+                tour.advance();
+                if (compaction.mayFindWork(files)) {
+                    merges.changed(partition, startNanos);
+                }
+                store.parquet.markAll(files);
+            }
+        }
+    }
+
+    private void merge(DayPartition partition, long now) {
+        Path directory = store.layout.directory(partition);
+        String work = "a merge in " + directory;
+        try {
+            // A batch may have staged just before its day was given up.
+            if (expiry.drop(partition)) {
+                return;
+            }
+            switch (store.riskyWork.advice(work)) {
+                case RUN -> {
+                    boolean isQuiet = merges.isQuiet(partition, now);
+                    if (store.riskyWork.run(work, () -> compaction.mergeSome(partition, isQuiet))) {
+                        merges.again(partition);
+                    }
+                }
+                case POSTPONE -> merges.retryAt(partition, now + LOOK_EVERY.toNanos());
+                case GIVE_UP -> {
+                }
+            }
+            store.telemetry.alarms().clear(Alarm.STORAGE_COMPACTION_FAILED, directory.toString());
+        } catch (IOException e) {
+            if (!store.isStopping()) {
+                merges.retryAt(partition, now + RETRY.toNanos());
+                store.telemetry
+                        .alarms()
+                        .raise(Alarm.STORAGE_COMPACTION_FAILED, directory.toString(), "the files in " + directory
+                                + " cannot be merged: " + OneLine.of(e));
+            }
+        }
+    }
+}

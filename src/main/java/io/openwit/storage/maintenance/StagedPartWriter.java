@@ -1,0 +1,54 @@
+package io.openwit.storage.maintenance;
+
+import io.openwit.base.disk.CrashCounter.Advice;
+import io.openwit.storage.files.BatchEncoder;
+import io.openwit.storage.files.BatchEncoder.Encoded;
+import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.files.StagedRowReader;
+import io.openwit.storage.parquet.ParquetSchema;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/// Writes parts of an open staging file as Parquet files.
+///
+/// A batch that cannot be converted would block all later ones, so it goes to the `StorageQuarantine`. So do the
+/// batches of a part whose conversion keeps ending the process.
+public final class StagedPartWriter {
+    private final DiskStore store;
+    private final BatchEncoder encoder;
+    private final StagedRowReader staged;
+
+    StagedPartWriter(DiskStore store, BatchEncoder encoder, StagedRowReader staged) {
+        this.store = store;
+        this.encoder = encoder;
+        this.staged = staged;
+    }
+
+    /// @param work one of [ConversionTarget#works]
+    /// @return empty if all batches were set aside; then there is no file
+    public Optional<Encoded> write(
+            String work, ParquetSchema schema, List<StagedBatch> batches, BatchEncoder.Target target)
+            throws IOException {
+        boolean isGivenUp = store.riskyWork.advice(work) == Advice.GIVE_UP;
+        return store.riskyWork.run(work, () -> {
+            if (!isGivenUp) {
+                return encoder.write(target, schema, staged, batches,
+                        (batch, cause) -> setAside(batch, String.valueOf(cause.getMessage())));
+            }
+            for (StagedBatch batch : batches) {
+                setAside(batch, "three processes have died during " + work);
+            }
+            return Optional.empty();
+        });
+    }
+
+    private void setAside(StagedBatch batch, String reason) throws IOException {
+        try {
+            store.quarantine.keep(batch, staged.read(batch), reason);
+        } finally {
+            staged.clear();
+        }
+    }
+}

@@ -1,0 +1,104 @@
+package io.openwit.storage.maintenance;
+
+import io.openwit.base.model.RetentionDays;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Metrics;
+import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.TenantDiskUsage;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.logging.Logger;
+import java.util.stream.Collectors;
+
+/// Watches how much storage holds: publishes the sizes, applies [SizeLimits] and feeds the [DiskAlarm]. Owned by the
+/// thread `storage-keeper`.
+final class StorageSizeWatch {
+    private static final Logger LOG = Logger.getLogger(StorageSizeWatch.class.getName());
+
+    /// Only the largest tenants have a series of their own.
+    private static final int MAX_SERIES = 1_000;
+
+    private final DiskStore store;
+    private final TenantDiskUsage usage;
+    private final Metrics metrics;
+    private final SizeLimits limits;
+    private final DiskAlarm alarm;
+    private Set<TenantId> published = Set.of();
+    private boolean hasAnnounced;
+
+    StorageSizeWatch(DiskStore store) {
+        this.store = store;
+        usage = store.catalogue.usage();
+        metrics = store.telemetry.metrics();
+        limits = new SizeLimits(store);
+        alarm = new DiskAlarm(store.config.retention(), store.telemetry, store.clocks.monotonicNanos());
+        metrics.storageBytes.initLabelValues("parquet");
+        metrics.storageBytes.initLabelValues("landing");
+        metrics.storageFreeBytes.set((double) store.layout.disk().usableBytes(store.layout.root()));
+    }
+
+    /// Publishes the sizes, and raises or clears the alarm of the disk.
+    void watch(long now) throws IOException {
+        long staging = store.layout.stagingBytes();
+        long free = store.layout.disk().usableBytes(store.layout.root());
+        metrics.storageBytes.labelValues("landing").set((double) staging);
+        metrics.storageFreeBytes.set((double) free);
+        publish();
+        DiskAlarm.Reading reading = new DiskAlarm.Reading(usage.bytesOfTenants(), staging, free, limits.isStuck());
+        alarm.look(reading, usage::takeGrowth, now);
+    }
+
+    /// Applies the size limits. The numbers in [TenantDiskUsage] must be current, or too much would be dropped.
+    void limit() throws IOException {
+        if (!hasAnnounced) {
+            hasAnnounced = true;
+            announceExpiry();
+        }
+        if (store.config.retention().limitsSize()) {
+            limits.look(usage.ofTenants());
+        }
+    }
+
+    /// Publishes the sizes of the Parquet files.
+    void publish() {
+        Map<TenantId, Long> bytes = usage.bytesOfTenants();
+        metrics.storageBytes.labelValues("parquet").set((double) TenantByteTotals.sum(bytes));
+        Set<TenantId> largest = bytes.entrySet().stream()
+                .sorted(Map.Entry.<TenantId, Long>comparingByValue().reversed())
+                .limit(MAX_SERIES)
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
+        published.stream()
+                .filter(tenant -> !largest.contains(tenant))
+                .forEach(tenant -> metrics.storageTenantBytes.remove(tenant.value()));
+        largest.forEach(tenant -> metrics.storageTenantBytes.labelValues(tenant.value())
+                .set((double) bytes.getOrDefault(tenant, 0L)));
+        published = largest;
+    }
+
+    /// Gives the operator time to notice a mistyped number of days, or a mistyped name of a tenant.
+    private void announceExpiry() {
+        RetentionDays days = store.config.retention().days();
+        Map<TenantId, TenantDiskUsage.Held> held = new TreeMap<>(usage.ofTenants());
+        List<String> expiring = held.entrySet().stream()
+                .filter(each -> !store.retention.keeps(each.getKey(), each.getValue().oldest()))
+                .map(each -> each.getKey() + " keeps " + days.of(each.getKey()) + " days and has rows of "
+                        + each.getValue().oldest())
+                .toList();
+        if (expiring.isEmpty()) {
+            return;
+        }
+        List<String> unknown = days.ofTenants().keySet().stream()
+                .filter(tenant -> !held.containsKey(tenant))
+                .map(TenantId::value)
+                .sorted()
+                .toList();
+        LOG.warning("retention drops stored days ten minutes after the start: " + TenantByteTotals.first(expiring)
+                + (unknown.isEmpty() ? "" : "; these tenants have days of their own, but no rows: "
+                        + TenantByteTotals.first(unknown))
+                + "; if that is a mistake, correct storage_node.retention and restart now");
+    }
+}

@@ -1,0 +1,57 @@
+package io.openwit.storage.receive;
+
+import io.openwit.base.model.BatchId;
+import io.openwit.storage.files.PublishedBatches;
+import io.openwit.storage.files.Retention;
+import io.openwit.storage.files.StoredBatchIndex;
+import io.openwit.wire.flight.BatchLookup;
+import io.openwit.wire.flight.BatchLookup.Wanted;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/// Answers a [BatchLookup]: which of the batches this storage has never taken, although it would still keep their rows.
+/// Thread-safe.
+final class BatchLookupService {
+    private final String start = UUID.randomUUID().toString();
+    private final StoredBatchIndex known;
+    private final Retention retention;
+
+    BatchLookupService(StoredBatchIndex known, Retention retention) {
+        this.known = known;
+        this.retention = retention;
+    }
+
+    /// Names this start of storage in each answer. A repair of the lake changes the name too, so that senders search
+    /// for lost rows.
+    String start() {
+        long repair = known.published().map(PublishedBatches::repair).orElse(0L);
+        return repair == 0 ? start : start + "-" + repair;
+    }
+
+    /// @throws IllegalArgumentException the question is malformed
+    /// @throws IOException storage cannot tell at the moment
+    byte[] answer(byte[] question) throws IOException {
+        Set<BatchId> missing = missing(BatchLookup.parseQuestion(question));
+        return BatchLookup.encode(new BatchLookup.Answer(start(), missing));
+    }
+
+    private Set<BatchId> missing(List<Wanted> batches) throws IOException {
+        boolean wasComplete = known.remembersAll();
+        Set<BatchId> missing = new HashSet<>();
+        for (Wanted batch : batches) {
+            if (retention.keeps(batch.tenant(), batch.day()) && !known.hasTaken(batch.id())) {
+                missing.add(batch.id());
+            }
+        }
+        // An incomplete index takes every batch for known, and a look-up can find the damage that makes it incomplete.
+        if (!wasComplete || !known.remembersAll()) {
+            throw new IOException("storage is rebuilding its index of batches");
+        }
+        Optional<PublishedBatches> lake = known.published();
+        return lake.isPresent() ? lake.get().missing(missing) : missing;
+    }
+}

@@ -1,0 +1,92 @@
+package io.openwit.storage.receive;
+
+import io.openwit.base.model.BatchId;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
+import io.openwit.storage.files.BatchRanges.Run;
+import io.openwit.storage.files.PublishedBatches;
+import io.openwit.storage.files.StoredBatchIndex;
+import java.io.IOException;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.stream.Stream;
+
+/// Does the work of [LostBatchDetector] for a storage with a lake. The staging writer only notes the batches that
+/// senders name as acknowledged, and another thread looks for their claims. Thread-safe.
+final class LakeLostBatchDetector {
+    private static final Logger LOG = Logger.getLogger(LakeLostBatchDetector.class.getName());
+
+    /// Limits the runs that wait for a check, and the missing batches. Further ones are not checked.
+    private static final int MAX_REMEMBERED = 256;
+
+    private final StoredBatchIndex known;
+    private final PublishedBatches lake;
+    private final Alarms alarms;
+
+    /// The names of one batch for each run. Senders name the next batch often enough.
+    private final Map<Run, List<BatchId>> unchecked = new ConcurrentHashMap<>();
+
+    /// The names of the missing batches, each with its id first. Guarded by this object.
+    private final Set<List<BatchId>> missing = new LinkedHashSet<>();
+
+    LakeLostBatchDetector(StoredBatchIndex known, PublishedBatches lake, Alarms alarms) {
+        this.known = known;
+        this.lake = lake;
+        this.alarms = alarms;
+    }
+
+    /// Does not wait. The parameters are those of [LostBatchDetector#look].
+    void note(BatchId settled, Optional<BatchId> origin) {
+        if (!known.isStaged(settled) && unchecked.size() < MAX_REMEMBERED) {
+            unchecked.putIfAbsent(Run.of(settled), Stream.concat(Stream.of(settled), origin.stream()).toList());
+        }
+    }
+
+    /// Raises the alarm for noted batches that are missing, and ends it for those that are back. Waits for Postgres.
+    synchronized void check() {
+        for (Map.Entry<Run, List<BatchId>> each : unchecked.entrySet()) {
+            List<BatchId> names = each.getValue();
+            try {
+                if (missing.size() < MAX_REMEMBERED && isMissing(names) && missing.add(names)) {
+                    LostBatchDetector.raise(alarms, names.getFirst());
+                }
+                unchecked.remove(each.getKey());
+            } catch (IOException e) {
+                checkLater(e);
+                break;
+            }
+        }
+        try {
+            clearWhatIsBack();
+        } catch (IOException e) {
+            checkLater(e);
+        }
+    }
+
+    private boolean isMissing(List<BatchId> names) throws IOException {
+        // Most batches are claimed, and then need no wait for other nodes, although their origin may have no claim.
+        return lake.claimed(names).isEmpty()
+                && lake.missing(names).containsAll(names)
+                && !lake.mayHaveForgotten(Run.of(names.getFirst()));
+    }
+
+    private void clearWhatIsBack() throws IOException {
+        Set<BatchId> claimed = lake.claimed(missing.stream().flatMap(List::stream).toList());
+        for (List<BatchId> names : List.copyOf(missing)) {
+            if (names.stream().anyMatch(claimed::contains) || known.hasTaken(names.getFirst())) {
+                missing.remove(names);
+                alarms.clear(Alarm.STORAGE_SET_BACK, names.getFirst().toString());
+            }
+        }
+    }
+
+    private static void checkLater(IOException e) {
+        LOG.log(Level.FINE, "acknowledged batches are looked for later: {0}", e.getMessage());
+    }
+}

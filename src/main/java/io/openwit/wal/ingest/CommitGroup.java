@@ -1,0 +1,85 @@
+package io.openwit.wal.ingest;
+
+import io.openwit.wal.Wal;
+import io.openwit.wal.WalClock;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Batches that are written and forced together, with the verdicts on their rows.
+///
+/// Owned by the thread `wal-writer`, which uses the same object for every group.
+final class CommitGroup {
+    /// The most bytes of frames in one group. A larger batch is a group by itself.
+    private static final int MAX_BYTES = 16 << 20;
+
+    private static final int MAX_BATCHES = 1024;
+
+    /// Small batches that are looked up together in the dedup windows, so that their cache misses overlap.
+    private static final int RUN = 16;
+
+    private final long maxFrameBytes;
+    private final List<PendingBatch> batches = new ArrayList<>();
+    private final List<Wal.Entry> entries = new ArrayList<>();
+    private long frameBytes;
+    private long bytes;
+
+    /// @param wal limits a group to the bytes that fit into one segment
+    CommitGroup(Wal wal) {
+        maxFrameBytes = Math.min(MAX_BYTES, wal.maxFrameBytes());
+    }
+
+    boolean isEmpty() {
+        return batches.isEmpty();
+    }
+
+    boolean hasRoomFor(PendingBatch batch) {
+        return batches.isEmpty()
+                || batches.size() < MAX_BATCHES
+                        && frameBytes + IngestNode.maxFrameBytes(batch.batch()) <= maxFrameBytes;
+    }
+
+    void add(PendingBatch batch) {
+        batches.add(batch);
+        frameBytes += IngestNode.maxFrameBytes(batch.batch());
+        bytes += batch.bytes();
+    }
+
+    /// Judges all batches in the order in which they will stand in the WAL.
+    ///
+    /// @param stamp the time of this group, which decides which fingerprints are too old to match
+    void judge(Deduplicator judge, WalClock.Stamp stamp) {
+        judge.moveTo(stamp.logAgeNanos());
+        for (int from = 0; from < batches.size(); from += RUN) {
+            int to = Math.min(from + RUN, batches.size());
+            for (int i = from; i < to; i++) {
+                judge.touch(batches.get(i).batch().header());
+            }
+            for (int i = from; i < to; i++) {
+                entries.add(judge.judge(batches.get(i).batch()));
+            }
+        }
+    }
+
+    /// In WAL order.
+    List<PendingBatch> batches() {
+        return batches;
+    }
+
+    /// One for each batch, after [#judge].
+    List<Wal.Entry> entries() {
+        return entries;
+    }
+
+    /// Bytes of its batches, as the queue counts them. The batches themselves cannot be asked after their answers,
+    /// because then their buffers belong to the callers again.
+    long bytes() {
+        return bytes;
+    }
+
+    void clear() {
+        batches.clear();
+        entries.clear();
+        frameBytes = 0;
+        bytes = 0;
+    }
+}

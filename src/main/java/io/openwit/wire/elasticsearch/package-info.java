@@ -1,0 +1,5 @@
+/// Converts the bulk requests and single documents of Elasticsearch's clients to OTLP. Read [BulkTranscoder] first.
+@NullMarked
+package io.openwit.wire.elasticsearch;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,179 @@
+package io.openwit.wire.loglines;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.time.Instant;
+import java.time.Month;
+import java.time.ZoneId;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// Finds the time and the level in a line of text. Immutable.
+///
+/// | form | example |
+/// |---|---|
+/// | syslog | `<34>1 2026-01-31T14:05:06Z host su - - - failed`, `<34>Jan 31 14:05:06 host su: failed` |
+/// | time and level, in either order | `2026-01-31 14:05:06,123 [main] WARN slow`, `[WARN] 2026/01/31 14:05:06 slow` |
+/// | access log | `10.0.0.1 - - [31/Jan/2026:14:05:06 +0000] "GET / HTTP/1.1" 200 5` |
+/// | klog | `W0131 14:05:06.123456 1 main.go:7] slow` |
+/// | a level without a date | `WARNING:root:slow`, `14:05:06.123 [main] WARN slow` |
+/// | logfmt | `ts=2026-01-31T14:05:06Z level=warn msg=slow` |
+///
+/// Source: RFC 5424; RFC 3164; Apache HTTP Server, "Log Files".
+public final class LinePrefixParser {
+    /// The level is one of the first words after the time, after a thread, a process or a logger.
+    private static final int MAX_WORDS = 4;
+
+    /// No time or level is longer.
+    static final int MAX_VALUE_CHARS = 100;
+
+    private static final String CLOCK = LineTimes.CLOCK;
+    private static final Pattern KLOG = Pattern.compile("([IWEF])(0[1-9]|1[0-2])(\\d\\d " + CLOCK + ") ");
+    private static final List<String> KLOG_LEVELS = List.of("INFO", "WARN", "ERROR", "FATAL");
+    private static final Pattern DATELESS = Pattern.compile("(?:[\\d/-]{5,8} )?" + CLOCK + " |\\[?([A-Z]{4,8})[]: ]");
+    private static final Pattern PRIORITY = Pattern.compile("(?:\\d{1,5} )?<(1[0-8]\\d|19[01]|\\d\\d?)>(?:1 )?");
+    private static final Pattern ACCESS = Pattern.compile(
+            "(?:\\S++ ){3,6}?\\[(\\d\\d/[^\\]]{17,30})] \"(?:[^\"\\\\]++|\\\\.)*+\" (\\d)\\d\\d\\b", Pattern.DOTALL);
+    private static final Pattern PAIR = Pattern.compile(
+            "\\G\\s*+([^\\s=\"]++)(?:=(?:\"((?:[^\"\\\\]++|\\\\.)*+)\"|(\\S*+)))?", Pattern.DOTALL);
+    private static final Pattern WORD = Pattern.compile(
+            "\\[(?:\\w*+:)? *+([^\\[\\]]*+)]|(?:level=|\\w++\\.(?=[A-Z]++:))?(\\w[\\w.@/#=-]*+)");
+    private static final Pattern HOST_AND_PROCESS = Pattern.compile(" [a-z][\\w.-]*+ [\\w./-]++\\[\\d++]:");
+    private static final Pattern COLOUR = Pattern.compile("\u001b\\[[\\d;]*+m");
+
+    /// Levels of some logger that are mostly ordinary words.
+    private static final Set<String> ORDINARY = Set.of("log", "note", "config", "success", "fine", "information");
+
+    private static final List<String> SYSLOG_LEVELS =
+            List.of("emerg", "alert", "crit", "err", "warning", "notice", "info", "debug");
+
+    private final ZoneId zone;
+    private final LineTimes times;
+
+    /// @param nanos since 1970; 0 if the line has no time
+    /// @param level a name that [LogSeverities] knows; empty if the line has none
+    public record Head(long nanos, String level, TimeWarning doubt) {
+        public static final Head NONE = new Head(LogTimes.NONE, "");
+
+        public Head(long nanos, String level) {
+            this(nanos, level, TimeWarning.NONE);
+        }
+
+        Head withLevel(String other) {
+            return new Head(nanos, other, doubt);
+        }
+    }
+
+    /// @param zone of the times that name none
+    /// @param written when the last line was written. A time without a year lies in the year before it
+    public LinePrefixParser(ZoneId zone, Instant written) {
+        this.zone = zone;
+        times = new LineTimes(zone, written);
+    }
+
+    /// @param written has a character for each byte
+    public Head read(String written) {
+        String plain = written.indexOf('\u001b') < 0 ? written : COLOUR.matcher(written).replaceAll("");
+        String line = LineTimes.withPlainSpaces(plain);
+        Head head = ofLine(line);
+        boolean hasMissedTime = head.nanos == LogTimes.NONE && LineTimes.seemsToHaveTime(line);
+        return hasMissedTime ? new Head(LogTimes.NONE, head.level, TimeWarning.UNKNOWN_FORM) : head;
+    }
+
+    /// Reads the time that a container runtime has given a line.
+    ///
+    /// @return nanoseconds since 1970; 0 if the text is no time
+    public static long ofRuntime(String time) {
+        return time.length() > MAX_VALUE_CHARS ? LogTimes.NONE : LogTimes.ofText(time);
+    }
+
+    private Head ofLine(String line) {
+        Matcher priority = PRIORITY.matcher(line);
+        if (priority.lookingAt()) {
+            String level = SYSLOG_LEVELS.get(Integer.parseInt(priority.group(1)) % SYSLOG_LEVELS.size());
+            return ofTime(line.substring(priority.end())).withLevel(level);
+        }
+        Head head = ofTime(line);
+        if (head.nanos != LogTimes.NONE) {
+            return head;
+        }
+        Matcher access = ACCESS.matcher(line);
+        if (access.lookingAt()) {
+            String level = access.group(2).equals("5") ? "ERROR" : access.group(2).equals("4") ? "WARN" : "INFO";
+            return LineTimes.ofValue(access.group(1), zone).withLevel(level);
+        }
+        Matcher klog = KLOG.matcher(line);
+        if (klog.lookingAt()) {
+            String month = Month.of(Integer.parseInt(klog.group(2))).name().substring(0, 3);
+            String level = KLOG_LEVELS.get("IWEF".indexOf(klog.group(1)));
+            return times.withYear(month + ' ' + klog.group(3)).withLevel(level);
+        }
+        Matcher dateless = DATELESS.matcher(line);
+        if (dateless.lookingAt()) {
+            String word = dateless.group(1);
+            return new Head(LogTimes.NONE, word == null ? levelAfter(line, dateless.end()) : levelAfter(word, 0));
+        }
+        return ofPairs(line);
+    }
+
+    private Head ofTime(String line) {
+        LineTimes.Found time = times.findAtStart(line);
+        if (time == null) {
+            return Head.NONE;
+        }
+        return time.head().level().isEmpty() ? time.head().withLevel(levelAfter(line, time.end())) : time.head();
+    }
+
+    /// A word counts as the level if it is in capitals, comes first, or is marked as in `[warn]` and `level=warn`.
+    private static String levelAfter(String line, int from) {
+        Matcher sender = HOST_AND_PROCESS.matcher(line).region(from, line.length());
+        Matcher words = WORD.matcher(line).region(sender.lookingAt() ? sender.end() : from, line.length());
+        for (int i = 0; i < MAX_WORDS && words.find(); i++) {
+            String word = words.group(words.start(1) < 0 ? 2 : 1).strip();
+            String small = word.toLowerCase(Locale.ROOT);
+            boolean isMarked = word.length() < words.end() - words.start();
+            boolean standsOut = word.equals(word.toUpperCase(Locale.ROOT)) || (i == 0 && !ORDINARY.contains(small));
+            if ((isMarked || (standsOut && word.length() > 2)) && !small.equals("http")
+                    && word.chars().allMatch(Character::isLetter) && LogSeverities.ofName(word) > 0) {
+                return word;
+            }
+        }
+        return "";
+    }
+
+    private Head ofPairs(String line) {
+        Head head = Head.NONE;
+        int timeRank = Integer.MAX_VALUE;
+        String level = "";
+        for (Matcher pair = PAIR.matcher(line); pair.find();) {
+            String value = pair.group(pair.start(2) < 0 ? 3 : 2);
+            if (value == null && pair.start() == 0) {
+                break;
+            }
+            LogNames.Name name = LogNames.find(plain(pair.group(1)));
+            if (value == null || value.length() > MAX_VALUE_CHARS || name == null) {
+                continue;
+            }
+            if (name.field() == LogNames.Field.TIME && name.rank() < timeRank) {
+                Head time = LineTimes.ofValue(value, zone);
+                if (time.nanos != LogTimes.NONE) {
+                    head = time;
+                    timeRank = name.rank();
+                } else if (head.nanos == LogTimes.NONE && LineTimes.seemsToHaveTime(value)) {
+                    head = new Head(LogTimes.NONE, "", TimeWarning.UNKNOWN_FORM);
+                }
+            } else if (name.field() == LogNames.Field.SEVERITY && !name.guarded() && level.isEmpty()) {
+                level = LogSeverities.ofName(value) > 0 ? value : "";
+            }
+        }
+        return head.withLevel(level);
+    }
+
+    static String plain(String key) {
+        byte[] bytes = key.getBytes(ISO_8859_1);
+        return LogNames.plain("", bytes, 0, bytes.length);
+    }
+}

@@ -1,0 +1,338 @@
+package io.openwit.wire.otlp;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.columnar.DictColumn;
+import io.openwit.wire.columnar.EnvelopeColumns;
+import io.openwit.wire.columnar.Fingerprint;
+import io.openwit.wire.columnar.IntColumn;
+import io.openwit.wire.columnar.MapColumn;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpTags.EntityRefTag;
+import io.openwit.wire.encoding.OtlpTags.ResourceTag;
+import io.openwit.wire.encoding.OtlpTags.ScopeTag;
+import io.openwit.wire.encoding.ProtobufReader;
+import io.openwit.wire.otlp.answer.CorrectionReason;
+import io.openwit.wire.redact.KeyHint;
+
+/// The resource and the scope of the current rows. Each is read and fingerprinted once. Columns store it with the first
+/// row and repeat it for the others. Not thread-safe.
+///
+/// The fingerprint of a row continues the fingerprint of its scope, which continues the fingerprint of its resource.
+/// The tenant is added only when the columns are known. So the resource's hash, which routes the rows, does not depend
+/// on the tenant.
+final class ResourceAndScope {
+    /// Followed by [Bytes#SLACK] bytes.
+    private static final byte[] SERVICE_NAME = "service.name........".getBytes(US_ASCII);
+
+    /// Longest JSON of entity references that is stored; longer ones are left out.
+    private static final int MAX_ENTITIES_BYTES = 64 << 10;
+
+    /// A resource may take 1/2 of a row's room in a message, and a scope 1/4.
+    private static final int RESOURCE_SHARE = 2;
+
+    private static final int SCOPE_SHARE = 4;
+
+    /// Smallest share of the room that is left for the row itself: 1/4.
+    static final int LEAST_SHARE_OF_ROWS = 4;
+
+    private static final int RESOURCE_TAG = 1;
+    private static final int RESOURCE_URL_TAG = 2;
+    private static final int ENTITIES_TAG = 3;
+    private static final int TENANT_TAG = 4;
+    private static final int SCOPE_TAG = 5;
+    private static final int SCOPE_URL_TAG = 6;
+    private static final int NAME_TAG = 7;
+    private static final int VERSION_TAG = 8;
+
+    private final RowState row;
+    private final ProtobufReader wire;
+    private final Fingerprint fingerprint;
+    private final Level resource;
+    private final Level scope;
+
+    private final Bytes entities = new Bytes(256);
+    private long resourceHash;
+    private long name;
+    private long version;
+    private int entries;
+
+    ResourceAndScope(RowState row) {
+        this.row = row;
+        wire = row.wire;
+        fingerprint = row.fingerprint;
+        resource = new Level(row.limits.resourceAttributes(), RESOURCE_SHARE);
+        scope = new Level(row.limits.scopeAttributes(), SCOPE_SHARE);
+    }
+
+    /// Reads the resource of a ResourceLogs, ResourceSpans or ResourceMetrics.
+    ///
+    /// @param message the Resource message, or 0 if there is none
+    void readResource(Signal signal, long message, long url) throws MalformedRequestException {
+        resource.begin(message, url);
+        entities.truncate(0);
+        int end = Slice.end(message);
+        int p = Slice.at(message);
+        while (p < end) {
+            long head = wire.head(p, end);
+            p = ProtobufReader.behind(head);
+            switch (ProtobufReader.tag(head)) {
+                case ResourceTag.ATTRIBUTES -> p = resource.attributes.addRun(ResourceTag.ATTRIBUTES, p, end);
+                case ResourceTag.DROPPED_ATTRIBUTES_COUNT -> {
+                    resource.dropped = (int) wire.varint(p, end);
+                    p = wire.next;
+                }
+                case ResourceTag.ENTITY_REFS -> {
+                    long entity = wire.slice(p, end);
+                    p = Slice.end(entity);
+                    entities.put((byte) (entities.size() == 0 ? '[' : ','));
+                    readEntity(entity);
+                    entities.truncate(Math.min(entities.size(), MAX_ENTITIES_BYTES + 1));
+                }
+                default -> p = wire.skip(head, end);
+            }
+        }
+        resource.readAttributes();
+        boolean tooLong = entities.size() > MAX_ENTITIES_BYTES;
+        if (tooLong) {
+            entities.truncate(0);
+            row.correct(CorrectionReason.TRUNCATED);
+        } else if (entities.size() > 0) {
+            entities.put((byte) ']');
+        }
+        fingerprint.reset();
+        fingerprint.add(signal.code(), (long) RESOURCE_TAG << 32 | (resource.isPresent ? 1 : 0));
+        resource.attributes.addTo(0, fingerprint);
+        fingerprint.add(resource.dropped, 0);
+        if (tooLong) {
+            // They are not stored with the row, but they still distinguish it from other rows.
+            row.add(ENTITIES_TAG, message);
+        } else {
+            fingerprint.add(ENTITIES_TAG, entities.array(), 0, entities.size());
+        }
+        row.add(RESOURCE_URL_TAG, url);
+        resourceHash = fingerprint.high();
+        resource.end();
+    }
+
+    /// Upper limit of the bytes that the resource and the scope take of a row's room in a message.
+    int storedBytes() {
+        return Math.min(resource.bytes, resource.maxBytes) + Math.min(scope.bytes, scope.maxBytes);
+    }
+
+    /// Writes an EntityRef as OTLP's JSON, without its empty members.
+    private void readEntity(long entity) throws MalformedRequestException {
+        entities.put((byte) '{');
+        entityText(EntityRefTag.SCHEMA_URL, "\"schemaUrl\":", entity);
+        entityText(EntityRefTag.TYPE, "\"type\":", entity);
+        entityKeys(EntityRefTag.ID_KEYS, "\"idKeys\":[", entity);
+        entityKeys(EntityRefTag.DESCRIPTION_KEYS, "\"descriptionKeys\":[", entity);
+        entities.put((byte) '}');
+    }
+
+    private void entityText(int tag, String member, long entity) throws MalformedRequestException {
+        long last = 0;
+        for (long text = wire.first(tag, entity); text != 0; text = wire.after(text, tag, entity)) {
+            last = text;
+        }
+        if (Slice.length(last) != 0) {
+            entityString(member, last);
+        }
+    }
+
+    private void entityKeys(int tag, String member, long entity) throws MalformedRequestException {
+        long first = wire.first(tag, entity);
+        for (long key = first; key != 0; key = wire.after(key, tag, entity)) {
+            entityString(key == first ? member : "", key);
+        }
+        if (first != 0) {
+            entities.put((byte) ']');
+        }
+    }
+
+    private void entityString(String prefix, long text) {
+        if (entities.array[entities.size - 1] != '{') {
+            entities.put((byte) ',');
+        }
+        entities.put(prefix.getBytes(US_ASCII), 0, prefix.length());
+        row.values.quoted(text, MAX_ENTITIES_BYTES, entities);
+    }
+
+    /// Hash of the resource's content, without the tenant.
+    long resourceHash() {
+        return resourceHash;
+    }
+
+    /// Reads the scope of a ScopeLogs, ScopeSpans or ScopeMetrics for the rows of a tenant.
+    ///
+    /// @param message the InstrumentationScope message, or 0 if there is none
+    void readScope(Columns columns, long message, long url) throws MalformedRequestException {
+        scope.begin(message, url);
+        name = 0;
+        version = 0;
+        int end = Slice.end(message);
+        int p = Slice.at(message);
+        while (p < end) {
+            long head = wire.head(p, end);
+            p = ProtobufReader.behind(head);
+            switch (ProtobufReader.tag(head)) {
+                case ScopeTag.NAME -> {
+                    name = wire.slice(p, end);
+                    p = Slice.end(name);
+                }
+                case ScopeTag.VERSION -> {
+                    version = wire.slice(p, end);
+                    p = Slice.end(version);
+                }
+                case ScopeTag.ATTRIBUTES -> p = scope.attributes.addRun(ScopeTag.ATTRIBUTES, p, end);
+                case ScopeTag.DROPPED_ATTRIBUTES_COUNT -> {
+                    scope.dropped = (int) wire.varint(p, end);
+                    p = wire.next;
+                }
+                default -> p = wire.skip(head, end);
+            }
+        }
+        scope.readAttributes();
+        fingerprint.resume(resource.high, resource.low);
+        byte[] tenant = columns.tenantBytes();
+        fingerprint.add(TENANT_TAG, tenant, 0, tenant.length - Bytes.SLACK);
+        fingerprint.add((long) SCOPE_TAG << 32 | (scope.isPresent ? 1 : 0), scope.dropped);
+        row.add(NAME_TAG, name);
+        row.add(VERSION_TAG, version);
+        scope.attributes.addTo(0, fingerprint);
+        row.add(SCOPE_URL_TAG, url);
+        scope.end();
+        entries = resource.attributes.stored(0) + scope.attributes.stored(0);
+    }
+
+    /// With [#low], the fingerprint state from which the rows of this scope continue.
+    long high() {
+        return scope.high;
+    }
+
+    long low() {
+        return scope.low;
+    }
+
+    /// Stores the resource of the next row, which is the first row with this resource in these columns.
+    void storeResource(Columns columns) {
+        EnvelopeColumns out = columns.envelope();
+        long correctedBefore = columns.correctedTexts();
+        int before = row.maxValueBytes(resource.longest);
+        resource.attributes.storeService(out.serviceName, SERVICE_NAME);
+        row.maxValueBytes(before);
+        resource.store(out.resource, out.resourceTypes, out.resourceDropped, out.resourceSchemaUrl);
+        out.resourceEntityRefs.appendOrNull(entities.array(), 0, entities.size());
+        if (columns.correctedTexts() != correctedBefore) {
+            resource.corrections |= CorrectionReason.UTF8.bit();
+        }
+    }
+
+    /// Stores the scope of the next row, which is the first row with this scope in these columns.
+    void storeScope(Columns columns) {
+        EnvelopeColumns out = columns.envelope();
+        long correctedBefore = columns.correctedTexts();
+        row.names.append(out.scopeName, name, KeyHint.NONE);
+        row.names.append(out.scopeVersion, version, KeyHint.TECHNICAL);
+        scope.store(out.scope, out.scopeTypes, out.scopeDropped, out.scopeSchemaUrl);
+        if (columns.correctedTexts() != correctedBefore) {
+            scope.corrections |= CorrectionReason.UTF8.bit();
+        }
+    }
+
+    int resourceBytes() {
+        return resource.bytes;
+    }
+
+    int scopeBytes() {
+        return scope.bytes;
+    }
+
+    /// Whether the resource or the scope exceeds a limit, and the limits say that its rows are rejected.
+    boolean isRejected() {
+        return !row.limits.truncate() && (corrections() & CorrectionReason.TRUNCATED.bit()) != 0;
+    }
+
+    /// What was corrected in the resource and the scope, one bit for each [CorrectionReason]. It counts for each row.
+    /// Complete only after both have been stored.
+    int corrections() {
+        return resource.corrections | scope.corrections;
+    }
+
+    /// Number of attributes of the resource and the scope, which are stored with each row.
+    int entries() {
+        return entries;
+    }
+
+    /// What a resource and a scope have in common.
+    private final class Level {
+        final AttributeLists attributes;
+        final int maxBytes;
+
+        boolean isPresent;
+        long url;
+        int dropped;
+        int corrections;
+
+        /// Bytes of the strings and attributes. Columns store them with the first row.
+        int bytes;
+
+        /// Longest value that is stored.
+        int longest;
+
+        /// The state of the fingerprint after this level.
+        long high;
+        long low;
+
+        Level(int maxAttributes, int share) {
+            attributes = new AttributeLists(row, maxAttributes);
+            maxBytes = row.limits.maxRowBytes() / share;
+        }
+
+        void begin(long message, long schemaUrl) {
+            row.beginRow();
+            isPresent = message != 0;
+            bytes = Slice.length(message) + Slice.length(schemaUrl);
+            url = schemaUrl;
+            dropped = 0;
+            attributes.clear();
+        }
+
+        /// Limits the values to a length that leaves room for the rows in a message, and reads them.
+        void readAttributes() throws MalformedRequestException {
+            attributes.end();
+            longest = row.limits.maxValueBytes();
+            if (bytes > maxBytes) {
+                row.lengths.clear();
+                attributes.entries.addLengths(row.lengths);
+                longest = Math.min(row.lengths.longest(maxBytes), longest);
+            }
+            int before = row.maxValueBytes(longest);
+            attributes.read();
+            row.maxValueBytes(before);
+        }
+
+        void end() {
+            high = fingerprint.stateHigh();
+            low = fingerprint.stateLow();
+            corrections = row.corrections() | attributes.corrections(0);
+        }
+
+        /// The number of dropped attributes is null if the request has no such message.
+        void store(MapColumn map, DictColumn types, IntColumn droppedCounts, DictColumn urls) {
+            int before = row.maxValueBytes(longest);
+            attributes.store(map, types);
+            row.maxValueBytes(before);
+            if (isPresent) {
+                droppedCounts.append(dropped + attributes.dropped(0));
+            } else {
+                droppedCounts.appendNull();
+            }
+            row.names.append(urls, url, KeyHint.NONE);
+        }
+    }
+}

@@ -1,0 +1,238 @@
+package io.openwit.wire.otlp;
+
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.LittleEndian;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.encoding.ProtobufReader;
+import io.openwit.wire.otlp.answer.RejectReason;
+import io.openwit.wire.rules.KeyRules;
+import io.openwit.wire.rules.SeenKeys;
+import io.openwit.wire.rules.TypeConversions;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Checks the attributes of a block's rows against the operator's schema, and counts the types of their values. Rows
+/// with the same keys and types are judged together. Not thread-safe.
+final class SchemaValidator {
+    /// Most key lists whose rows are not yet in the counters. If there are more, all are published.
+    private static final int MAX_TALLIES = 256;
+
+    private final RowState row;
+    private final ProtobufReader wire;
+    private final AnyValues values;
+
+    /// Scratch space for the texts of numbers.
+    private final Bytes scratch = new Bytes(64);
+
+    private KeyRules rules = KeyRules.NONE;
+    private SeenKeys seen = SeenKeys.NONE;
+
+    /// The tallies that are not published yet.
+    private final List<AttributeKeyCounter> tallies = new ArrayList<>();
+
+    /// Set while rows are read again that have been judged before.
+    private boolean isPaused;
+
+    /// The rows of the block that do not fit, one bit for each, and why.
+    private long rejected;
+
+    private final @Nullable RejectReason[] reasons = new @Nullable RejectReason[RowCollector.ROWS];
+    private final String[] details = new String[RowCollector.ROWS];
+
+    SchemaValidator(RowState row) {
+        this.row = row;
+        wire = row.wire;
+        values = row.values;
+    }
+
+    /// Sets the rules for the next requests.
+    void rules(KeyRules next, SeenKeys counters) {
+        rules = next;
+        seen = counters;
+    }
+
+    boolean canReject() {
+        return rules.canReject();
+    }
+
+    void pause(boolean paused) {
+        isPaused = paused;
+    }
+
+    /// Judges the lists of a group. The number of a list is the position of its row in the block.
+    ///
+    /// @param members list numbers; those of the group are next to each other
+    /// @param letters with `contents`: the values, as in [AttributeValues]
+    void see(SameKeyAttributeLists group, int[] members, byte[] letters, long[] contents) {
+        if (isPaused || group.size == 0) {
+            return;
+        }
+        KeyChecks keyChecks = checksOf(group.keys);
+        AttributeKeyCounter tally = keyChecks.tally();
+        if (!group.isMixed || group.size == 1) {
+            // A group that is not mixed has the types of the lists before it, so they need not be compared.
+            if (group.isMixed || tally.typesVersion != group.keys.typesVersion()) {
+                if (!tally.hasLetters(letters, group.valuesAt, group.stride)) {
+                    tally.letters(letters, group.valuesAt, group.stride);
+                    keyChecks.judgeTypes();
+                }
+                tally.typesVersion = group.isMixed ? 0 : group.keys.typesVersion();
+            }
+            tally.add(group.size);
+            if (!tally.isNoted) {
+                note(tally);
+            }
+            if (keyChecks.allFit()) {
+                return;
+            }
+        } else {
+            for (int i = 0; i < keyChecks.count(); i++) {
+                tally.add(i, letters, group.valuesAt(i), group.size);
+            }
+        }
+        if (rules.canReject()) {
+            judge(keyChecks, group, members, letters, contents);
+        }
+    }
+
+    private KeyChecks checksOf(AttributeKeyList keys) {
+        KeyChecks known = keys.checks;
+        if (known == null || !known.areFor(rules, seen)) {
+            known = new KeyChecks(keys, rules, seen);
+            keys.checks = known;
+        }
+        return known;
+    }
+
+    private void note(AttributeKeyCounter tally) {
+        if (tallies.size() == MAX_TALLIES) {
+            accept();
+            publish();
+        }
+        tallies.add(tally);
+        tally.isNoted = true;
+    }
+
+    private void judge(KeyChecks keyChecks, SameKeyAttributeLists group, int[] members, byte[] letters, long[] contents) {
+        RejectReason fault = keyChecks.fault();
+        if (fault != null) {
+            for (int a = 0; a < group.size; a++) {
+                reject(members[group.membersAt + a], fault, keyChecks.faultText());
+            }
+            return;
+        }
+        for (int i = 0; i < keyChecks.count(); i++) {
+            byte usual = keyChecks.fits(i, letters[group.valuesAt(i)]) ? letters[group.valuesAt(i)] : 0;
+            // Texts with ints are common: many clients send all attributes as strings.
+            boolean takesIntTexts = keyChecks.expected(i) == 'i' && keyChecks.allowed(i).length == 0;
+            for (int a = 0; a < group.size; a++) {
+                int at = group.valuesAt(i) + a;
+                boolean fits = letters[at] == usual
+                        || takesIntTexts && letters[at] == 's' && TypeConversions.isInt(wire.bytes(), contents[at]);
+                if (!fits) {
+                    RejectReason reason = judge(keyChecks, i, letters[at], contents[at]);
+                    if (reason != null) {
+                        reject(members[group.membersAt + a], reason, keyChecks.message(i, reason, letters[at]));
+                    }
+                }
+            }
+        }
+    }
+
+    /// @return null if the value fits
+    private @Nullable RejectReason judge(KeyChecks keyChecks, int i, byte letter, long content) {
+        byte expected = keyChecks.expected(i);
+        if (keyChecks.fits(i, letter) || keyChecks.isHashed(i) && row.hashedValues.isKept(letter, content)) {
+            return null;
+        }
+        if (expected == 0) {
+            return RejectReason.TYPE_CONFLICT;
+        }
+        if (letter == 'n') {
+            return RejectReason.ATTRIBUTE_MISSING;
+        }
+        if (!TypeConversions.isPossible(letter, content, expected, wire.bytes())) {
+            return RejectReason.ATTRIBUTE_TYPE;
+        }
+        byte[][] allowed = keyChecks.allowed(i);
+        return allowed.length == 0 || isAllowed(allowed, letter, content, expected)
+                ? null
+                : RejectReason.ATTRIBUTE_VALUE;
+    }
+
+    /// Whether the text of a value, as it is stored, is one of the allowed texts.
+    private boolean isAllowed(byte[][] allowed, byte letter, long content, byte expected) {
+        byte[] source = wire.bytes();
+        int from = Slice.at(content);
+        int length = Slice.length(content);
+        boolean isChanged = TypeConversions.changeText(letter, expected);
+        if (letter != 's' || isChanged) {
+            scratch.truncate(0);
+            values.text(
+                    isChanged ? expected : letter,
+                    isChanged ? TypeConversions.converted(letter, content, expected, source) : content,
+                    scratch);
+            source = scratch.array();
+            from = 0;
+            length = scratch.size();
+        }
+        for (byte[] text : allowed) {
+            if (text.length - Bytes.SLACK == length && LittleEndian.equal(text, 0, source, from, length)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void reject(int list, RejectReason reason, String detail) {
+        if ((rejected >>> list & 1) == 0) {
+            rejected |= 1L << list;
+            reasons[list] = reason;
+            details[list] = detail;
+        }
+    }
+
+    /// The rows that do not fit, one bit for each, and forgets them. [#reason] and [#detail] say why, until the next
+    /// rows are judged.
+    long takeRejected() {
+        long taken = rejected;
+        rejected = 0;
+        return taken;
+    }
+
+    RejectReason reason(int row) {
+        RejectReason reason = reasons[row];
+        return reason == null ? RejectReason.ATTRIBUTE_TYPE : reason;
+    }
+
+    String detail(int row) {
+        return details[row];
+    }
+
+    /// Counts the rows of the current request, which has been read without an error.
+    void accept() {
+        for (AttributeKeyCounter tally : tallies) {
+            tally.accept();
+        }
+    }
+
+    /// Forgets the rows of a request that was not accepted.
+    void forget() {
+        for (AttributeKeyCounter tally : tallies) {
+            tally.forget();
+        }
+        rejected = 0;
+    }
+
+    /// Adds the rows of all accepted requests to the counters of their keys.
+    void publish() {
+        for (AttributeKeyCounter tally : tallies) {
+            // What has not been accepted belongs to a request that was refused, or will be read again.
+            tally.forget();
+            tally.publish();
+            tally.isNoted = false;
+        }
+        tallies.clear();
+    }
+}

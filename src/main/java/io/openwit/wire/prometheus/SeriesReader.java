@@ -1,0 +1,184 @@
+package io.openwit.wire.prometheus;
+
+import static io.openwit.wire.transcode.ProtoFields.LEN;
+import static io.openwit.wire.transcode.ProtoFields.VARINT;
+
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.ProtobufReader;
+import io.openwit.wire.transcode.LongList;
+import io.openwit.wire.transcode.ProtoFields;
+import java.nio.ByteBuffer;
+
+/// Reads the time series of a request one after another, and hides how the two versions differ. Texts and messages are
+/// [Slice]s of the request. Not thread-safe.
+final class SeriesReader {
+    static final int SAMPLES = 2 << 3 | LEN;
+
+    private static final int MAX_SYMBOLS = 1 << 20;
+    private static final int MAX_LABEL_TEXTS = 1 << 13;
+
+    // The fields of a request.
+    private static final int V1_SERIES = 1 << 3 | LEN;
+    private static final int V2_SYMBOLS = 4 << 3 | LEN;
+    private static final int V2_SERIES = 5 << 3 | LEN;
+
+    // The fields of a series. An exemplar has the first two as well.
+    private static final int LABELS = 1 << 3 | LEN;
+    private static final int V2_UNPACKED_LABELS = 1 << 3 | VARINT;
+    private static final int V2_METADATA = 5 << 3 | LEN;
+    private static final int V2_START = 6 << 3 | VARINT;
+
+    // The fields of a label, and of metadata.
+    private static final int NAME = 1 << 3 | LEN;
+    private static final int VALUE = 2 << 3 | LEN;
+    private static final int TYPE = 1 << 3 | VARINT;
+    private static final int HELP = 3 << 3 | VARINT;
+    private static final int UNIT = 4 << 3 | VARINT;
+
+    /// The tags that differ between the versions.
+    final int seriesTag;
+    final int histogramsTag;
+    final int exemplarsTag;
+
+    /// Names and values in turn.
+    final LongList labels = newLabels();
+
+    long type;
+    long help;
+    long unit;
+
+    /// The start of all samples, as Prometheus sends it before 3.8.
+    long startMillis;
+
+    /// The fields of the series without the labels at its beginning.
+    long data;
+
+    private final ProtobufReader wire;
+    private final boolean isV2;
+    private final LongList symbols = new LongList(MAX_SYMBOLS, "symbols");
+    private long expandedBytes;
+
+    /// @throws MalformedRequestException the request has the other version, as which it would seem to be empty
+    SeriesReader(ProtobufReader wire, long request, boolean isV2) throws MalformedRequestException {
+        this.wire = wire;
+        this.isV2 = isV2;
+        seriesTag = isV2 ? V2_SERIES : V1_SERIES;
+        histogramsTag = (isV2 ? 3 : 4) << 3 | LEN;
+        exemplarsTag = (isV2 ? 4 : 3) << 3 | LEN;
+        for (ProtoFields field = new ProtoFields(wire, request); field.next();) {
+            if (field.tag() == (isV2 ? V1_SERIES : V2_SERIES)) {
+                throw new MalformedRequestException(
+                        "the body is remote write " + (isV2 ? "1.0" : "2.0") + ", but its Content-Type is not");
+            }
+            if (field.tag() == seriesTag) {
+                wire.prefetch(Slice.at(field.value()));
+            } else if (field.tag() == V2_SYMBOLS) {
+                symbols.add(field.value());
+            }
+        }
+        if (isV2 && symbols.size() > 0 && Slice.length(symbols.get(0)) > 0) {
+            throw wire.malformed("the first symbol is not empty", Slice.at(symbols.get(0)));
+        }
+    }
+
+    static LongList newLabels() {
+        return new LongList(MAX_LABEL_TEXTS, "names and values of labels in one series");
+    }
+
+    void read(long message) throws MalformedRequestException {
+        data = readLabels(message, labels);
+        type = 0;
+        help = 0;
+        unit = 0;
+        startMillis = 0;
+        for (ProtoFields field = new ProtoFields(wire, data); isV2 && field.next();) {
+            if (field.tag() == V2_METADATA) {
+                readMetadata(field.value());
+            } else if (field.tag() == V2_START) {
+                startMillis = field.value();
+            }
+        }
+    }
+
+    /// The encoded labels of the series that was read last. They tell it from the others of its request.
+    ByteBuffer identity(long message) throws MalformedRequestException {
+        boolean labelsComeFirst = Slice.at(data) > Slice.at(message) && wire.first(LABELS, data) == 0;
+        int end = labelsComeFirst ? Slice.at(data) : Slice.end(message);
+        return ByteBuffer.wrap(wire.bytes(), Slice.at(message), end - Slice.at(message));
+    }
+
+    boolean hasOnlyExemplars(long message) throws MalformedRequestException {
+        return wire.first(SAMPLES, message) == 0
+                && wire.first(histogramsTag, message) == 0
+                && wire.first(exemplarsTag, message) != 0;
+    }
+
+    /// Reads the labels of a series or an exemplar.
+    ///
+    /// @return as [#data]
+    long readLabels(long message, LongList texts) throws MalformedRequestException {
+        texts.clear();
+        int rest = Slice.at(message);
+        boolean isBeginning = true;
+        for (ProtoFields field = new ProtoFields(wire, message); field.next();) {
+            isBeginning &= field.tag() == LABELS;
+            rest = isBeginning ? Slice.end(field.value()) : rest;
+            if (isV2 && (field.tag() == LABELS || field.tag() == V2_UNPACKED_LABELS)) {
+                field.addTo(texts, VARINT);
+            } else if (field.tag() == LABELS) {
+                readLabel(field.value(), texts);
+            }
+        }
+        if (texts.size() % 2 != 0) {
+            throw wire.malformed("labels have an odd number of references", Slice.at(message));
+        }
+        for (int i = 0; isV2 && i < texts.size(); i++) {
+            texts.set(i, symbol(texts.get(i), message));
+        }
+        return Slice.of(rest, Slice.end(message) - rest);
+    }
+
+    private void readLabel(long message, LongList texts) throws MalformedRequestException {
+        byte[] bytes = wire.bytes();
+        int at = Slice.at(message);
+        int end = Slice.end(message);
+        // Fast path for a short name that a short value follows.
+        int value = at + 2 + bytes[at + 1];
+        if (bytes[at] == NAME && bytes[at + 1] >= 0 && value + 2 <= end && bytes[value] == VALUE
+                && value + 2 + bytes[value + 1] == end) {
+            texts.add(Slice.of(at + 2, bytes[at + 1]));
+            texts.add(Slice.of(value + 2, bytes[value + 1]));
+        } else {
+            texts.add(wire.first(NAME, message));
+            texts.add(wire.first(VALUE, message));
+        }
+    }
+
+    private void readMetadata(long message) throws MalformedRequestException {
+        for (ProtoFields field = new ProtoFields(wire, message); field.next();) {
+            switch (field.tag()) {
+                case TYPE -> type = field.value();
+                case HELP -> help = symbol(field.value(), message);
+                case UNIT -> unit = symbol(field.value(), message);
+                default -> {
+                }
+            }
+        }
+    }
+
+    private long symbol(long reference, long message) throws MalformedRequestException {
+        if (reference < 0 || reference >= symbols.size()) {
+            throw wire.malformed("there is no symbol " + reference, Slice.at(message));
+        }
+        long text = symbols.get((int) reference);
+        // Texts that series share are compared but not written, so the limit of the output does not bound the time.
+        expandedBytes += Slice.length(text);
+        if (expandedBytes > ByteSink.MAX_BYTES) {
+            throw new LargeRequestException("the symbols expand to more than " + ByteSink.MAX_BYTES + " bytes");
+        }
+        return text;
+    }
+}

@@ -1,0 +1,120 @@
+package io.openwit.wire.redact;
+
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Searches texts for the chosen kinds of values. Immutable.
+public final class SensitiveValueFinder {
+    public static final int MAX_PATTERNS = 100;
+
+    private static final int HASH_DIGITS = 64;
+    private static final long ESCAPES = SearchTrigger.ESCAPE.end();
+    private static final long CARDS_AND_IPV4 = SearchTrigger.CARD.end() | SearchTrigger.IPV4.end();
+    private static final SearchTrigger[] CLUES = SearchTrigger.OWNERS.toArray(SearchTrigger[]::new);
+
+    private final long clues;
+    private final boolean findsSecrets;
+    private final List<UserPattern> patterns;
+    private final List<String> names;
+
+    public SensitiveValueFinder(Set<SensitiveKind> kinds, SortedMap<String, UserPattern> patterns) {
+        clues = Stream.of(SearchTrigger.values()).filter(clue -> clue.isFor(kinds)).mapToLong(SearchTrigger::end).sum();
+        findsSecrets = kinds.contains(SensitiveKind.SECRET);
+        this.patterns = List.copyOf(patterns.values());
+        names = Stream.concat(Stream.of(SensitiveKind.values()).map(SensitiveKind::toString), patterns.keySet().stream())
+                .toList();
+    }
+
+    /// The names of the kinds, by [SearchedText#kind].
+    public List<String> names() {
+        return names;
+    }
+
+    /// Returns the text with marks, and without escapes; null if nothing is marked.
+    ///
+    /// @param spared hashes that are not marked where they follow a quote
+    public @Nullable SearchedText search(SearchedText original, KeyHint hint, Set<String> spared) {
+        if (hint == KeyHint.EXCEPTED || original.length() == 0) {
+            return null;
+        }
+        SearchedText text = original;
+        long wanted = hint == KeyHint.TECHNICAL ? clues & ~CARDS_AND_IPV4 : clues;
+        if (!followClues(text, wanted)) {
+            text = UnescapedCopy.removedFrom(original);
+            followClues(text, wanted & ~ESCAPES);
+        }
+        for (int i = 0; i < patterns.size(); i++) {
+            int kind = names.size() - patterns.size() + i;
+            patterns.get(i).mark(original, text, kind);
+            boolean hasEscapes = text.length() != original.length();
+            if (hasEscapes) {
+                patterns.get(i).mark(text, text, kind);
+            }
+        }
+        if (findsSecrets && hint.namesSecret()) {
+            SecretValues.markWhole(text, hint);
+        }
+        if (!text.hasMarks()) {
+            return null;
+        }
+        spareReplacements(text, spared);
+        return text;
+    }
+
+    /// Whether the key of a value makes the value a secret.
+    public boolean isSecret(SearchedText value, KeyHint hint) {
+        return findsSecrets && hint.fits(value, 0, value.length());
+    }
+
+    /// @return false if the search has stopped at an escape
+    private static boolean followClues(SearchedText text, long wanted) {
+        byte[] bytes = text.bytes;
+        int end = text.offset + text.length();
+        long state = SearchTrigger.STARTS & SearchTrigger.PLACES[0];
+        int resumeAt = 0;
+        for (int at = text.offset; at < end; at++) {
+            // The inner loop calls nothing, so its variables stay in registers.
+            for (; at < end; at++) {
+                state = (state << 1 | SearchTrigger.STARTS) & SearchTrigger.PLACES[bytes[at] & 0xFF];
+                if ((state & wanted) != 0) {
+                    break;
+                }
+            }
+            if ((state & wanted & ESCAPES) != 0) {
+                return false;
+            }
+            for (long found = state & wanted; found != 0 && at - text.offset >= resumeAt; found &= found - 1) {
+                resumeAt = CLUES[Long.numberOfTrailingZeros(found)].follow(text, at - text.offset);
+            }
+        }
+        return true;
+    }
+
+    /// Leaves `<email>` and `<email:HEX>` as they are, so that a dead letter can be redacted again.
+    private void spareReplacements(SearchedText text, Set<String> spared) {
+        char beforeHash = spared.isEmpty() ? '<' : '"';
+        for (int at = text.next(0, '<', beforeHash); at < text.length(); at = text.next(at + 1, '<', beforeHash)) {
+            if (text.at(at) == '"') {
+                int end = text.afterWord(at + 1, "");
+                if (spared.contains(text.string(at + 1, end))) {
+                    text.unmark(at + 1, end);
+                }
+            } else {
+                text.unmark(at, endOfReplacement(text, at));
+            }
+        }
+    }
+
+    /// Returns `from` if no replacement begins there.
+    private int endOfReplacement(SearchedText text, int from) {
+        int nameEnd = text.afterWord(from + 1, "_-");
+        int hashEnd = nameEnd + 1 + HASH_DIGITS;
+        boolean hasHash = text.at(nameEnd) == ':' && text.after(nameEnd + 1, "0123456789abcdef") == hashEnd;
+        int closing = hasHash ? hashEnd : nameEnd;
+        boolean isReplacement = text.at(closing) == '>' && names.contains(text.string(from + 1, nameEnd));
+        return isReplacement ? closing + 1 : from;
+    }
+}

@@ -1,0 +1,168 @@
+package io.openwit.wire.rules;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.redact.JsonShape;
+import io.openwit.wire.redact.KeyHint;
+import io.openwit.wire.redact.SearchedText;
+import io.openwit.wire.redact.SensitiveValueFinder;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.ObjLongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/// Replaces the values that a [SensitiveValueFinder] marks, and counts them for one request. Not thread-safe.
+public final class Redactor {
+    /// Most bytes by which replacements may lengthen the texts of a request.
+    public static final int MAX_GROWTH_BYTES = 32 << 20;
+
+    /// No row holds a longer text. The rest is cut off, because a search takes several times the size of its text.
+    public static final int MAX_TEXT_BYTES = 4 << 20;
+
+    private final TextHashes hashes;
+    private Redaction rules = Redaction.NONE;
+
+    /// Null if the rules look for nothing.
+    private @Nullable SensitiveValueFinder finder;
+    private List<String> names = List.of();
+    private byte[][] masks = {};
+
+    /// The hashes that `normalisation.hash` has put into the next text. They must stay as they are.
+    private Set<String> spared = new HashSet<>();
+
+    private long[] hits = {};
+    private long grownBytes;
+    private boolean hasCut;
+
+    public Redactor(TextHashes hashes) {
+        this.hashes = hashes;
+        hashes.onText(hash -> {
+            if (finder != null) {
+                spared.add(new String(hash, 0, TextHashes.LENGTH, US_ASCII));
+            }
+        });
+    }
+
+    public void rules(Redaction next) {
+        if (!next.equals(rules)) {
+            rules = next;
+            finder = next.isOn() ? new SensitiveValueFinder(next.find(), next.patterns()) : null;
+            names = finder == null ? List.of() : finder.names();
+            masks = names.stream().map(name -> ('<' + name + '>').getBytes(US_ASCII)).toArray(byte[][]::new);
+            hits = new long[masks.length];
+        }
+        clear();
+    }
+
+    public boolean isOn() {
+        return finder != null;
+    }
+
+    /// Begins a request.
+    public void clear() {
+        Arrays.fill(hits, 0);
+        grownBytes = 0;
+        hasCut = false;
+    }
+
+    /// Passes on the request's hits by the names of their kinds.
+    public void forEachHit(ObjLongConsumer<String> counter) {
+        for (int kind = 0; kind < hits.length; kind++) {
+            if (hits[kind] > 0) {
+                counter.accept(names.get(kind), hits[kind]);
+            }
+        }
+    }
+
+    /// Whether a redacted text of the request is longer than its limit.
+    public boolean hasCut() {
+        return hasCut;
+    }
+
+    /// @throws LargeRequestException the texts exceed [#MAX_GROWTH_BYTES], so the last ones are incomplete
+    public void checkGrowth() throws LargeRequestException {
+        if (grownBytes > MAX_GROWTH_BYTES) {
+            throw new LargeRequestException("normalisation.redact lengthens the request by more than "
+                    + MAX_GROWTH_BYTES + " bytes: send fewer rows in a request");
+        }
+    }
+
+    /// Whether a text may have something to replace.
+    public boolean finds(byte[] bytes, long slice, KeyHint hint) {
+        return finder != null && (Slice.length(slice) > MAX_TEXT_BYTES
+                || finder.search(new SearchedText(bytes, Slice.at(slice), Slice.length(slice)), hint, Set.of()) != null);
+    }
+
+    /// Returns the replacement for the text of a number or of bytes; null unless the value's key makes it a secret.
+    public @Nullable Bytes ofScalar(byte[] bytes, long slice, KeyHint hint, int maxBytes) {
+        boolean isSecret =
+                finder != null && finder.isSecret(new SearchedText(bytes, Slice.at(slice), Slice.length(slice)), hint);
+        return isSecret ? of(bytes, slice, hint, maxBytes) : null;
+    }
+
+    /// Returns a text with its replacements; null if it has none.
+    ///
+    /// @param maxBytes a longer copy is incomplete, because the caller cuts it anyway
+    public @Nullable Bytes of(byte[] bytes, long slice, KeyHint hint, int maxBytes) {
+        Set<String> own = spared;
+        if (!own.isEmpty()) {
+            spared = new HashSet<>();
+        }
+        if (finder == null || hint == KeyHint.EXCEPTED) {
+            return null;
+        }
+        int from = Slice.at(slice);
+        int length = Math.min(Slice.length(slice), MAX_TEXT_BYTES);
+        SearchedText marked = finder.search(new SearchedText(bytes, from, length), hint, own);
+        if (marked == null && length == Slice.length(slice)) {
+            return null;
+        }
+        int room = Math.clamp(length + MAX_GROWTH_BYTES - grownBytes, 0, maxBytes);
+        EditedText edited = new EditedText(bytes, from, Slice.end(slice), room);
+        if (marked != null) {
+            replace(marked, from, edited);
+        }
+        if (length < Slice.length(slice)) {
+            edited.replace(from + length, Slice.end(slice), new byte[0]);
+        }
+        Bytes copy = edited.finish();
+        if (copy != null) {
+            grownBytes += Math.max(0, copy.size() - length);
+            hasCut |= copy.size() > maxBytes || length < Slice.length(slice);
+        }
+        return copy;
+    }
+
+    /// A value that spans the syntax of JSON is replaced piece by piece, and a number becomes a string.
+    private void replace(SearchedText text, int offset, EditedText edited) {
+        JsonShape json = new JsonShape(text);
+        int to;
+        for (int at = text.nextMark(0); at < text.length() && !edited.isFull(); at = text.nextMark(to)) {
+            to = at + 1;
+            int kind = text.kind(at);
+            if (json.isSyntax(at)) {
+                continue;
+            }
+            int from = at;
+            while (json.isBare(from - 1)) {
+                from--;
+            }
+            while (json.isBare(to) || (text.continues(to) && !json.isSyntax(to))) {
+                to++;
+            }
+            byte[] replacement = masks[kind];
+            if (rules.hashes() || json.isBare(at)) {
+                String quote = json.isBare(at) ? json.quote(at) : "";
+                String hash = rules.hashes() ? ':' + hashes.hex(text.copy(from, to)) : "";
+                replacement = (quote + '<' + names.get(kind) + hash + '>' + quote).getBytes(US_ASCII);
+            }
+            edited.replace(offset + text.origin(from), offset + text.origin(to), replacement);
+            hits[kind]++;
+        }
+    }
+}

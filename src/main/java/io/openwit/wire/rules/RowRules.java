@@ -1,0 +1,53 @@
+package io.openwit.wire.rules;
+
+import java.util.Optional;
+
+/// The operator's rules for the rows of one tenant and signal. Immutable; compared by identity, so the same object is
+/// used until the rules change.
+public final class RowRules {
+    public static final RowRules NONE = new RowRules(Optional.empty(), false, Normalisation.NONE);
+
+    private final Optional<RowSchema> schema;
+    private final boolean rejectConflicts;
+    private final Normalisation normalisation;
+    private final boolean areForLines;
+    private final RowRules forLines;
+
+    /// @param rejectConflicts without a schema: whether a row is rejected if one of its keys had another type before
+    public RowRules(Optional<RowSchema> schema, boolean rejectConflicts, Normalisation normalisation) {
+        this(schema, rejectConflicts, normalisation, false);
+    }
+
+    private RowRules(
+            Optional<RowSchema> schema, boolean rejectConflicts, Normalisation normalisation, boolean areForLines) {
+        this.schema = schema;
+        this.rejectConflicts = rejectConflicts;
+        this.normalisation = normalisation;
+        this.areForLines = areForLines;
+        forLines = areForLines || !normalisation.hasSecrets()
+                ? this
+                : new RowRules(schema, rejectConflicts, normalisation, true);
+    }
+
+    /// The same rules for rows that were made from log lines. A line can have the line of a logger as a text, whose
+    /// members are dropped and hashed like those of the line itself.
+    public RowRules forLines() {
+        return forLines;
+    }
+
+    boolean areForLines() {
+        return areForLines;
+    }
+
+    public Optional<RowSchema> schema() {
+        return schema;
+    }
+
+    public boolean rejectConflicts() {
+        return rejectConflicts;
+    }
+
+    public Normalisation normalisation() {
+        return normalisation;
+    }
+}

@@ -1,0 +1,10 @@
+package io.openwit.wire.rules;
+
+/// Receives the changes that [RedactedJson] makes to a text. They come in the order of the text and do not overlap.
+interface TextEdits {
+    /// Replaces the bytes from `from` to `to`.
+    void replace(int from, int to, byte[] replacement);
+
+    /// Whether further changes would have no effect.
+    boolean isFull();
+}

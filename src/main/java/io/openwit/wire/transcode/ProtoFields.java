@@ -1,0 +1,74 @@
+package io.openwit.wire.transcode;
+
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.ProtobufReader;
+
+/// A cursor over the fields of a protobuf message. Not thread-safe.
+public final class ProtoFields {
+    // The wire types. A tag is `number << 3 | type`.
+    public static final int VARINT = 0;
+    public static final int I64 = 1;
+    public static final int LEN = 2;
+
+    private final ProtobufReader wire;
+    private final int end;
+    private int at;
+    private int tag;
+    private long value;
+
+    /// @param message a [Slice] of the wire's bytes
+    public ProtoFields(ProtobufReader wire, long message) {
+        this.wire = wire;
+        at = Slice.at(message);
+        end = Slice.end(message);
+    }
+
+    /// Moves to the next field; returns false at the end of the message.
+    public boolean next() throws MalformedRequestException {
+        if (at >= end) {
+            return false;
+        }
+        long head = wire.head(at, end);
+        tag = ProtobufReader.tag(head);
+        at = ProtobufReader.behind(head);
+        switch (tag >>> 3 == 0 ? -1 : tag & 7) {
+            case LEN -> {
+                at = wire.pass(at, end);
+                value = wire.content(at);
+            }
+            case VARINT -> {
+                value = wire.varint(at, end);
+                at = wire.next;
+            }
+            case I64 -> {
+                value = wire.fixed64(at, end);
+                at += Long.BYTES;
+            }
+            default -> at = wire.skip(head, end);
+        }
+        return true;
+    }
+
+    public int tag() {
+        return tag;
+    }
+
+    /// The number, the bits of the double, or the [Slice] of the content.
+    public long value() {
+        return value;
+    }
+
+    /// Appends the numbers of a repeated field, which may be packed.
+    ///
+    /// @param type the wire type of a single number
+    public void addTo(LongList numbers, int type) throws MalformedRequestException {
+        if ((tag & 7) != LEN) {
+            numbers.add(value);
+            return;
+        }
+        for (int from = Slice.at(value); from < at; from = type == I64 ? from + Long.BYTES : wire.next) {
+            numbers.add(type == I64 ? wire.fixed64(from, at) : wire.varint(from, at));
+        }
+    }
+}

@@ -1,0 +1,45 @@
+package io.openwit.source;
+
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.SettingsReader;
+import io.openwit.config.ConfigOverrides;
+import io.openwit.config.ConfigReader;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/// The configurations of sources on loopback.
+public final class SourceKeys {
+    private SourceKeys() {}
+
+    public static Config grpc(int port, int maxMessageBytes) {
+        return of("ingestion.grpc.port=" + port, "ingestion.grpc.max_message_size=" + maxMessageBytes);
+    }
+
+    public static Config http(int port, int maxRequests, Duration timeout, int maxBytes, String... origins) {
+        return of(
+                "ingestion.http.port=" + port,
+                "ingestion.http.max_concurrent_requests=" + maxRequests,
+                "ingestion.http.request_timeout_ms=" + timeout.toMillis(),
+                "ingestion.http.max_payload_size_mb=" + (maxBytes >> 20),
+                "ingestion.http.cors.allowed_origins=" + String.join(",", origins));
+    }
+
+    /// Sets a value that is out of the range for operators.
+    public static <T> Config with(Config config, ConfigKey<T> key, T value) {
+        SettingsReader reader = new SettingsReader(List.of(key), _ -> {});
+        reader.put(key, value, "test");
+        return config.withValuesOf(reader.settings(), key::equals);
+    }
+
+    public static Config of(String... sets) {
+        try {
+            ConfigOverrides overrides = new ConfigOverrides(List.of(sets), Optional.empty(), Optional.empty());
+            return ConfigReader.read(Optional.empty(), overrides, _ -> null, _ -> List.of());
+        } catch (ConfigException e) {
+            throw new AssertionError(e);
+        }
+    }
+}

@@ -1,0 +1,20 @@
+package io.openwit.source.kafka;
+
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.Settings;
+import io.openwit.gateway.GatewaySettings;
+import io.openwit.source.SourceKeys;
+import java.time.Duration;
+
+/// The keys of a Kafka source in a test.
+final class KafkaKeys {
+    private KafkaKeys() {}
+
+    static Settings of(boolean fromEarliest, long maxBytesUnderWay, Duration commitInterval) {
+        Config read = SourceKeys.of(
+                "ingestion.kafka.auto_offset_reset=" + (fromEarliest ? "earliest" : "latest"),
+                "ingestion.kafka.properties.auto.commit.interval.ms=" + commitInterval.toMillis());
+        // The checks of a node would refuse so small a buffer.
+        return read.with(GatewaySettings.BUFFER_BYTES, maxBytesUnderWay * KafkaSource.BUFFER_SHARE, "test");
+    }
+}

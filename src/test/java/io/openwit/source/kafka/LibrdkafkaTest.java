@@ -1,0 +1,29 @@
+package io.openwit.source.kafka;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.openwit.guards.Effort;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag(Effort.WIDE)
+class LibrdkafkaTest extends KafkaSourceTest {
+    LibrdkafkaTest() {
+        super(KafkaClients.LIBRDKAFKA);
+    }
+
+    @Test
+    void anErrorNamesTheLibrdkafkaEquivalentOfAJavaClientProperty() {
+        needClient();
+
+        assertThatThrownBy(() -> KafkaClients.LIBRDKAFKA.open(Map.of("fetch.max.wait.ms", "1"), List.of()))
+                .isInstanceOf(KafkaFailure.class)
+                .hasMessageContaining("fetch.max.wait.ms")
+                .hasMessageContaining("fetch.wait.max.ms");
+        assertThatThrownBy(() -> KafkaClients.LIBRDKAFKA.open(Map.of("security.protocol", "x"), List.of()))
+                .isInstanceOf(KafkaFailure.class)
+                .hasMessageContaining("librdkafka does not accept ingestion.kafka.properties.security.protocol");
+    }
+}

@@ -1,0 +1,73 @@
+package io.openwit.source.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.openwit.source.SourceFixture;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class OffsetCommitterTest {
+    private static final TopicRule RULE =
+            new TopicRule("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false);
+
+    private final SourceFixture source = new SourceFixture();
+    private final PlayedClient client = new PlayedClient();
+    private final OffsetCommitter commits = new OffsetCommitter(client, Duration.ofSeconds(1), source.clocks, source.telemetry);
+
+    @AfterEach
+    void close() {
+        source.close();
+    }
+
+    /// A partition whose first record is waiting, while the later ones are done.
+    private static PartitionReader heldUp(int number, int settled) {
+        PartitionReader work = new PartitionReader(new Partition("otlp_logs", number), RULE, 0, new CommittedProgress(0, ""), true);
+        work.came(0);
+        work.waits(0);
+        for (int offset = 1; offset <= settled; offset++) {
+            work.came(offset);
+            work.settled(offset);
+        }
+        return work;
+    }
+
+    /// Otherwise a finished record could be read again after a rebalance, when the node no longer recognises it.
+    @Test
+    void aCommitThatFailsErasesNothingOfWhatIsSettled() throws KafkaFailure {
+        PartitionReader work = heldUp(0, 5);
+        commits.failed(new KafkaFailure("the group is changing"));
+        commits.tell(List.of(work), true);
+
+        assertThat(client.committed.get(work.partition()).settled().cardinality()).isEqualTo(5);
+    }
+
+    @Test
+    void brokersThatKeepNoSuchTextAreToldTheOffsetAtOnce() throws KafkaFailure {
+        client.maxChars = 0;
+        PartitionReader work = heldUp(0, 5);
+        commits.tell(List.of(work), true);
+
+        assertThat(client.committed).containsEntry(work.partition(), new CommittedProgress(0, ""));
+        assertThat(work.committed()).isEqualTo(new CommittedProgress(0, ""));
+    }
+
+    /// A broker writes a commit as one batch, whose size is limited.
+    @Test
+    void manyPartitionsWithLongTextsAreSeveralCommits() throws KafkaFailure {
+        List<PartitionReader> works = new ArrayList<>();
+        for (int i = 0; i < 300; i++) {
+            works.add(heldUp(i, CommittedProgress.MAX_BEHIND - 1));
+        }
+        commits.tell(works, true);
+
+        assertThat(client.committed).hasSize(300);
+        assertThat(client.told).hasSizeBetween(2, 4).allSatisfy(
+                commit -> assertThat(commit.values().stream().mapToInt(each -> each.behind().length()).sum())
+                        .isLessThan(600_000));
+        commits.tell(works, true);
+        assertThat(client.told).as("what is known is not told again").hasSizeLessThan(5);
+    }
+}

@@ -1,0 +1,114 @@
+package io.openwit.source.kafka;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/// A fake client without a broker, which records all calls.
+class PlayedClient implements KafkaClient {
+    /// The commits, in order.
+    final List<Map<Partition, CommittedProgress>> told = new ArrayList<>();
+
+    /// The committed state of the group.
+    final Map<Partition, CommittedProgress> committed = new HashMap<>();
+
+    /// The range of records in every partition.
+    Range range = new Range(0, Long.MAX_VALUE);
+
+    /// The ids of topics by name.
+    final Map<String, TopicId> ids = new HashMap<>();
+
+    Survey survey = Survey.NONE;
+    boolean isMember = true;
+
+    /// Maximum length of a commit's metadata; a longer text is refused.
+    int maxChars = Integer.MAX_VALUE;
+
+    @Override
+    public String name() {
+        return "played";
+    }
+
+    @Override
+    public List<String> topics(Duration limit) {
+        return List.of();
+    }
+
+    @Override
+    public CompletableFuture<Map<String, TopicId>> topicIds(Set<String> topics) {
+        return CompletableFuture.completedFuture(Map.copyOf(ids));
+    }
+
+    @Override
+    public CompletableFuture<Set<String>> hidden(Set<String> topics) {
+        return CompletableFuture.completedFuture(Set.of());
+    }
+
+    @Override
+    public CompletableFuture<Survey> survey(Set<Partition> own) {
+        return CompletableFuture.completedFuture(survey);
+    }
+
+    @Override
+    public boolean isMember() {
+        return isMember;
+    }
+
+    @Override
+    public void poll(Duration limit, Receiver to) {}
+
+    @Override
+    public void pause(Partition partition) {}
+
+    @Override
+    public void resume(Partition partition, long offset) {}
+
+    @Override
+    public void commit(Map<Partition, CommittedProgress> progress, boolean wait) throws KafkaFailure {
+        if (progress.values().stream().anyMatch(each -> each.behind().length() > maxChars)) {
+            throw new KafkaFailure("too long", null, true);
+        }
+        told.add(progress);
+        committed.putAll(progress);
+    }
+
+    @Override
+    public Map<Partition, CommittedProgress> committed(Collection<Partition> partitions) {
+        Map<Partition, CommittedProgress> asked = new HashMap<>(committed);
+        asked.keySet().retainAll(partitions);
+        return asked;
+    }
+
+    @Override
+    public Map<Partition, Range> ranges(Collection<Partition> partitions) {
+        Map<Partition, Range> ranges = new HashMap<>();
+        partitions.forEach(partition -> ranges.put(partition, range));
+        return ranges;
+    }
+
+    @Override
+    public Map<Partition, Long> highWatermarks(Collection<Partition> partitions) {
+        Map<Partition, Long> ends = new HashMap<>();
+        partitions.forEach(partition -> ends.put(partition, range.end()));
+        return ends;
+    }
+
+    @Override
+    public boolean readsAgain(Partition partition) {
+        return true;
+    }
+
+    @Override
+    public OptionalLong end(Partition partition) {
+        return OptionalLong.empty();
+    }
+
+    @Override
+    public void close() {}
+}

@@ -1,0 +1,95 @@
+package io.openwit.source.kafka;
+
+import io.openwit.base.deadletter.InputDeadLetterStore;
+import io.openwit.base.deadletter.InputDeadLetterStore.Kind;
+import io.openwit.base.disk.FileDisk;
+import io.openwit.base.keys.Settings;
+import io.openwit.base.model.Signal;
+import io.openwit.source.SourceFixture;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// A topic with a single record, which a source reads without a broker.
+public final class PlayedTopic extends PlayedClient {
+    private static final Duration LIMIT = Duration.ofSeconds(30);
+
+    private final Partition partition;
+    private final byte[] value;
+    private boolean assigned;
+    private boolean delivered;
+    private volatile boolean committed;
+
+    private record Played(Partition partition, long offset, ByteBuffer value) implements KafkaRecord {
+        @Override
+        public @Nullable ByteBuffer key() {
+            return null;
+        }
+
+        @Override
+        public List<Header> headers() {
+            return List.of();
+        }
+    }
+
+    private PlayedTopic(Signal signal, byte[] value) {
+        partition = new Partition("otlp_" + signal.label() + "_acme", 0);
+        this.value = value;
+        range = new Range(0, 1);
+    }
+
+    /// Reads the record until its offset is committed.
+    ///
+    /// @param directory for dead letters
+    /// @return whether the record became a dead letter
+    public static boolean refuses(
+            SourceFixture server, Path directory, Signal signal, PayloadFormat format, byte[] value) throws IOException {
+        PlayedTopic topic = new PlayedTopic(signal, value);
+        InputDeadLetterStore letters = new InputDeadLetterStore(new FileDisk(), directory, Kind.RECORDS, 64 << 20, server.telemetry);
+        Settings keys = KafkaKeys.of(true, SourceFixture.MAX_REQUEST_BYTES, Duration.ofMillis(1));
+        List<TopicRule> rules = List.of(new TopicRule("otlp_{signal}_{tenant}", format, null, null, false, false));
+        try (KafkaSource source = new KafkaSource(
+                keys, rules, topic, server.gateway, letters, new KnownTopics(new FileDisk(), directory), server.clocks,
+                server.telemetry, server.virtualThreads)) {
+            long began = System.nanoTime();
+            while (!topic.committed) {
+                source.step();
+                if (System.nanoTime() - began > LIMIT.toNanos()) {
+                    throw new AssertionError("the record is not committed: " + topic.partition);
+                }
+            }
+        }
+        return !letters.newest(_ -> true, 1).isEmpty();
+    }
+
+    @Override
+    public List<String> topics(Duration limit) {
+        return List.of(partition.topic());
+    }
+
+    @Override
+    public void poll(Duration limit, Receiver to) {
+        if (!assigned) {
+            assigned = true;
+            to.assigned(partition);
+        } else if (!delivered) {
+            delivered = true;
+            to.record(new Played(partition, 0, ByteBuffer.wrap(value)));
+        }
+    }
+
+    @Override
+    public void resume(Partition resumed, long offset) {
+        delivered = offset > 0;
+    }
+
+    @Override
+    public void commit(Map<Partition, CommittedProgress> progress, boolean wait) {
+        CommittedProgress reached = progress.get(partition);
+        committed = committed || reached != null && reached.next() == 1;
+    }
+}

@@ -1,0 +1,78 @@
+package io.openwit.source.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.openwit.source.SourceFixture;
+import io.openwit.source.kafka.KafkaClient.Range;
+import io.openwit.source.kafka.PartitionOffsets.State;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class StartOffsetChooserTest {
+    private static final Partition PARTITION = new Partition("otlp_logs", 0);
+
+    private final SourceFixture source = new SourceFixture();
+    private final PlayedClient client = new PlayedClient();
+    private final StartOffsetChooser placement = new StartOffsetChooser(
+            KafkaKeys.of(true, 1, Duration.ofSeconds(1)),
+            List.of(new TopicRule("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false)),
+            client,
+            new LostRecords(source.telemetry),
+            source.clocks,
+            source.telemetry);
+
+    @AfterEach
+    void close() {
+        source.close();
+    }
+
+    /// Record 100 is still open, and the hundred records after it are done.
+    private PartitionReader begin(Range range) {
+        BitSet settled = new BitSet();
+        settled.set(1, 101);
+        client.committed.put(PARTITION, CommittedProgress.of(100, settled));
+        client.range = range;
+        placement.add(PARTITION);
+        List<PartitionReader> begun = new ArrayList<>();
+        placement.place(begun::add);
+        return begun.getFirst();
+    }
+
+    private static State stateWhenItComes(PartitionReader work, long offset) {
+        work.came(offset);
+        return work.stateOf(offset);
+    }
+
+    @Test
+    void offsetsThatTheGroupCommittedAsSettledStaySettled() {
+        PartitionReader work = begin(new Range(0, 201));
+
+        assertThat(stateWhenItComes(work, 100)).isEqualTo(State.NEW);
+        assertThat(stateWhenItComes(work, 101)).isEqualTo(State.SETTLED);
+    }
+
+    /// The topic was created again, or the broker lost its last records in an election. The offsets then belong to
+    /// other records.
+    @Test
+    void aPartitionThatEndsBeforeWhatWasSettledIsReadFromItsBeginning() {
+        PartitionReader work = begin(new Range(0, 150));
+
+        assertThat(work.toRead()).isZero();
+        assertThat(stateWhenItComes(work, 101)).isEqualTo(State.NEW);
+        assertThat(source.telemetry.alarms().standing().get("kafka-records-lost"))
+                .contains("offsets 150 to 200 are lost");
+    }
+
+    @Test
+    void onlyUnsettledRecordsCountAsLostWhenRetentionDropsThem() {
+        PartitionReader work = begin(new Range(150, 201));
+
+        assertThat(source.telemetry.alarms().standing().get("kafka-records-lost"))
+                .contains("offsets 100 to 100 are lost");
+        assertThat(stateWhenItComes(work, 150)).isEqualTo(State.SETTLED);
+    }
+}

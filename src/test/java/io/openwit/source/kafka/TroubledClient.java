@@ -1,0 +1,130 @@
+package io.openwit.source.kafka;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+
+/// A real client with overridable calls, to simulate faults that a single broker does not cause.
+class TroubledClient implements KafkaClient {
+    private final KafkaClient inner;
+
+    TroubledClient(KafkaClient inner) {
+        this.inner = inner;
+    }
+
+    @Override
+    public String name() {
+        return inner.name();
+    }
+
+    @Override
+    public List<String> topics(Duration limit) throws KafkaFailure {
+        return inner.topics(limit);
+    }
+
+    @Override
+    public CompletableFuture<Map<String, TopicId>> topicIds(Set<String> topics) {
+        return inner.topicIds(topics);
+    }
+
+    @Override
+    public CompletableFuture<Set<String>> hidden(Set<String> topics) {
+        return inner.hidden(topics);
+    }
+
+    @Override
+    public CompletableFuture<Survey> survey(Set<Partition> own) {
+        return inner.survey(own);
+    }
+
+    @Override
+    public boolean isMember() {
+        return inner.isMember();
+    }
+
+    @Override
+    public void poll(Duration limit, Receiver to) throws KafkaFailure {
+        inner.poll(limit, proxy(Receiver.class, to, (method, arguments) -> {
+            if (method.equals("reached")) {
+                reachedEnd();
+            }
+            if (method.equals("record") && arguments[0] instanceof KafkaRecord record) {
+                arguments[0] = proxy(KafkaRecord.class, record, (asked, _) -> {
+                    if (asked.equals("value")) {
+                        reading(record);
+                    }
+                });
+            }
+        }));
+    }
+
+    /// Called before the source reads a record's value; can throw to simulate a bug.
+    void reading(KafkaRecord record) {}
+
+    /// Called before the source learns that a partition has no further record.
+    void reachedEnd() {}
+
+    private static <T> T proxy(Class<T> type, T real, BiConsumer<String, Object[]> before) {
+        return type
+                .cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (_, method, arguments) -> {
+                    before.accept(method.getName(), arguments);
+                    try {
+                        return method.invoke(real, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                }));
+    }
+
+    @Override
+    public void pause(Partition partition) {
+        inner.pause(partition);
+    }
+
+    @Override
+    public void resume(Partition partition, long offset) throws KafkaFailure {
+        inner.resume(partition, offset);
+    }
+
+    @Override
+    public void commit(Map<Partition, CommittedProgress> progress, boolean wait) throws KafkaFailure {
+        inner.commit(progress, wait);
+    }
+
+    @Override
+    public Map<Partition, CommittedProgress> committed(Collection<Partition> partitions) throws KafkaFailure {
+        return inner.committed(partitions);
+    }
+
+    @Override
+    public Map<Partition, Range> ranges(Collection<Partition> partitions) throws KafkaFailure {
+        return inner.ranges(partitions);
+    }
+
+    @Override
+    public Map<Partition, Long> highWatermarks(Collection<Partition> partitions) throws KafkaFailure {
+        return inner.highWatermarks(partitions);
+    }
+
+    @Override
+    public boolean readsAgain(Partition partition) {
+        return inner.readsAgain(partition);
+    }
+
+    @Override
+    public OptionalLong end(Partition partition) {
+        return inner.end(partition);
+    }
+
+    @Override
+    public void close() {
+        inner.close();
+    }
+}

@@ -1,0 +1,88 @@
+package io.openwit.wire.loglines;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.openwit.wire.loglines.LinePrefixParser.Head;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Locale;
+import java.util.Random;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class LinePrefixParserTest {
+    private static final ZoneId ZONE = ZoneOffset.ofHours(1);
+    private static final Instant WRITTEN = Instant.parse("2026-02-10T00:00:00Z");
+    private static final LinePrefixParser HEADS = new LinePrefixParser(ZONE, WRITTEN);
+
+    @ParameterizedTest
+    @CsvSource(delimiter = ';', textBlock = """
+            <34>1 2026-01-31T14:05:06.003Z host su - ID47 - INFO failed ; 2026-01-31T14:05:06.003Z ; crit
+            <165>1 - host su - - - no clock                             ;                          ; notice
+            <11>Jan  3 14:05:06 host su: failed                         ; 2026-01-03T13:05:06Z     ; err
+            Dec 31 14:05:06 host sshd[12]: no error here                ; 2025-12-31T13:05:06Z     ;
+            Feb 29 14:05:06 host cron: leap                             ; 2024-02-29T13:05:06Z     ;
+            Jan 31 14:05:06 alert cron[1]: a host named like a level    ; 2026-01-31T13:05:06Z     ;
+            ::1 - bo [31/Jan/2026:14:05:06 -0700] "GET /\\" x" 503 5 "-" ; 2026-01-31T21:05:06Z    ; ERROR
+            a:80 ::1 - - [31/Jan/2026:14:05:06 +0000] "GET /" 200 5     ; 2026-01-31T14:05:06Z     ; INFO
+            msg="a level=error b" lvl=warn time="2026-01-31 14:05:06"   ; 2026-01-31T13:05:06Z     ; warn
+            level=info time=12ms ts=1769868306.5                        ; 2026-01-31T14:05:06.5Z   ; info
+            2026-01-31 14:05:06,123 - shop.cart - WARNING - slow        ; 2026-01-31T13:05:06.123Z ; WARNING
+            2026-01-31 14:05:06.123 [pool 1 thread 2] ERROR a.B - x     ; 2026-01-31T13:05:06.123Z ; ERROR
+            2026-01-31 14:05:06.123 EST [7] LOG:  ready                 ; 2026-01-31T19:05:06.123Z ; LOG
+            2026/01/31 14:05:06 [error] 7#7: open failed                ; 2026-01-31T13:05:06Z     ; error
+            [Sat Jan 31 14:05:06.5 2026] [core:warn] [pid 7] x          ; 2026-01-31T13:05:06.5Z   ; warn
+            [2026-01-31T14:05:06+02:00] app.ERROR: x                    ; 2026-01-31T12:05:06Z     ; ERROR
+            [INFO ] 2026-01-31 14:05:06 x                               ; 2026-01-31T13:05:06Z     ; INFO
+            31-Jan-2026 14:05:06.123 SEVERE [main] x                    ; 2026-01-31T13:05:06.123Z ; SEVERE
+            2026-01-31T14:05:06Z \033[33mWRN\033[0m x                   ; 2026-01-31T14:05:06Z     ; WRN
+            2026-01-31 14:05:06 GET /error over HTTP                    ; 2026-01-31T13:05:06Z     ;
+            2026-01-31 14:05:06 config loaded                           ; 2026-01-31T13:05:06Z     ;
+            2026-01-31 02:05:06.123 PM INFO x                           ; 2026-01-31T13:05:06.123Z ; INFO
+            2026-02-31 14:05:06 INFO no such day                        ;                          ;
+            E0131 14:05:06.123456       1 a.go:1] x                     ; 2026-01-31T13:05:06.123456Z ; ERROR
+            14:05:06.123 [main] WARN x                                  ;                          ; WARN
+            WARNING:root:x                                              ;                          ; WARNING
+            expires 2026-01-31 14:05:06 at level=error                  ;                          ;
+            """)
+    void aLineGetsItsTimeAndLevel(String line, Instant time, String level) {
+        assertThat(HEADS.read(line)).extracting(Head::nanos, Head::level)
+                .containsExactly(time == null ? 0 : nanos(time), level == null ? "" : level);
+    }
+
+    @Property
+    void eachFormGivesBackAnyMomentOfTheLastYearWhateverTheMessage(@ForAll long seed, @ForAll String message) {
+        Instant time = WRITTEN.minusSeconds(new Random(seed).nextInt(360 * 86_400));
+
+        for (String form : List.of("'<14>1 'yyyy-MM-dd'T'HH:mm:ssXXX", "'<14>'MMM ppd HH:mm:ss' host'",
+                "'::1 - - ['dd/MMM/yyyy:HH:mm:ss Z'] \"GET /\" 200'", "'level=info time='yyyy-MM-dd'T'HH:mm:ss",
+                "yyyy-MM-dd HH:mm:ss,SSS' INFO'")) {
+            String start = DateTimeFormatter.ofPattern(form, Locale.US).format(time.atZone(ZONE));
+            Head head = HEADS.read(start + ' ' + message);
+
+            assertThat(head.nanos()).as(form).isEqualTo(nanos(time));
+            assertThat(head.level()).as(form).isEqualToIgnoringCase("info");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a\\\"", "[", "[ ", " ", "a.", "a=\" ", "1"})
+    @Timeout(20)
+    void aLongLineTakesLinearTimeAndNoStack(String part) {
+        for (String start : List.of("time=\"", "2026-01-31 14:05:06 ", "a - - [31/Jan/2026:14:05:06 +0000] \"", "")) {
+            assertThat(HEADS.read(start + part.repeat(200_000)).level()).isEmpty();
+        }
+    }
+
+    private static long nanos(Instant time) {
+        return Instant.EPOCH.until(time, ChronoUnit.NANOS);
+    }
+}

@@ -1,0 +1,39 @@
+package io.openwit.wire.loglines;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.openwit.base.model.Signal;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.otlp.ProtobufTarget;
+import io.openwit.wire.otlp.answer.ReadResult;
+import java.io.IOException;
+import java.util.Arrays;
+
+/// Fuzzing target: treats any bytes as newline-delimited JSON.
+public final class NdjsonTarget {
+    private static final NdjsonTranscoder TRANSCODER = new NdjsonTranscoder();
+    private static final ByteSink SINK = new ByteSink(16 << 20);
+    private static final ReadResult RESULT = new ReadResult();
+
+    private NdjsonTarget() {}
+
+    /// @throws AssertionError the result is invalid protobuf, or its rows do not survive a round trip
+    public static void fuzzerTestOneInput(byte[] input) throws IOException {
+        SINK.clear();
+        RESULT.clear();
+        int length;
+        try {
+            length = TRANSCODER.toProtobuf(input, 0, input.length, SINK, RESULT);
+        } catch (MalformedRequestException e) {
+            return;
+        }
+        byte[] request = Arrays.copyOf(SINK.array(), length);
+        assertThat(ProtobufTarget.protobufAccepts(Signal.LOGS, request)).as("accepted by protobuf-java").isTrue();
+        try {
+            ProtobufTarget.readAndOpen(Signal.LOGS, request);
+        } catch (MalformedRequestException e) {
+            throw new AssertionError("what was transcoded cannot be read", e);
+        }
+    }
+}
