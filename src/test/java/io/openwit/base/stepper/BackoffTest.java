@@ -1,8 +1,7 @@
-package io.openwit.base.job;
+package io.openwit.base.stepper;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.base.stepper.Backoff;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;

@@ -1,8 +1,7 @@
-package io.openwit.base.job;
+package io.openwit.base.stepper;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.base.stepper.FollowerPacer;
 import java.time.Duration;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;

@@ -1,8 +1,7 @@
-package io.openwit.base.job;
+package io.openwit.base.stepper;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.base.stepper.Wakeup;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
