@@ -111,6 +111,11 @@ public final class StagingFile implements AutoCloseable {
         return bytes;
     }
 
+    /// The length of the file at the last force that has succeeded.
+    public long forcedBytes() {
+        return forcedBytes;
+    }
+
     /// Appends the entries. They are durable only after [#force].
     ///
     /// @return the position of each batch

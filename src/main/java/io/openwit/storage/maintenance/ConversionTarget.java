@@ -1,6 +1,7 @@
 package io.openwit.storage.maintenance;
 
 import io.openwit.base.telemetry.Alarm;
+import io.openwit.storage.files.BatchRanges;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.files.StagingFileSnapshot;
 import java.io.IOException;
@@ -12,14 +13,18 @@ import java.util.stream.Stream;
 public interface ConversionTarget {
     Duration RETRY_AFTER = Duration.ofSeconds(2);
 
+    /// The result of [#write].
+    ///
+    /// @param files the new Parquet files on this disk
+    /// @param stored the batches that are in these files, or claimed in the lake
+    record Converted(List<ParquetFile> files, BatchRanges stored) {}
+
     /// Names each piece of the work for [CrashLoopGuard].
     Stream<String> works(StagingFileSnapshot staging);
 
     /// Stores each batch of the file, or sets it aside. After a failure it is called for the same file again, which may
     /// have lost damaged batches meanwhile.
-    ///
-    /// @return the local files that have the rows
-    List<ParquetFile> write(StagingFileSnapshot staging, StagedPartWriter parts) throws IOException;
+    Converted write(StagingFileSnapshot staging, StagedPartWriter parts) throws IOException;
 
     /// Called instead of [#write] if the staging file has disappeared.
     default void abandon() throws IOException {}

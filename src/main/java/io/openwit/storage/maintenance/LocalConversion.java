@@ -50,7 +50,7 @@ public final class LocalConversion implements ConversionTarget {
     }
 
     @Override
-    public List<ParquetFile> write(StagingFileSnapshot staging, StagedPartWriter parts) throws IOException {
+    public Converted write(StagingFileSnapshot staging, StagedPartWriter parts) throws IOException {
         Map<DayPartition, List<StagedBatch>> groups = StagedBatch.byPartition(staging.batches());
         ConvertedBatchFilter.Additions bits = store.filter.additions();
         for (Map.Entry<DayPartition, List<StagedBatch>> group : groups.entrySet()) {
@@ -60,6 +60,7 @@ public final class LocalConversion implements ConversionTarget {
         }
         bits.save();
         List<ParquetFile> files = new ArrayList<>();
+        BatchRanges stored = new BatchRanges();
         try (DraftFiles drafts = new DraftFiles(disk, store.layout.temporary(), groups.size())) {
             for (Map.Entry<DayPartition, List<StagedBatch>> group : groups.entrySet()) {
                 DayPartition partition = group.getKey();
@@ -71,12 +72,13 @@ public final class LocalConversion implements ConversionTarget {
                     drafts.remove(file);
                 } else {
                     files.add(ParquetFile.of(file, partition, encoded.get().footer(), encoded.get().batches()));
+                    stored.addAll(encoded.get().batches());
                 }
             }
             drafts.publish();
         }
         finish(files);
-        return files;
+        return new Converted(files, stored);
     }
 
     private Path targetOf(DayPartition partition) throws IOException {

@@ -6,6 +6,7 @@ import io.openwit.base.disk.CrashCounter.Advice;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.FailureText;
+import io.openwit.base.model.Invariant;
 import io.openwit.base.stepper.IdleStepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.LoopTimes.State;
@@ -130,7 +131,10 @@ public final class ParquetConverter implements IdleStepper {
                 damaged.putAll(staged.damaged(found.batches()));
                 staging = withoutDamaged(found);
                 encoder = encoder != null ? encoder : new BatchEncoder(disk, store::checkGoingOn);
-                files = conversion.write(staging, new StagedPartWriter(store, encoder, staged));
+                StagedPartWriter parts = new StagedPartWriter(store, encoder, staged);
+                ConversionTarget.Converted converted = conversion.write(staging, parts);
+                checkComplete(staging, converted, parts);
+                files = converted.files();
             }
         } else {
             found.batches().forEach(batch -> damaged.put(batch, found.file() + " has disappeared"));
@@ -149,6 +153,16 @@ public final class ParquetConverter implements IdleStepper {
         LOG.log(Level.FINE, "staging file converted: file={0} rows={1} files={2} bytes={3}", new Object[] {
             staging.file().getFileName(), staging.rows(), files.size(), bytes
         });
+    }
+
+    /// The staging file is about to be deleted, so each of its undamaged batches must have another place.
+    private static void checkComplete(
+            StagingFileSnapshot staging, ConversionTarget.Converted converted, StagedPartWriter parts) {
+        long left = staging.batches().stream()
+                .filter(batch -> !converted.stored().contains(batch.id()) && !parts.hasSetAside(batch))
+                .count();
+        Invariant.check(left == 0, "%d batches of staging file %d are neither stored nor set aside", left,
+                staging.number());
     }
 
     /// Opens a gap for the damaged batches, and makes them unknown, so that they can be restored.

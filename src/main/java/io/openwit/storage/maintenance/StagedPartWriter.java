@@ -1,6 +1,7 @@
 package io.openwit.storage.maintenance;
 
 import io.openwit.base.disk.CrashCounter.Advice;
+import io.openwit.base.model.Invariant;
 import io.openwit.storage.files.BatchEncoder;
 import io.openwit.storage.files.BatchEncoder.Encoded;
 import io.openwit.storage.files.DiskStore;
@@ -8,8 +9,10 @@ import io.openwit.storage.files.StagedBatch;
 import io.openwit.storage.files.StagedRowReader;
 import io.openwit.storage.parquet.ParquetSchema;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /// Writes parts of an open staging file as Parquet files.
 ///
@@ -19,6 +22,8 @@ public final class StagedPartWriter {
     private final DiskStore store;
     private final BatchEncoder encoder;
     private final StagedRowReader staged;
+    private final Set<StagedBatch> setAside = new HashSet<>();
+    private long setAsideRows;
 
     StagedPartWriter(DiskStore store, BatchEncoder encoder, StagedRowReader staged) {
         this.store = store;
@@ -33,20 +38,34 @@ public final class StagedPartWriter {
             throws IOException {
         boolean isGivenUp = store.riskyWork.advice(work) == Advice.GIVE_UP;
         return store.riskyWork.run(work, () -> {
-            if (!isGivenUp) {
-                return encoder.write(target, schema, staged, batches,
-                        (batch, cause) -> setAside(batch, String.valueOf(cause.getMessage())));
+            if (isGivenUp) {
+                for (StagedBatch batch : batches) {
+                    setAside(batch, "three processes have died during " + work);
+                }
+                return Optional.empty();
             }
-            for (StagedBatch batch : batches) {
-                setAside(batch, "three processes have died during " + work);
-            }
-            return Optional.empty();
+            long setAsideBefore = setAsideRows;
+            Optional<Encoded> encoded = encoder.write(target, schema, staged, batches,
+                    (batch, cause) -> setAside(batch, String.valueOf(cause.getMessage())));
+            // Checked within the guarded work, so that batches that break the encoder at each start are set aside.
+            long expected = batches.stream().mapToLong(StagedBatch::rows).sum() - (setAsideRows - setAsideBefore);
+            long written = encoded.map(file -> file.footer().rows()).orElse(0L);
+            Invariant.check(written == expected, "a Parquet file has %d rows, but its batches have %d", written,
+                    expected);
+            return encoded;
         });
+    }
+
+    /// Whether [#write] has put the batch into the quarantine.
+    boolean hasSetAside(StagedBatch batch) {
+        return setAside.contains(batch);
     }
 
     private void setAside(StagedBatch batch, String reason) throws IOException {
         try {
             store.quarantine.keep(batch, staged.read(batch), reason);
+            setAside.add(batch);
+            setAsideRows += batch.rows();
         } finally {
             staged.clear();
         }

@@ -2,6 +2,7 @@ package io.openwit.storage.parquet;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
+import io.openwit.base.model.Invariant;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -127,15 +128,19 @@ public final class ParquetMerge implements AutoCloseable {
             BooleanSupplier stopping)
             throws IOException {
         try (ParquetMerge merge = new ParquetMerge(disk, target, schema, stopping)) {
+            long rows = 0;
             for (Path source : sources) {
-                merge.add(source, schema);
+                rows += merge.add(source, schema);
             }
             merge.writeSmall();
+            long written = merge.out.rows();
+            Invariant.check(written == rows, "a merged file has %d rows, but its sources have %d", written, rows);
             return merge.out.finish(metadata);
         }
     }
 
-    private void add(Path source, ParquetSchema schema) throws IOException {
+    /// @return the number of rows in the source
+    private long add(Path source, ParquetSchema schema) throws IOException {
         DiskFile in = disk.openForReading(source);
         opened.add(in);
         ParquetFooter footer = ParquetFooter.read(in, source);
@@ -147,6 +152,9 @@ public final class ParquetMerge implements AutoCloseable {
         int columns = schema.leaves().size();
         if (groups.stream().anyMatch(group -> group.getColumnsSize() != columns)) {
             throw new IOException(source + " is damaged: a row group lacks columns");
+        }
+        if (groups.stream().anyMatch(group -> group.getNum_rows() < 0)) {
+            throw new IOException(source + " is damaged: a row group has a negative number of rows");
         }
         if (rows != footer.content().getNum_rows()) {
             throw new IOException(source + " is damaged: its row groups have " + rows + " rows, expected "
@@ -165,6 +173,7 @@ public final class ParquetMerge implements AutoCloseable {
                 smallSize = smallSize.plus(size.get());
             }
         }
+        return rows;
     }
 
     private void writeSmall() throws IOException {

@@ -8,9 +8,9 @@ import io.openwit.base.stepper.Backoff;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.LakeMetrics;
 import io.openwit.storage.files.BatchEncoder.Encoded;
+import io.openwit.storage.files.BatchRanges;
 import io.openwit.storage.files.CrashLoopGuard;
 import io.openwit.storage.files.DiskStore;
-import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.files.StagedBatch;
 import io.openwit.storage.files.StagingFileSnapshot;
 import io.openwit.storage.files.StateFile;
@@ -110,15 +110,18 @@ public final class LakeConversion implements ConversionTarget {
     }
 
     @Override
-    public List<ParquetFile> write(StagingFileSnapshot staging, StagedPartWriter parts) throws IOException {
-        while (!staging.batches().isEmpty() && !attempt(staging, parts)) {
+    public Converted write(StagingFileSnapshot staging, StagedPartWriter parts) throws IOException {
+        BatchRanges stored = new BatchRanges();
+        while (!staging.batches().isEmpty() && !attempt(staging, parts, stored)) {
             metrics.conflicts.inc();
         }
-        return List.of();
+        return new Converted(List.of(), stored);
     }
 
+    /// @param stored gets the names that are claimed when the attempt has succeeded
     /// @return false after a conflict. Each conflict leaves fewer batches, so the attempts end
-    private boolean attempt(StagingFileSnapshot staging, StagedPartWriter parts) throws IOException {
+    private boolean attempt(StagingFileSnapshot staging, StagedPartWriter parts, BatchRanges stored)
+            throws IOException {
         long began = store.clocks.wallNanos();
         Set<BatchId> claimed =
                 lake.ledger().claimed(staging.batches().stream().flatMap(LakeConversion::rivalsOf).toList());
@@ -143,6 +146,8 @@ public final class LakeConversion implements ConversionTarget {
         if (!isPublished) {
             return false;
         }
+        claimed.forEach(stored::add);
+        claims.keySet().forEach(stored::add);
         metrics.batches.labelValues("published").inc(written.size());
         metrics.batches.labelValues("claimed").inc(staging.batches().size() - fresh.size());
         return true;

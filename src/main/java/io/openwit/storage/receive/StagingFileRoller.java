@@ -1,6 +1,7 @@
 package io.openwit.storage.receive;
 
 import io.openwit.base.job.Job;
+import io.openwit.base.model.Invariant;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.storage.config.StorageSettings;
@@ -42,6 +43,7 @@ final class StagingFileRoller {
     private int batches;
     private long openedNanos;
     private long forcedNanos;
+    private long forcedBatches;
     private volatile @Nullable String poison;
 
     /// @param random for the nonces of staging files
@@ -55,6 +57,11 @@ final class StagingFileRoller {
     /// Why this process acknowledges nothing more; empty while the disk works. Thread-safe.
     Optional<String> poison() {
         return Optional.ofNullable(poison);
+    }
+
+    /// How many batches this process has forced, in all staging files.
+    long forcedBatches() {
+        return forcedBatches;
     }
 
     /// Writes and forces the batches. After that they are known and visible to queries.
@@ -73,6 +80,9 @@ final class StagingFileRoller {
             throw e;
         }
         poisonOnFailure(file::force);
+        long forced = file.forcedBytes();
+        Invariant.check(file.bytes() == forced, "%d bytes are staged, but %d are synced", file.bytes(), forced);
+        forcedBatches += staged.size();
         forcedNanos = store.clocks.monotonicNanos();
         staged.forEach(batch -> store.known.addStaged(number, batch));
         rows += staged.stream().mapToLong(StagedBatch::rows).sum();

@@ -5,6 +5,7 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.BatchOrigin;
 import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.FailureText;
+import io.openwit.base.model.Invariant;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.Stepper;
@@ -306,7 +307,11 @@ public final class StagingWriter implements Stepper, AutoCloseable {
             }
             verdicts.add(verdict);
         }
+        long forcedBefore = stagingFiles.forcedBatches();
         Optional<NotNow> failure = store(fresh, secondCopies, newSenders);
+        long forced = stagingFiles.forcedBatches() - forcedBefore;
+        Invariant.check(failure.isPresent() || forced == fresh.size(),
+                "%d new batches would be acknowledged, but %d are synced", fresh.size(), forced);
         lost.clearWhatIsBack();
         for (int i = 0; i < group.size(); i++) {
             boolean failed = failure.isPresent() && verdicts.get(i) instanceof Stored;
