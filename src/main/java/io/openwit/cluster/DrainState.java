@@ -95,7 +95,8 @@ public final class DrainState {
         }
     }
 
-    /// Adds a listener that is told at once whether to refuse new work. Listeners are called in the order of adding.
+    /// Adds a listener that is told at once whether to stop accepting new work. Listeners are called in the order of
+    /// adding.
     public void onChange(Consumer<Boolean> listener) {
         listeners.add(listener);
     }

@@ -31,7 +31,7 @@ public final class LocalMemberState {
         queues.add(queue);
     }
 
-    /// Adds a buffer that refuses work when it is full, such as the WAL.
+    /// Adds a buffer that throttles work when it is full, such as the WAL.
     ///
     /// @param usedShare how much of the buffer is in use, 0 to 1
     public void countUse(DoubleSupplier usedShare) {

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 /// Finds out whether a later start of the same node has replaced this process, and ends its work if so. The process
 /// stays to report that, and takes nothing more. Owned by the thread of [SuccessorWatch].
 public final class ReplacedNodeCheck {
-    /// The pause between two questions to an endpoint that takes this process for one that was replaced.
+    /// The pause between two requests to an endpoint that takes this process for one that was replaced.
     static final long ASK_STORAGE_NANOS = 1_000_000_000L;
 
     private final NodeId node;
@@ -54,8 +54,8 @@ public final class ReplacedNodeCheck {
                 .or(this::askStorage);
     }
 
-    /// Asks only while an endpoint refuses this process as stale. The refusal alone proves nothing, because an endpoint
-    /// that is not OpenWit's may refuse by mistake.
+    /// Asks only while an endpoint rejects this process as stale. The rejection alone proves nothing, because an
+    /// endpoint that is not OpenWit's may reject it by mistake.
     private Optional<String> askStorage() {
         long now = clocks.monotonicNanos();
         if (!alarms.standing().containsKey(Alarm.STALE_SENDER.label()) || now - askedStorageNanos < ASK_STORAGE_NANOS) {

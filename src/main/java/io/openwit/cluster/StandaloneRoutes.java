@@ -91,7 +91,7 @@ public final class StandaloneRoutes implements Stepper {
 
     @Override
     public boolean step() {
-        // A replaced process refuses all rows, because its own share has no place: the successor is out of its reach.
+        // A replaced process accepts no rows, because its own share has no place: the successor is out of its reach.
         ClusterView view = own.isReplaced().getAsBoolean() ? new ClusterView(List.of()) : cluster.get();
         peers.values().removeIf(PeerConnection::isClosed);
         List<Sighting> members = new ArrayList<>();

@@ -6,6 +6,6 @@ import java.util.OptionalLong;
 /// Asks the storage endpoints for the highest epoch of this node.
 @FunctionalInterface
 public interface StorageEpochs {
-    /// One answer for each endpoint; empty for an endpoint that does not answer, or does not know the question.
+    /// One answer for each endpoint; empty for an endpoint that does not answer, or does not know the request.
     List<OptionalLong> ask() throws InterruptedException;
 }

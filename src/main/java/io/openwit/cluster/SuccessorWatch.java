@@ -10,10 +10,10 @@ import java.util.function.Supplier;
 
 /// Notices that another process has replaced this one: a later start of the same node, from another directory.
 ///
-/// This process then accepts nothing more. What it still sends is refused by storage and Postgres, which know the
+/// This process then accepts nothing more. What it still sends is rejected by storage and Postgres, which know the
 /// epoch of its successor.
 public final class SuccessorWatch implements IdleStepper {
-    /// After a pause, batches are refused at most this long while Postgres does not answer.
+    /// After a pause, batches are throttled at most this long while Postgres does not answer.
     private static final long MAX_HOLD_NANOS = 5_000_000_000L;
 
     /// The pause of a node without a cluster and with its own Postgres. Only storage can know its successor.

@@ -27,7 +27,7 @@ public final class IsolatedRunKeys {
 
     private static Settings apply(Settings all) {
         Settings inside = all.withValuesOf(new Settings(ConfigKeys.all(), Map.of()), IsolatedRunKeys::leadsOutside);
-        // A storage in this process would otherwise take the batches that are owed to the endpoints.
+        // A storage in this process would otherwise take the undelivered batches of the endpoints.
         boolean hasEndpoints = all.get(HandoffSettings.FLIGHT_ENDPOINT).isPresent()
                 || !all.get(HandoffSettings.FLIGHT_ENDPOINTS).isEmpty();
         return hasEndpoints ? inside.with(HandoffSettings.HANDOFF_ENABLED, false, "--isolated") : inside;

@@ -9,14 +9,14 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// One erasure of a tenant in storage. The staging writer must refuse the tenant's batches from before the first call
+/// One erasure of a tenant in storage. The staging writer must reject the tenant's batches from before the first call
 /// until the erasure is complete. After a crash a new object begins again.
 ///
 /// Owned by one thread, which is none of those of storage.
 public final class StorageErasure {
     private final StoredTenant files;
     private final TaskMailbox stagingWriter;
-    private final TaskMailbox keeper;
+    private final TaskMailbox housekeeper;
 
     /// Staging files from this number on have no rows of the tenant; 0 before the first call.
     private long firstWithout;
@@ -24,10 +24,10 @@ public final class StorageErasure {
     /// The temporary files at the first call of [#awaitCopies]; null before it.
     private @Nullable List<Path> copies;
 
-    public StorageErasure(StoredTenant files, TaskMailbox stagingWriter, TaskMailbox keeper) {
+    public StorageErasure(StoredTenant files, TaskMailbox stagingWriter, TaskMailbox housekeeper) {
         this.files = files;
         this.stagingWriter = stagingWriter;
-        this.keeper = keeper;
+        this.housekeeper = housekeeper;
     }
 
     /// Does what can be done at the moment.
@@ -35,16 +35,16 @@ public final class StorageErasure {
     /// @return what the erasure waits for; empty when it is complete
     public Optional<String> advance() throws IOException {
         if (firstWithout == 0) {
-            // The staging writer may be writing a group that it has judged before the erasure.
+            // The staging writer may be writing a group that it has admitted before the erasure.
             firstWithout = stagingWriter.call(files.store().catalogue::nextNumber);
         }
         Optional<Path> staging = files.convertStagingFilesBefore(firstWithout);
         if (staging.isPresent()) {
             // On a full disk the conversion needs the room that this makes.
-            keeper.call(files::dropParquet);
+            housekeeper.call(files::dropParquet);
             return Optional.of("the staging files up to " + staging.get().getFileName() + " are being converted");
         }
-        if (!keeper.call(files::remove) || files.hasCopiesBefore(firstWithout)) {
+        if (!housekeeper.call(files::remove) || files.hasCopiesBefore(firstWithout)) {
             return Optional.of("its files are deleted as soon as no query reads them");
         }
         return Optional.empty();

@@ -66,7 +66,7 @@ public final class StorageNode implements AutoCloseable {
     private final SqlStore sql;
     private final ParquetConverter converter;
     private final TaskMailbox stagingWriterMailbox;
-    private final TaskMailbox keeper;
+    private final TaskMailbox housekeeper;
     private final DiskStore store;
     private final Optional<LakeParts> inLake;
     private final SharedSenderEndpoints shared;
@@ -77,7 +77,7 @@ public final class StorageNode implements AutoCloseable {
     private record LakeParts(
             LakeReader reader, LakeConversion publisher, LakeWatch watch, PeerAnnouncer announcer, LakeImport importer) {
         static LakeParts open(
-                DiskStore store, Lake lake, StagedRowCopies copies, Stepper keeper, RandomGenerator random, Executor threads)
+                DiskStore store, Lake lake, StagedRowCopies copies, Stepper housekeeper, RandomGenerator random, Executor threads)
                 throws IOException {
             LakeReader reader = new LakeReader(store, copies, lake, random, threads);
             LakeConversion publisher = new LakeConversion(store, lake, random, threads);
@@ -85,7 +85,7 @@ public final class StorageNode implements AutoCloseable {
             store.known.publishTo(watch);
             ImportLimits limits = ImportLimits.ofHeap(Runtime.getRuntime().maxMemory());
             return new LakeParts(reader, publisher, watch, new PeerAnnouncer(store, lake, random, threads),
-                    new LakeImport(store, lake, publisher, limits, random, keeper));
+                    new LakeImport(store, lake, publisher, limits, random, housekeeper));
         }
     }
 
@@ -111,9 +111,9 @@ public final class StorageNode implements AutoCloseable {
             opened.push(copies);
             BufferAllocator allocator = new RootAllocator();
             opened.push(allocator);
-            Stepper keeping = new ParquetHousekeeper(store);
+            Stepper housekeeping = new ParquetHousekeeper(store);
             if (lake.isPresent()) {
-                inLake = Optional.of(LakeParts.open(store, lake.get(), copies, keeping, random, executor));
+                inLake = Optional.of(LakeParts.open(store, lake.get(), copies, housekeeping, random, executor));
                 opened.push(inLake.get().announcer::close);
             } else {
                 inLake = Optional.empty();
@@ -133,7 +133,7 @@ public final class StorageNode implements AutoCloseable {
                 stagingWriter.roomMade();
             });
             stagingWriterMailbox = new TaskMailbox("the writer of storage", stagingWriter);
-            keeper = new TaskMailbox("the merge of Parquet files", inLake.isPresent() ? inLake.get().importer : keeping);
+            housekeeper = new TaskMailbox("the merge of Parquet files", inLake.isPresent() ? inLake.get().importer : housekeeping);
         } catch (IOException | RuntimeException e) {
             closeAll(e);
             throw e;
@@ -159,7 +159,7 @@ public final class StorageNode implements AutoCloseable {
         StepperThreads.Group withFiles = wiring.threads();
         withFiles.start("storage-scrub", new ParquetScrubber(store));
         inLake.ifPresent(its -> withFiles.start("lake-watch", its.watch.job()));
-        withFiles.start("storage-keeper", keeper());
+        withFiles.start("storage-keeper", housekeeper());
         withFiles.start("storage-parquet", converter());
         withFiles.start("storage-lander", stagingWriter());
         StepperThreads.Group others = wiring.threads();
@@ -229,11 +229,11 @@ public final class StorageNode implements AutoCloseable {
     }
 
     /// Merges small Parquet files and drops old ones. Runs on the thread `storage-keeper`.
-    public Stepper keeper() {
-        return keeper;
+    public Stepper housekeeper() {
+        return housekeeper;
     }
 
-    /// Empty without a lake. Its steps are part of those of the [#keeper].
+    /// Empty without a lake. Its steps are part of those of the [#housekeeper].
     public Optional<LakeImport> lakeImport() {
         return inLake.map(LakeParts::importer);
     }
@@ -277,7 +277,7 @@ public final class StorageNode implements AutoCloseable {
     }
 
     public StorageErasure erasureOf(TenantId tenant) {
-        return new StorageErasure(new StoredTenant(store, tenant), stagingWriterMailbox, keeper);
+        return new StorageErasure(new StoredTenant(store, tenant), stagingWriterMailbox, housekeeper);
     }
 
     /// The files in quarantine that may have rows of any tenant.

@@ -1,14 +1,14 @@
 /// The storage endpoint that ships with OpenWit: it receives Arrow Flight, stores Parquet and answers SQL.
 ///
 /// ```
-///  receive      DoPut ─► FlightService ─► BatchCheck ─► Lander ──force──► PutResult
-///                                                         │ staging/NNNN.land
-///                                                         ▼
-///  maintenance  Converter ─► parquet/tenant=T/signal=S/day=D/NNNN.parquet
-///                              │ ParquetHousekeeper: merges small files, drops old days
-///                              │ Scrub: reads all files, to find damage
-///                              ▼
-///  sql          SqlQuery ─► Snapshot ─► views over Parquet files and copies of staged rows
+///  receive      DoPut ─► FlightService ─► BatchCheck ─► StagingWriter ──force──► PutResult
+///                      ┌───── staging/NNNN.land ──────────────┘
+///                      ▼
+///  maintenance  ParquetConverter ─► parquet/tenant=T/signal=S/day=D/NNNN.parquet
+///                                    │ ParquetHousekeeper: merges small files, drops old days
+///                                    │ ParquetScrubber: reads all files, to find damage
+///                                    ▼
+///  sql          SqlQuery ─► QuerySnapshot ─► views over Parquet files and copies of staged rows
 /// ```
 ///
 /// [StorageNode] opens the parts and runs their threads. [LakeThreads] runs those that keep the tables of a lake.

@@ -19,6 +19,7 @@ import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.RowMask;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.cluster.FormerOwnerLookup.RecentlyReroutedTenants;
 import io.openwit.wal.FaultDisk;
 import io.openwit.wal.ManualClocks;
 import io.openwit.wal.TestBatches;

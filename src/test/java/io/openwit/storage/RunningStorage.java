@@ -118,7 +118,7 @@ public final class RunningStorage implements AutoCloseable {
     }
 
     public RunningStorage keep() {
-        run("storage-keeper", node.keeper());
+        run("storage-keeper", node.housekeeper());
         return this;
     }
 

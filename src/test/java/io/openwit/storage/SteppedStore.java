@@ -98,7 +98,7 @@ public final class SteppedStore {
         scrub = new ParquetScrubber(store);
     }
 
-    /// Lands one batch, in a staging file of its own if the configuration is [RunningStorage#eager].
+    /// Stages one batch, in a staging file of its own if the configuration is [RunningStorage#eager].
     public StagingWriter.Verdict stage(Rows rows) {
         return stage(rows.from("n1"));
     }

@@ -33,7 +33,7 @@ public final class RoutingPlanner {
         FULL,
         /// Gossip does not hear it, but the gateway may still reach it: the network may lose only gossip's packets.
         LOST,
-        /// An operator wants to empty it, so it refuses batches.
+        /// An operator wants to empty it, so it throttles batches.
         DRAINING,
         /// Requests to it fail.
         FAILING,
@@ -80,7 +80,7 @@ public final class RoutingPlanner {
     /// The table with the fittest nodes, which all have equal weights.
     ///
     /// Full nodes stay in the table while they outnumber the free ones. Otherwise the last free node would get the rows
-    /// of all, and be full next. A batch that a full node refuses goes to a free one all the same.
+    /// of all, and be full next. A batch that a full node throttles goes to a free one all the same.
     ///
     /// @return empty if there is no node that could take rows. Then the table before stays in force
     public static Optional<RoutingTable> table(Map<NodeId, Fitness> nodes) {

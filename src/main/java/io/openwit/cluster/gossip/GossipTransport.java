@@ -3,7 +3,7 @@ package io.openwit.cluster.gossip;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.stepper.Stepper;
-import io.openwit.cluster.gossip.PacketAuthenticator.Refusal;
+import io.openwit.cluster.gossip.PacketAuthenticator.Rejection;
 import io.scalecube.cluster.membership.MembershipProtocolImpl;
 import io.scalecube.cluster.transport.api.Message;
 import io.scalecube.cluster.transport.api.Transport;
@@ -38,7 +38,7 @@ import reactor.core.publisher.Sinks;
 /// Any thread may send. One thread receives, by the methods of [Stepper].
 ///
 /// Design note: scalecube's own transport keeps a TCP connection for each peer, and a stranger can open any number of
-/// them. A datagram costs a stranger and us the same, and is gone when it is refused.
+/// them. A datagram costs a stranger and us the same, and is gone when it is rejected.
 final class GossipTransport implements Transport, Stepper {
     /// Packets that one step receives at most.
     private static final int MAX_PACKETS_PER_STEP = 64;
@@ -205,13 +205,13 @@ final class GossipTransport implements Transport, Stepper {
             Message message = GossipMessageFormat.decode(packet.content());
             // A seed may be asked by another name than its own. Only this message goes to seeds.
             if (!packet.to().equals(address) && !MembershipProtocolImpl.SYNC.equals(message.qualifier())) {
-                check.refuse(Refusal.MISDIRECTED, from);
+                check.reject(Rejection.MISDIRECTED, from);
                 return Optional.empty();
             }
             return Optional.of(message);
         } catch (ProtocolException e) {
             LOG.log(Level.FINE, "a node of another release has sent an unknown message", e);
-            check.refuse(Refusal.MALFORMED, from);
+            check.reject(Rejection.MALFORMED, from);
             return Optional.empty();
         }
     }

@@ -15,7 +15,7 @@ import java.util.concurrent.Executor;
 /// Finds the addresses of hosts. A name is resolved again every [#RESOLVE_AGAIN], because a host may come back with
 /// another address. Until the resolver has answered, the last address counts. Thread-safe.
 public final class HostAddresses {
-    /// With the cache of the JDK and the pause between two questions to a seed, a change takes 10 seconds at most.
+    /// With the cache of the JDK and the pause between two requests to a seed, a change takes 10 seconds at most.
     static final Duration RESOLVE_AGAIN = Duration.ofSeconds(4);
 
     /// Names that are remembered at most.

@@ -21,25 +21,25 @@ final class IsolatedNodeWatch {
     private final String address;
     private final SeedAddresses seeds;
     private final MemberSearch search;
-    private final Supplier<Optional<String>> refusal;
+    private final Supplier<Optional<String>> rejection;
     private final Clocks clocks;
     private final Alarms alarms;
     private boolean wasAlone;
     private long aloneSinceNanos;
 
     /// @param address at which the other members reach this node
-    /// @param refusal describes a recent packet that may have come from a member with other settings
+    /// @param rejection describes a recent packet that may have come from a member with other settings
     IsolatedNodeWatch(
             String address,
             SeedAddresses seeds,
             MemberSearch search,
-            Supplier<Optional<String>> refusal,
+            Supplier<Optional<String>> rejection,
             Clocks clocks,
             Alarms alarms) {
         this.address = address;
         this.seeds = seeds;
         this.search = search;
-        this.refusal = refusal;
+        this.rejection = rejection;
         this.clocks = clocks;
         this.alarms = alarms;
     }
@@ -79,7 +79,7 @@ final class IsolatedNodeWatch {
         boolean isAnySilent = foreign.stream()
                 .flatMap(seed -> seeds.foreignAddresses(seed).stream())
                 .anyMatch(each -> search.answerer(each).isEmpty());
-        return refusal.get()
+        return rejection.get()
                 .map(words -> "; " + words)
                 .orElse(isAnySilent
                         ? "; a seed that does not respond is down, has another secret,"

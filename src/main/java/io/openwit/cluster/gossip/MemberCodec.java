@@ -40,7 +40,7 @@ final class MemberCodec {
     /// The version that this program writes.
     static final int VERSION = 1;
 
-    /// A member with more bytes is refused.
+    /// A member with more bytes is rejected.
     static final int MAX_BYTES = 4096;
 
     private static final byte NODE = 1;

@@ -7,14 +7,18 @@ import io.scalecube.cluster.membership.MemberStatus;
 import io.scalecube.cluster.membership.MembershipProtocolImpl;
 import io.scalecube.cluster.transport.api.Message;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Looks for members that this node does not know, as long as it runs. Thread-safe.
@@ -39,8 +43,8 @@ final class MemberSearch {
 
     private static final Duration LATELY = ROUND.multipliedBy(5);
 
-    /// Begins the correlation id of a question, which its answer repeats. The address that was asked follows.
-    private static final String QUESTION = "search ";
+    /// Begins the correlation id of a search request, which its answer repeats. The address that was asked follows.
+    private static final String REQUEST_PREFIX = "search ";
 
     private final Member self;
     private final SeedAddresses seeds;
@@ -112,28 +116,28 @@ final class MemberSearch {
         int limit = isAlone() ? ASKED_ALONE : ASKED;
         Set<String> asked = new LinkedHashSet<>(ofSeeds.take(seedAddresses, limit));
         asked.addAll(ofFormer.take(former.addresses(), limit));
-        asked.forEach(address -> send.accept(address, question(address)));
+        asked.forEach(address -> send.accept(address, searchRequest(address)));
         return true;
     }
 
     /// The lowest incarnation overrides nothing that the other node knows about this one.
-    private Message question(String address) {
+    private Message searchRequest(String address) {
         return Message.withData(MemberRecords.tableOf(List.of(new Entry(self, MemberStatus.ALIVE, 0))))
                 .qualifier(MembershipProtocolImpl.SYNC)
-                .correlationId(QUESTION + address)
+                .correlationId(REQUEST_PREFIX + address)
                 .sender(self.address())
                 .build();
     }
 
-    /// Notes the answers, and the questions that this node has sent to itself.
+    /// Notes the answers, and the requests that this node has sent to itself.
     ///
     /// @return the message for the library; empty if it gets none
     Optional<Message> inspect(Message message) {
         String id = message.correlationId();
-        if (id == null || !id.startsWith(QUESTION) || !MemberRecords.hasTable(message)) {
+        if (id == null || !id.startsWith(REQUEST_PREFIX) || !MemberRecords.hasTable(message)) {
             return Optional.of(message);
         }
-        String asked = id.substring(QUESTION.length());
+        String asked = id.substring(REQUEST_PREFIX.length());
         if (MembershipProtocolImpl.SYNC_ACK.equals(message.qualifier())) {
             note(asked, message);
             // The library ignores an answer with a correlation id that is not its own.
@@ -179,5 +183,54 @@ final class MemberSearch {
                 .map(seeds::foreignAddresses)
                 .allMatch(addresses -> !addresses.isEmpty() && answers.keySet().containsAll(addresses))
                 && answers.values().stream().allMatch(answer -> alive.keySet().containsAll(answer.starts()));
+    }
+
+    /// Takes a few of many addresses at a time, so that each gets its turn. Not thread-safe.
+    private static final class AddressRotation {
+        private int next;
+
+        List<String> take(Collection<String> addresses, int limit) {
+            List<String> sorted = addresses.stream().sorted().toList();
+            if (sorted.size() <= limit) {
+                return sorted;
+            }
+            int first = next;
+            next = (first + limit) % sorted.size();
+            return IntStream.range(first, first + limit).mapToObj(i -> sorted.get(i % sorted.size())).toList();
+        }
+    }
+
+    /// The addresses of members that have left, are lost, or were known before this start. Not thread-safe.
+    static final class FormerMembers {
+        /// A further address evicts the oldest one.
+        static final int MAX_ADDRESSES = 64;
+
+        static final Duration FORGET_AFTER = Duration.ofDays(1);
+
+        /// Since when each address has had no member, by the monotonic clock; the newest first.
+        private final SequencedMap<String, Long> sinceNanos = new LinkedHashMap<>();
+
+        void add(String address, long nowNanos) {
+            sinceNanos.putFirst(address, nowNanos);
+            if (sinceNanos.size() > MAX_ADDRESSES) {
+                sinceNanos.pollLastEntry();
+            }
+        }
+
+        /// Removes the addresses that have a member again, and the old ones. A node that is alone keeps the old ones,
+        /// because they may be its only way back.
+        ///
+        /// @param alive the addresses of the other members
+        void forget(Collection<String> alive, long nowNanos) {
+            sinceNanos.keySet().removeAll(alive);
+            if (!alive.isEmpty()) {
+                sinceNanos.values().removeIf(since -> nowNanos - since >= FORGET_AFTER.toNanos());
+            }
+        }
+
+        /// The newest first.
+        List<String> addresses() {
+            return List.copyOf(sinceNanos.keySet());
+        }
     }
 }

@@ -7,9 +7,11 @@ import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Member;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.cluster.gossip.MemberRecords.Entry;
 import io.scalecube.cluster.ClusterConfig;
 import io.scalecube.cluster.ClusterImpl;
 import io.scalecube.cluster.ClusterMessageHandler;
+import io.scalecube.cluster.membership.MemberStatus;
 import io.scalecube.cluster.membership.MembershipEvent;
 import io.scalecube.cluster.metadata.MetadataCodec;
 import io.scalecube.cluster.transport.api.Message;
@@ -23,6 +25,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -64,7 +67,7 @@ public final class Membership {
     private final Clocks clocks;
     private final GossipTransport transport;
     private final KnownMembers members;
-    private final LeaveMessageFilter goodbyes = new LeaveMessageFilter();
+    private final LeaveMessageFilter leaveMessages = new LeaveMessageFilter();
 
     /// What each other process that is alive says about itself, by the name of its start.
     private final Map<String, Member> others = new ConcurrentHashMap<>();
@@ -74,7 +77,7 @@ public final class Membership {
 
     private final SeedAddresses seeds;
     private final MemberSearch search;
-    private final IsolatedNodeWatch alone;
+    private final IsolatedNodeWatch isolationWatch;
     private final String start;
     private volatile Member self;
     private volatile boolean isSearching;
@@ -110,7 +113,7 @@ public final class Membership {
         search = new MemberSearch(
                 new io.scalecube.cluster.Member(start, null, address, NAMESPACE), seeds, addresses,
                 (to, message) -> transport.send(to, message).subscribe(), clocks);
-        alone = new IsolatedNodeWatch(address, seeds, search, check::mismatch, clocks, telemetry.alarms());
+        isolationWatch = new IsolatedNodeWatch(address, seeds, search, check::mismatch, clocks, telemetry.alarms());
         members.alive(self, start, address);
     }
 
@@ -124,7 +127,7 @@ public final class Membership {
         if (sender != null) {
             members.heard(sender);
         }
-        return search.inspect(message).flatMap(goodbyes::filter);
+        return search.inspect(message).flatMap(leaveMessages::filter);
     }
 
     /// Receives packets, and looks for members. One thread steps it until [#leave] has returned.
@@ -213,9 +216,9 @@ public final class Membership {
         return List.copyOf(others.values());
     }
 
-    /// Says goodbye to the other members, and closes the port.
+    /// Tells the other members that this node leaves, and closes the port.
     ///
-    /// @param limit for the goodbye; without it the others need some seconds to notice
+    /// @param limit for the leave message; without it the others need some seconds to notice
     public void leave(Duration limit) {
         isSearching = false;
         ClusterImpl joined = cluster;
@@ -230,7 +233,7 @@ public final class Membership {
         close();
     }
 
-    /// Closes the port without a goodbye.
+    /// Closes the port without a leave message.
     void close() {
         transport.stop().block();
     }
@@ -240,7 +243,7 @@ public final class Membership {
         public boolean step() {
             boolean hasAsked = isSearching && search.step();
             if (hasAsked) {
-                alone.look();
+                isolationWatch.look();
             }
             return transport.step() || hasAsked;
         }
@@ -270,7 +273,7 @@ public final class Membership {
     private final class Events implements ClusterMessageHandler {
         @Override
         public void onMembershipEvent(MembershipEvent event) {
-            goodbyes.follow(event);
+            leaveMessages.follow(event);
             String id = event.member().id();
             if (event.isRemoved()) {
                 lost(event, "does not answer");
@@ -299,6 +302,46 @@ public final class Membership {
             addresses.remove(id);
             search.lookFor(event.member().address());
             members.lost(id, why);
+        }
+    }
+
+    /// Keeps the leave messages of unknown members from scalecube-cluster. Thread-safe.
+    ///
+    /// The library adds a `LEAVING` record to its table also for a member that it has never known or has removed
+    /// already. It never removes such a record, and sends it to all other members. Where nodes come and go, the table
+    /// would grow until it fits into no packet.
+    ///
+    /// Source: `onLeavingDetected` and `onDeadMemberDetected` in its `MembershipProtocolImpl`.
+    static final class LeaveMessageFilter {
+        /// The status of each member that the library has added and not removed, by the name of its start.
+        private final Map<String, MemberStatus> members = new ConcurrentHashMap<>();
+
+        void follow(MembershipEvent event) {
+            if (event.isRemoved()) {
+                members.remove(event.member().id());
+            } else {
+                members.put(event.member().id(), event.isLeaving() ? MemberStatus.LEAVING : MemberStatus.ALIVE);
+            }
+        }
+
+        /// The message without the leave messages that the library would keep for ever; empty if nothing else is in it.
+        Optional<Message> filter(Message message) {
+            if (MemberRecords.hasTable(message)) {
+                // A member that is known to leave may be removed before the library's thread reads this message.
+                Predicate<Entry> isNeedless =
+                        entry -> isGoodbye(entry) && members.get(entry.member().id()) != MemberStatus.ALIVE;
+                List<Entry> kept = MemberRecords.table(message).stream().filter(isNeedless.negate()).toList();
+                return Optional.of(Message.with(message).data(MemberRecords.tableOf(kept)).build());
+            }
+            // News of a known member always pass, because the library records each gap in a sender's news. They end
+            // seconds before the member is removed. A message has one piece of news.
+            boolean isOfStranger = MemberRecords.news(message).stream()
+                    .anyMatch(entry -> isGoodbye(entry) && !members.containsKey(entry.member().id()));
+            return isOfStranger ? Optional.empty() : Optional.of(message);
+        }
+
+        private static boolean isGoodbye(Entry entry) {
+            return entry.status() == MemberStatus.LEAVING;
         }
     }
 }

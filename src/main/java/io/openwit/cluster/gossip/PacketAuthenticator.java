@@ -40,8 +40,8 @@ final class PacketAuthenticator {
     /// Runs and addresses that are remembered at most.
     static final int MAX_RUNS = 4096;
 
-    /// Why a packet was refused.
-    enum Refusal {
+    /// Why a packet was rejected.
+    enum Rejection {
         /// Not a packet of this version.
         MALFORMED("it is not a packet of this release"),
         /// One of too many packets from unknown addresses.
@@ -54,7 +54,7 @@ final class PacketAuthenticator {
 
         private final String words;
 
-        Refusal(String words) {
+        Rejection(String words) {
             this.words = words;
         }
     }
@@ -67,7 +67,7 @@ final class PacketAuthenticator {
     /// When a member last sent from each address, by the monotonic clock.
     private final Map<SocketAddress, Long> memberAddresses = new HashMap<>();
 
-    private final Map<Refusal, Long> auditedNanos = new EnumMap<>(Refusal.class);
+    private final Map<Rejection, Long> auditedNanos = new EnumMap<>(Rejection.class);
     private Optional<String> mismatch = Optional.empty();
     private long mismatchNanos;
     private long secondBegan;
@@ -80,33 +80,33 @@ final class PacketAuthenticator {
         secondBegan = clocks.monotonicNanos();
     }
 
-    /// Checks a packet, and counts it if it is refused.
+    /// Checks a packet, and counts it if it is rejected.
     ///
-    /// @return empty if the packet is refused
+    /// @return empty if the packet is rejected
     Optional<GossipPacket> accept(byte[] bytes, InetSocketAddress from) {
         long now = clocks.monotonicNanos();
         if (!GossipPacket.isLikely(bytes)) {
-            return refuse(Refusal.MALFORMED, from);
+            return reject(Rejection.MALFORMED, from);
         }
         if (!memberAddresses.containsKey(from) && isFlood(now)) {
-            return refuse(Refusal.FLOOD, from);
+            return reject(Rejection.FLOOD, from);
         }
         if (!GossipPacket.isSigned(bytes, secret.get(), now)) {
-            return refuse(Refusal.SECRET, from);
+            return reject(Rejection.SECRET, from);
         }
         try {
             GossipPacket packet = GossipPacket.read(bytes);
             ReceivedPacketWindow run = runs.get(packet.run());
             if (run == null) {
                 if (Math.abs(packet.wallNanos() - clocks.wallNanos()) > MAX_CLOCK_DIFFERENCE.toNanos()) {
-                    return refuse(Refusal.CLOCK, from);
+                    return reject(Rejection.CLOCK, from);
                 }
                 forgetSilent(now);
                 run = new ReceivedPacketWindow();
                 runs.put(packet.run(), run);
             }
             if (!run.isNew(packet.counter(), now)) {
-                return refuse(Refusal.REPEATED, from);
+                return reject(Rejection.REPEATED, from);
             }
             if (memberAddresses.size() >= MAX_RUNS && !memberAddresses.containsKey(from)) {
                 memberAddresses.clear();
@@ -114,7 +114,7 @@ final class PacketAuthenticator {
             memberAddresses.put(from, now);
             return Optional.of(packet);
         } catch (ProtocolException e) {
-            return refuse(Refusal.MALFORMED, from);
+            return reject(Rejection.MALFORMED, from);
         }
     }
 
@@ -138,8 +138,8 @@ final class PacketAuthenticator {
         }
     }
 
-    /// Counts a refused packet.
-    Optional<GossipPacket> refuse(Refusal reason, InetSocketAddress from) {
+    /// Counts a rejected packet.
+    Optional<GossipPacket> reject(Rejection reason, InetSocketAddress from) {
         telemetry.metrics().gossipRefused.labelValues(reason.name().toLowerCase(Locale.ROOT)).inc();
         long now = clocks.monotonicNanos();
         Long audited = auditedNanos.get(reason);
@@ -147,7 +147,7 @@ final class PacketAuthenticator {
             auditedNanos.put(reason, now);
             String client = from.getAddress().getHostAddress() + ":" + from.getPort();
             telemetry.audit().accessRefused("gossip", client, "a packet was refused: " + reason.words);
-            if (reason == Refusal.SECRET || reason == Refusal.CLOCK) {
+            if (reason == Rejection.SECRET || reason == Rejection.CLOCK) {
                 mismatch = Optional.of("a packet from " + client + " was refused: " + reason.words);
                 mismatchNanos = now;
             }
@@ -158,5 +158,46 @@ final class PacketAuthenticator {
     /// Describes a recent packet of a node with another secret or a wrong clock; empty if there was none.
     Optional<String> mismatch() {
         return mismatch.filter(_ -> clocks.monotonicNanos() - mismatchNanos < MISMATCH_COUNTS.toNanos());
+    }
+
+    /// Remembers which packets of one run were received.
+    ///
+    /// Source: RFC 4303, "Sequence Number Verification", with a window of 64 packets.
+    private static final class ReceivedPacketWindow {
+        private static final int WINDOW = Long.SIZE;
+
+        private long highest = -1;
+
+        /// Bit n stands for the packet `highest - n`.
+        private long seen;
+
+        private long heardNanos;
+
+        /// Whether this packet is the first with its number. A packet that is more than 64 behind the newest counts as
+        /// repeated.
+        ///
+        /// @param number not negative
+        /// @param nowNanos of the monotonic clock
+        boolean isNew(long number, long nowNanos) {
+            if (number > highest) {
+                long ahead = number - highest;
+                seen = ahead >= WINDOW ? 1 : seen << ahead | 1;
+                highest = number;
+                heardNanos = nowNanos;
+                return true;
+            }
+            long behind = highest - number;
+            if (number < 0 || behind >= WINDOW || (seen & 1L << behind) != 0) {
+                return false;
+            }
+            seen |= 1L << behind;
+            heardNanos = nowNanos;
+            return true;
+        }
+
+        /// When the last new packet arrived, by the monotonic clock.
+        long heardNanos() {
+            return heardNanos;
+        }
     }
 }

@@ -52,7 +52,7 @@ final class SeedAddresses {
         return resolved.values().stream().flatMap(Set::stream).map(SeedAddresses::text).collect(Collectors.toSet());
     }
 
-    /// A question that this node sent to the address has arrived at this node.
+    /// A search request that this node sent to the address has arrived at this node.
     synchronized void markOwn(String address) {
         if (addresses().contains(address)) {
             own.add(address);

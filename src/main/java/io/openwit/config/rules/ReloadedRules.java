@@ -69,7 +69,7 @@ public final class ReloadedRules {
         return before.filter(book::hasRulesOf).orElse(book);
     }
 
-    /// Refuses what a failed or slow writer of the file leaves behind. Without its rules the node would store secrets.
+    /// Rejects what a failed or slow writer of the file leaves behind. Without its rules the node would store secrets.
     private void checkComplete(Content changed) throws InvalidFileException {
         Path file = started.file().orElseThrow();
         if (inForce.config().fileHasKeys() && !changed.config().fileHasKeys()) {

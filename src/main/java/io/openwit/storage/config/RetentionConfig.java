@@ -8,7 +8,8 @@ import java.util.Map;
 ///
 /// @param maxBytes limit for the Parquet files of all tenants, or [#NO_LIMIT]
 /// @param maxBytesOfTenants limits for the Parquet files of single tenants
-/// @param reserveBytes the volume counts as full when only this much is free, because a WAL on it then refuses clients
+/// @param reserveBytes the volume counts as full when only this much is free, because a WAL on it then throttles
+///     clients
 public record RetentionConfig(
         RetentionDays days, long maxBytes, Map<TenantId, Long> maxBytesOfTenants, long reserveBytes) {
     public static final long NO_LIMIT = Long.MAX_VALUE;

@@ -50,7 +50,7 @@ public final class BatchEncoder {
     public record Encoded(ParquetFooter footer, BatchRanges batches) {}
 
     /// Takes a batch that cannot be written.
-    public interface Refused {
+    public interface RejectedBatches {
         void take(StagedBatch batch, Exception cause) throws IOException;
     }
 
@@ -61,7 +61,7 @@ public final class BatchEncoder {
     /// @return empty if no batch can be written; then there is no file
     /// @throws IOException the staging file cannot be read, or the new file cannot be written
     public Optional<Encoded> write(Target target, ParquetSchema schema, StagedRowReader staged, List<StagedBatch> batches,
-            Refused refused)
+            RejectedBatches rejected)
             throws IOException {
         try {
             return encode(target, schema, staged, batches);
@@ -74,7 +74,7 @@ public final class BatchEncoder {
                 encode(target, schema, staged, List.of(batch));
                 good.add(batch);
             } catch (MalformedBatchException | RuntimeException e) {
-                refused.take(batch, e);
+                rejected.take(batch, e);
             }
         }
         try {

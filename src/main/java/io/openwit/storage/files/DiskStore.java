@@ -26,7 +26,7 @@ public final class DiskStore implements Closeable {
     public final ConvertedBatchFilter filter;
     public final StoredBatchIndex known;
     public final Retention retention;
-    public final CrashLoopGuard riskyWork;
+    public final CrashLoopGuard crashLoopGuard;
 
     private final Closeable lock;
     private volatile boolean isStopping;
@@ -71,7 +71,7 @@ public final class DiskStore implements Closeable {
         filter = new ConvertedBatchFilter(layout, telemetry);
         known = new StoredBatchIndex(layout, catalogue, parquet, filter, quarantine);
         retention = Retention.open(layout, quarantine, config.retention(), clocks);
-        riskyWork = new CrashLoopGuard(CrashCounter.open(layout.disk(), layout.root().resolve("attempts"), clocks), telemetry);
+        crashLoopGuard = new CrashLoopGuard(CrashCounter.open(layout.disk(), layout.root().resolve("attempts"), clocks), telemetry);
     }
 
     /// Closes the gaps in these partitions whose rows are back, were dropped, or were given up by the operator.
@@ -100,7 +100,7 @@ public final class DiskStore implements Closeable {
     @Override
     public void close() throws IOException {
         try (lock) {
-            riskyWork.close();
+            crashLoopGuard.close();
         }
     }
 }

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 /// @param ranges number of ranges of batch ids in the file's metadata
 /// @param groups number of row groups
 /// @param spans for each run of a node, the first and the last of its batches in the file
-/// @param mergeable whether `Compaction` can merge the file; those that the SQL engine wrote stay as they are
+/// @param mergeable whether `ParquetCompaction` can merge the file; those that the SQL engine wrote stay as they are
 /// @param hasChecksums false for the files of earlier releases
 public record ParquetFile(
         Path path,

@@ -81,8 +81,8 @@ public final class ParquetFiles {
                 : TenantDiskUsage.Held.of(partition.day(), files.size(), layout.bytesOf(files));
     }
 
-    /// Hides all files of a partition from later views. The keeper deletes them when no query reads them. Called by the
-    /// keeper's thread, so that no merge is in progress.
+    /// Hides all files of a partition from later views. The housekeeper deletes them when no query reads them. Called
+    /// by the housekeeper's thread, so that no merge is in progress.
     ///
     /// @return what was hidden
     public TenantDiskUsage.Held drop(DayPartition partition) throws IOException {
@@ -163,7 +163,7 @@ public final class ParquetFiles {
             if (others.containsAll(own)) {
                 Optional<ParquetFile> damaged = firstDamaged(sharing, verified);
                 if (damaged.isPresent()) {
-                    // This file may be the only good copy of its rows, so it is judged again without the damaged one.
+                    // This file may be the only good copy of its rows, so it is checked again without the damaged one.
                     files.remove(damaged.get());
                     later.remove(damaged.get());
                     later.addFirst(file);

@@ -20,8 +20,8 @@ import java.util.logging.Logger;
 /// off. Only the thread `storage-keeper` changes that; every thread may ask.
 ///
 /// The wall clock is trusted after it has advanced with the monotonic clock for ten minutes. Before that, and after a
-/// jump, no further days are dropped or refused. A clock that has skipped a whole day needs six hours. Days that have
-/// been dropped stay refused, unless the clock goes back. They are forced to the file `retention` before any Parquet
+/// jump, no further days are dropped or rejected. A clock that has skipped a whole day needs six hours. Days that have
+/// been dropped stay rejected, unless the clock goes back. They are forced to the file `retention` before any Parquet
 /// file is deleted, unless the disk is full.
 public final class Retention {
     public static final long TRUST_NANOS = 600_000_000_000L;
@@ -90,7 +90,7 @@ public final class Retention {
         return !dropped.isEmpty();
     }
 
-    /// Whether rows of this partition are dropped and refused.
+    /// Whether rows of this partition are dropped and rejected.
     ///
     /// Rows without a time are stored under 1970-01-01. They have no age, so they are always kept.
     public boolean drops(DayPartition partition) {
@@ -148,7 +148,7 @@ public final class Retention {
     }
 
     /// A clock that is not trusted drops nothing. It gives a new storage its first day, and takes back what a clock
-    /// that was ahead has dropped, so that current rows are not refused.
+    /// that was ahead has dropped, so that current rows are not rejected.
     private static DroppedDays untrusted(DroppedDays dropped, LocalDate today) {
         return dropped.today().equals(LocalDate.EPOCH) || today.isBefore(dropped.today())
                 ? dropped.asOf(today, dropped.days())

@@ -21,7 +21,7 @@ public record SizeLimitCutoff(LocalDate firstKept, DropReason reason, LocalDate 
         return (reason == DropReason.SIZE ? config.maxBytes() : config.maxBytesOf(tenant)) <= limitBytes;
     }
 
-    /// A cut that was made while the clock was ahead must not refuse current rows.
+    /// A cut that was made while the clock was ahead must not reject current rows.
     public SizeLimitCutoff asOf(LocalDate today) {
         LocalDate safe = firstSafeDay(today);
         return firstKept.isAfter(safe) ? new SizeLimitCutoff(safe, reason, today, limitBytes) : this;

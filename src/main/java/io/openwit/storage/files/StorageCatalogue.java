@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe. No file is read or written under its lock.
 public final class StorageCatalogue {
-    /// Partitions that wait for the keeper's next look. Further ones are merged after the next change or start.
+    /// Partitions that wait for the housekeeper's next look. Further ones are merged after the next change or start.
     private static final int MAX_CHANGED = 65_536;
 
     /// Woken when a staging file should be closed.
@@ -206,8 +206,8 @@ public final class StorageCatalogue {
         return pendingRows;
     }
 
-    /// Whether more rows of the tenant may land. Tenants share the limit, so that the flood of one does not make the
-    /// others wait until it is in Parquet.
+    /// Whether more rows of the tenant may be staged. Tenants share the limit, so that the flood of one does not make
+    /// the others wait until it is in Parquet.
     ///
     /// @param maxRows that may wait for conversion to Parquet, counted as in [StagedBatch#countedRows]
     public synchronized boolean admits(TenantId tenant, long maxRows) {

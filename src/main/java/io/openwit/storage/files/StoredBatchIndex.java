@@ -59,7 +59,8 @@ public final class StoredBatchIndex {
         this.quarantine = quarantine;
     }
 
-    /// Says that converted batches are in a lake. Only [#published] knows them then. Call this before batches land.
+    /// Says that converted batches are in a lake. Only [#published] knows them then. Call this before batches are
+    /// staged.
     public void publishTo(PublishedBatches lake) {
         published = Optional.of(lake);
     }

@@ -74,8 +74,8 @@ public record StoredTenant(DiskStore store, TenantId tenant) {
                 .map(directory::resolve);
     }
 
-    /// Hides the Parquet files from later queries, and lets the keeper delete them. Called by the keeper's thread, so
-    /// that no merge is in progress.
+    /// Hides the Parquet files from later queries, and lets the housekeeper delete them. Called by the housekeeper's
+    /// thread, so that no merge is in progress.
     ///
     /// @return whether all are deleted
     public boolean dropParquet() throws IOException {

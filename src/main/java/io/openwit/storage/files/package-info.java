@@ -2,8 +2,8 @@
 ///
 /// 1. [DiskStore] opens and holds all parts. [StorageLayout] shows the directories, and [DayPartition] names one of
 ///    them.
-/// 2. [StagingFile] is the format in which batches land. [StagingFileSnapshot] and [StagedBatch] say what has staged,
-///    and [StagedRowReader] reads it.
+/// 2. [StagingFile] is the format in which batches are staged. [StagingFileSnapshot] and [StagedBatch] say what was
+///    staged, and [StagedRowReader] reads it.
 /// 3. [BatchEncoder] writes staged batches as a [ParquetFile]. [ParquetFiles] finds such files, and [FileChecks]
 ///    verifies them.
 /// 4. [StorageCatalogue] says which files a query sees while they are converted and merged, and [TenantDiskUsage] sums

@@ -1,5 +1,7 @@
 package io.openwit.storage.lake;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.openwit.base.model.Clocks;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.postgres.MetadataDatabase;
@@ -7,8 +9,10 @@ import io.openwit.storage.config.LakeSettings;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.apache.iceberg.CatalogProperties;
 import org.apache.iceberg.catalog.Catalog;
 import org.apache.iceberg.catalog.SessionCatalog.SessionContext;
@@ -98,6 +102,29 @@ final class IcebergCatalogs {
                 String state = e.getCause() instanceof SQLException refusal ? refusal.getSQLState() : null;
                 throw new SQLException(e.getMessage(), state, e);
             }
+        }
+    }
+
+    /// Corrects the times that a wrong clock has left in a table's metadata.
+    ///
+    /// Iceberg rejects a commit that is more than a minute earlier than the last entry of the snapshot log or of the
+    /// metadata log, and no operation changes these entries. So a node reads a future time as the present, and its next
+    /// commit stores that. Such snapshots then also expire as usual. Source: the constructor of `TableMetadata`.
+    private static final class FutureTimestampRepair {
+        /// Less than Iceberg's minute, so that a time that stays cannot block a commit.
+        private static final Duration MAX_SKEW = Duration.ofSeconds(50);
+
+        private static final Pattern TIME = Pattern.compile("(\"(?:timestamp|last-updated)-ms\"\\s*:\\s*)([0-9]{1,18})");
+
+        private FutureTimestampRepair() {}
+
+        /// @param nowMillis by the system clock, with which Iceberg dates a commit
+        static byte[] corrected(byte[] json, long nowMillis) {
+            return TIME.matcher(new String(json, ISO_8859_1))
+                    .replaceAll(time -> Long.parseLong(time.group(2)) - nowMillis > MAX_SKEW.toMillis()
+                            ? time.group(1) + nowMillis
+                            : time.group())
+                    .getBytes(ISO_8859_1);
         }
     }
 }

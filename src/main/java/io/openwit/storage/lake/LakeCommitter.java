@@ -129,7 +129,7 @@ public final class LakeCommitter implements Stepper {
 
     private void stopAllNodes(OutdatedLedgerException finding) {
         try {
-            lake.ledger().noteSetBack(String.valueOf(finding.getMessage()));
+            lake.ledger().noteOutdated(String.valueOf(finding.getMessage()));
         } catch (IOException e) {
             LOG.log(Level.WARNING, "the other nodes are told later that the lake was restored from an older copy: {0}",
                     e.getMessage());

@@ -46,7 +46,7 @@ public final class SoleWriterCheck {
         this.holder = holder;
     }
 
-    /// Reads the object, and corrects it. Call this at each renewal of the lease.
+    /// Reads the object, and repairs it. Call this at each renewal of the lease.
     void look() throws IOException {
         String found = read(lake);
         boolean isOwn = found.startsWith(holder + " ");

@@ -15,10 +15,10 @@ import java.util.Optional;
 ///     missing
 public record TableState(
         Optional<VersionHint> hint, LakeTable table, long mark, List<Entry> entries, boolean isPruned) {
-    /// The table as it is at this moment, for work that must not run while the lake is set back. The version hint names
-    /// it afterwards, so `lake repair` never returns to metadata whose files the caller deletes.
+    /// The table as it is at this moment, for work that must not run after the lake was restored from an older copy.
+    /// The version hint names it afterwards, so `lake repair` never returns to metadata whose files the caller deletes.
     ///
-    /// @throws OutdatedLedgerException the catalog or the ledger was set back
+    /// @throws OutdatedLedgerException the catalog or the ledger was restored from an older copy
     public static LakeTable load(Lake lake, Signal signal) throws IOException {
         TableState state = read(lake, signal, 0);
         state.moveHint(lake);
@@ -34,7 +34,7 @@ public record TableState(
     }
 
     /// @param maxPublishes limits the publishes whose files are listed; one more may be listed
-    /// @throws OutdatedLedgerException the catalog or the ledger was set back
+    /// @throws OutdatedLedgerException the catalog or the ledger was restored from an older copy
     static TableState read(Lake lake, Signal signal, int maxPublishes) throws IOException {
         try {
             return readOnce(lake, signal, maxPublishes);
@@ -48,18 +48,18 @@ public record TableState(
     }
 
     private static TableState readOnce(Lake lake, Signal signal, int maxPublishes) throws IOException {
-        // In this order, each is at least as new as the one before, unless it was set back.
+        // In this order, each is at least as new as the one before, unless it was restored from an older copy.
         Optional<VersionHint> hint = VersionHint.read(lake.objects(), lake.config().directoryOf(signal));
         LakeTable table = lake.tables().load(signal);
         long mark = LakeTables.checked(table::mark);
         FilesAbove listed = lake.ledger().above(signal, mark - 1, maxPublishes + 1);
-        checkNotSetBack(lake, hint, table, listed);
+        checkNotOutdated(lake, hint, table, listed);
         List<Entry> above = listed.entries().stream().filter(entry -> entry.number() > mark).toList();
         return new TableState(hint, table, mark, above, listed.pruned() > mark);
     }
 
     /// @param listed begins with the publish of the mark
-    private static void checkNotSetBack(Lake lake, Optional<VersionHint> hint, LakeTable table, FilesAbove listed)
+    private static void checkNotOutdated(Lake lake, Optional<VersionHint> hint, LakeTable table, FilesAbove listed)
             throws IOException {
         String name = table.signal().label();
         if (hint.isPresent() && hint.get().isAheadOf(table, lake)) {

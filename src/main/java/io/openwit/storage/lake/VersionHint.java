@@ -20,7 +20,7 @@ import org.apache.iceberg.exceptions.NotFoundException;
 import org.apache.iceberg.io.InputFile;
 
 /// The content of `metadata/version-hint.text`: the name of a table's newest metadata, such as `00012-UUID`. DuckDB and
-/// PyIceberg find the table by it, without a catalog. It also shows that a catalog was set back.
+/// PyIceberg find the table by it, without a catalog. It also shows that a catalog was restored from an older copy.
 public record VersionHint(String name) {
     static final String METADATA_SUFFIX = ".metadata.json";
 

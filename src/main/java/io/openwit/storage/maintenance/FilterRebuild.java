@@ -21,11 +21,11 @@ final class FilterRebuild {
         private final long generation;
         private final ConvertedBatchFilter.Additions bits;
 
-        /// The staging file whose conversion may have set its bits before they were lost. The tour begins when its
+        /// The staging file whose conversion may have set its bits before they were lost. The pass begins when its
         /// Parquet files are visible.
         private final Optional<Long> converting;
 
-        private @Nullable PartitionIterator tour;
+        private @Nullable PartitionIterator partitions;
 
         Pass(DiskStore store) {
             generation = store.filter.generation();
@@ -47,15 +47,15 @@ final class FilterRebuild {
         if (current.converting.filter(store.catalogue::isPending).isPresent()) {
             return false;
         }
-        PartitionIterator tour = current.tour != null ? current.tour : PartitionIterator.oldestFirst(store.layout, day -> true);
-        current.tour = tour;
-        Optional<DayPartition> partition = tour.current();
+        PartitionIterator partitions = current.partitions != null ? current.partitions : PartitionIterator.oldestFirst(store.layout, day -> true);
+        current.partitions = partitions;
+        Optional<DayPartition> partition = partitions.current();
         if (partition.isEmpty()) {
             current.bits.save();
             store.filter.complete(current.generation);
             pass = null;
         } else if (add(partition.get(), current.bits)) {
-            tour.advance();
+            partitions.advance();
         }
         return true;
     }

@@ -119,7 +119,7 @@ public final class ParquetConverter implements IdleStepper {
     }
 
     private boolean isPostponed(StagingFileSnapshot staging) {
-        return conversion.works(staging).anyMatch(work -> store.riskyWork.advice(work) == Advice.POSTPONE);
+        return conversion.works(staging).anyMatch(work -> store.crashLoopGuard.advice(work) == Advice.POSTPONE);
     }
 
     private void convert(StagingFileSnapshot found) throws IOException {

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// ([StorageSizeWatch]), and closes gaps. Its steps run on the thread `storage-keeper`.
 ///
 /// New queries switch to the merged files atomically. A replaced or dropped file is deleted as soon as no running query
-/// reads it, and the keeper goes on meanwhile.
+/// reads it, and the housekeeper goes on meanwhile.
 public final class ParquetHousekeeper implements Stepper {
     private static final Logger LOG = Logger.getLogger(ParquetHousekeeper.class.getName());
     private static final Duration LOOK_EVERY = Duration.ofSeconds(10);
@@ -43,8 +43,8 @@ public final class ParquetHousekeeper implements Stepper {
     private final StorageCatalogue catalogue;
     private final ParquetCompaction compaction;
     private final RetentionExpiry expiry;
-    private final DiskUsageCounter census;
-    private final StorageSizeWatch room;
+    private final DiskUsageCounter usageCounter;
+    private final StorageSizeWatch sizeWatch;
     private final MergeQueue merges = new MergeQueue();
     private final long startNanos;
     private final Job rounds;
@@ -63,8 +63,8 @@ public final class ParquetHousekeeper implements Stepper {
         catalogue = store.catalogue;
         compaction = new ParquetCompaction(store);
         expiry = new RetentionExpiry(store);
-        census = new DiskUsageCounter(store);
-        room = new StorageSizeWatch(store);
+        usageCounter = new DiskUsageCounter(store);
+        sizeWatch = new StorageSizeWatch(store);
         startNanos = store.clocks.monotonicNanos();
         Alarms alarms = store.telemetry.alarms();
         rounds = Job.inRounds(Duration.ZERO, store.clocks, this::round).retrying(new Backoff(RETRY, RETRY)).alarm(
@@ -72,7 +72,7 @@ public final class ParquetHousekeeper implements Stepper {
                 e -> "Parquet files cannot be listed or deleted: " + FailureText.of(e));
         looks = Job.every(LOOK_EVERY, store.clocks, this::dropDays).alarm(alarms, Alarm.STORAGE_RETENTION_FAILED, "", 1,
                 e -> "no days are dropped, because the first day to keep cannot be saved: " + FailureText.of(e));
-        limits = Job.every(Duration.ZERO, store.clocks, room::limit)
+        limits = Job.every(Duration.ZERO, store.clocks, sizeWatch::limit)
                 .alarm(alarms, Alarm.STORAGE_RETENTION_FAILED, SIZE, 1,
                         e -> "no days are dropped for size: " + FailureText.of(e));
     }
@@ -82,10 +82,11 @@ public final class ParquetHousekeeper implements Stepper {
         return !store.isStopping() && rounds.step();
     }
 
-    /// Survey and census pause between their steps, and the end of a query does not wake the keeper.
+    /// The survey and the usage counter pause between their steps, and the end of a query does not wake the
+    /// housekeeper.
     @Override
     public boolean polls() {
-        return survey == null || survey.current().isPresent() || !census.isComplete()
+        return survey == null || survey.current().isPresent() || !usageCounter.isComplete()
                 || catalogue.hasLeaving(_ -> true);
     }
 
@@ -97,7 +98,7 @@ public final class ParquetHousekeeper implements Stepper {
         if (looks.isDue()) {
             looks.step();
             look(now);
-            room.watch(now);
+            sizeWatch.watch(now);
         }
         hasWorked |= retain();
         // The survey is not urgent, so it does not count as work, and a pause follows each of its steps.
@@ -151,26 +152,27 @@ public final class ParquetHousekeeper implements Stepper {
         if (expiry.step()) {
             return true;
         }
-        boolean hasCounted = census.step();
-        if (hasCounted && census.isComplete()) {
-            room.publish();
+        boolean hasCounted = usageCounter.step();
+        if (hasCounted && usageCounter.isComplete()) {
+            sizeWatch.publish();
         }
-        if (isLimitDue && census.isComplete()) {
+        if (isLimitDue && usageCounter.isComplete()) {
             isLimitDue = false;
             limits.step();
         }
-        // Without a size limit only metrics and the alarm wait for the census, so a pause follows each of its steps.
+        // Without a size limit only metrics and the alarm wait for the usage counter, so a pause follows each of its
+        // steps.
         return hasCounted && store.config.retention().limitsSize() || !expiry.isDone();
     }
 
     private void survey() throws IOException {
-        PartitionIterator tour = survey != null ? survey : PartitionIterator.newestFirst(store.layout);
-        survey = tour;
-        for (int visits = 0; visits < MAX_VISITS && tour.current().isPresent(); visits++) {
-            DayPartition partition = tour.current().orElseThrow();
+        PartitionIterator partitions = survey != null ? survey : PartitionIterator.newestFirst(store.layout);
+        survey = partitions;
+        for (int visits = 0; visits < MAX_VISITS && partitions.current().isPresent(); visits++) {
+            DayPartition partition = partitions.current().orElseThrow();
             try (StorageCatalogue.View view = catalogue.view(partition::equals)) {
                 List<Path> files = store.parquet.paths(partition, view);
-                tour.advance();
+                partitions.advance();
                 if (compaction.mayFindWork(files)) {
                     merges.changed(partition, startNanos);
                 }
@@ -183,14 +185,14 @@ public final class ParquetHousekeeper implements Stepper {
         Path directory = store.layout.directory(partition);
         String work = "a merge in " + directory;
         try {
-            // A batch may have staged just before its day was given up.
+            // A batch may have been staged just before its day was given up.
             if (expiry.drop(partition)) {
                 return;
             }
-            switch (store.riskyWork.advice(work)) {
+            switch (store.crashLoopGuard.advice(work)) {
                 case RUN -> {
                     boolean isQuiet = merges.isQuiet(partition, now);
-                    if (store.riskyWork.run(work, () -> compaction.mergeSome(partition, isQuiet))) {
+                    if (store.crashLoopGuard.run(work, () -> compaction.mergeSome(partition, isQuiet))) {
                         merges.again(partition);
                     }
                 }

@@ -50,9 +50,9 @@ public final class ParquetScrubber implements IdleStepper {
     private final Job checks;
 
     /// Null between two passes.
-    private @Nullable PartitionIterator tour;
+    private @Nullable PartitionIterator partitions;
 
-    /// The files of the tour's current partition that are not checked yet.
+    /// The files of the current partition that are not checked yet.
     private final ArrayDeque<Path> files = new ArrayDeque<>();
 
     /// The runs of the `ConvertedBatchFilter` that are not checked yet, and the remaining pages of the first run.
@@ -94,7 +94,7 @@ public final class ParquetScrubber implements IdleStepper {
         }
         long nanos = checkNext(now) * 1_000_000_000L / BYTES_PER_SECOND;
         passNanos += nanos;
-        if (tour != null) {
+        if (partitions != null) {
             notBeforeNanos = Math.max(notBeforeNanos, now - MAX_CATCH_UP_NANOS) + nanos;
         }
         return true;
@@ -102,7 +102,7 @@ public final class ParquetScrubber implements IdleStepper {
 
     /// @return the number of bytes that the step counts as
     private long checkNext(long now) throws IOException {
-        PartitionIterator current = tour;
+        PartitionIterator current = partitions;
         if (current == null) {
             begin();
             return 0;
@@ -115,7 +115,7 @@ public final class ParquetScrubber implements IdleStepper {
             return checkPage();
         }
         store.layout.disk().delete(progress.path());
-        tour = null;
+        partitions = null;
         notBeforeNanos = now + Math.max(MINUTE_NANOS, PAUSE_FACTOR * passNanos);
         store.telemetry.metrics().storageScrubPasses.inc();
         return 0;
@@ -132,7 +132,7 @@ public final class ParquetScrubber implements IdleStepper {
         }
         runs.addAll(store.filter.runs());
         passNanos = 0;
-        tour = next;
+        partitions = next;
     }
 
     private long checkFile(PartitionIterator current, DayPartition partition, long now) throws IOException {
@@ -154,8 +154,8 @@ public final class ParquetScrubber implements IdleStepper {
             }
             store.parquet.markAll(List.of(file));
             String work = "the check of " + file;
-            return store.riskyWork.advice(work) == Advice.RUN
-                    ? Math.max(MIN_FILE_BYTES, store.riskyWork.run(work, () -> check(partition, file)))
+            return store.crashLoopGuard.advice(work) == Advice.RUN
+                    ? Math.max(MIN_FILE_BYTES, store.crashLoopGuard.run(work, () -> check(partition, file)))
                     : 0;
         }
     }

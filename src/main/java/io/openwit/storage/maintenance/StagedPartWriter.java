@@ -36,8 +36,8 @@ public final class StagedPartWriter {
     public Optional<Encoded> write(
             String work, ParquetSchema schema, List<StagedBatch> batches, BatchEncoder.Target target)
             throws IOException {
-        boolean isGivenUp = store.riskyWork.advice(work) == Advice.GIVE_UP;
-        return store.riskyWork.run(work, () -> {
+        boolean isGivenUp = store.crashLoopGuard.advice(work) == Advice.GIVE_UP;
+        return store.crashLoopGuard.run(work, () -> {
             if (isGivenUp) {
                 for (StagedBatch batch : batches) {
                     setAside(batch, "three processes have died during " + work);

@@ -12,7 +12,7 @@ import org.apache.arrow.vector.types.pojo.Field;
 /// How large the rows of a batch are when every text of a dictionary is written out wherever it is used. A batch of
 /// 1 MiB can expand to many GiB. Immutable.
 ///
-/// Design note: ordinary batches are judged by upper bounds that need no loop over their values. Only a batch whose
+/// Design note: ordinary batches are measured by upper bounds that need no loop over their values. Only a batch whose
 /// bounds are large is measured.
 public final class ExpandedSize {
     /// A row is wide if it has more bytes. DuckDB expands 2,048 rows at once, and so many narrower ones have 32 MiB.

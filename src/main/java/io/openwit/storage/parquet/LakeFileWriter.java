@@ -47,7 +47,7 @@ public final class LakeFileWriter implements AutoCloseable {
     /// Creates the file.
     ///
     /// @param day the `batch_day` of all rows
-    /// @param maxColumnBytes a source with more in one column of a row group, after decompression, is refused
+    /// @param maxColumnBytes a source with more in one column of a row group, after decompression, is rejected
     /// @param guard asked between columns
     public LakeFileWriter(
             Disk disk, Path target, ParquetSchema ofLake, LocalDate day, long maxColumnBytes, RowGroupPlanner.Guard guard)

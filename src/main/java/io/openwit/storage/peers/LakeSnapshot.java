@@ -118,7 +118,7 @@ public final class LakeSnapshot implements QuerySources {
             }
             reader.noteIntact(plan.files());
             chosen = StagedPart.choose(staged, plan.claimed());
-            if (plan.isSetBack()) {
+            if (plan.isOutdated()) {
                 warnings.add(SET_BACK);
             }
         }

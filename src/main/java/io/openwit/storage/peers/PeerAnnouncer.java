@@ -118,7 +118,7 @@ public final class PeerAnnouncer implements Stepper {
         wasAnswered = true;
     }
 
-    /// Withdraws the node, unless it has staged rows. Call this when no more rows can land.
+    /// Withdraws the node, unless it has staged rows. Call this when no more rows can be staged.
     public void close() {
         Optional<Peer> announced = self;
         self = Optional.empty();

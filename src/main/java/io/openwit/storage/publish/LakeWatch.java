@@ -25,9 +25,9 @@ import java.util.logging.Logger;
 /// Keeps this node in touch with the ledger, also while it has nothing to publish, and answers by the claims whether a
 /// batch is stored. Its job runs on the thread `lake-watch`; all other methods are thread-safe.
 ///
-/// The name of an endpoint may point to any storage node, so a batch without a claim may have staged on another one.
-/// Each node therefore reports up to which time it has published what it took. A batch is missing only when all running
-/// nodes have passed the time at which this node was first asked for it.
+/// The name of an endpoint may point to any storage node, so a batch without a claim may have been staged on another
+/// one. Each node therefore reports up to which time it has published what it took. A batch is missing only when all
+/// running nodes have passed the time at which this node was first asked for it.
 public final class LakeWatch implements PublishedBatches {
     private static final Logger LOG = Logger.getLogger(LakeWatch.class.getName());
 
@@ -69,7 +69,7 @@ public final class LakeWatch implements PublishedBatches {
         }
     }
 
-    /// Call this before batches land.
+    /// Call this before batches are staged.
     public LakeWatch(DiskStore store, Lake lake, LakeConversion conversion) {
         this.store = store;
         this.lake = lake;
@@ -91,7 +91,7 @@ public final class LakeWatch implements PublishedBatches {
         });
     }
 
-    /// Reports at once, and raises or clears the alarm of a ledger that is set back.
+    /// Reports at once, and raises or clears the alarm of a ledger that was restored from an older copy.
     public void round() {
         try {
             repair = nodes.report(conversion.lastPublish(), this::unpublished);

@@ -32,10 +32,10 @@ final class BatchLookupService {
         return repair == 0 ? start : start + "-" + repair;
     }
 
-    /// @throws IllegalArgumentException the question is malformed
+    /// @throws IllegalArgumentException the request is malformed
     /// @throws IOException storage cannot tell at the moment
-    byte[] answer(byte[] question) throws IOException {
-        Set<BatchId> missing = missing(BatchLookup.parseQuestion(question));
+    byte[] answer(byte[] request) throws IOException {
+        Set<BatchId> missing = missing(BatchLookup.parseQuestion(request));
         return BatchLookup.encode(new BatchLookup.Answer(start(), missing));
     }
 

@@ -91,7 +91,7 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
         return ServerServiceDefinition.builder(GrpcMethod.FIND_MISSING.service())
                 .addMethod(BatchLookup.METHOD,
                         (call, headers) -> withOneMessage(
-                                call, headers, question -> lookUp(call, lookup, question)))
+                                call, headers, request -> lookUp(call, lookup, request)))
                 .build();
     }
 
@@ -109,7 +109,7 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
         };
     }
 
-    /// A node that has started tells its epoch, and its earlier starts are refused from then on.
+    /// A node that has started tells its epoch, and its earlier starts are rejected from then on.
     private void learn(ServerCall<?, byte[]> call, SenderEpoch told, List<String> otherEndpoints) {
         stagingWriter.learn(told, answer -> {
             switch (answer) {
@@ -125,9 +125,9 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
         });
     }
 
-    private static void lookUp(ServerCall<?, byte[]> call, BatchLookupService lookup, byte[] question) {
+    private static void lookUp(ServerCall<?, byte[]> call, BatchLookupService lookup, byte[] request) {
         try {
-            reply(call, lookup.answer(question));
+            reply(call, lookup.answer(request));
         } catch (IllegalArgumentException e) {
             call.close(Status.INVALID_ARGUMENT.withDescription(e.getMessage()), new Metadata());
         } catch (IOException e) {

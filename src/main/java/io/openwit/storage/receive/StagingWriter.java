@@ -204,7 +204,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
         wakeup.wake();
     }
 
-    /// Learns the epoch of a node that has started. Batches of its earlier starts that are offered later are refused.
+    /// Learns the epoch of a node that has started. Batches of its earlier starts that are offered later are rejected.
     ///
     /// @param answer called once, on the staging writer's thread, or at once if too many nodes wait
     public void learn(SenderEpoch sender, Consumer<EpochAnswer> answer) {
@@ -298,7 +298,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
         Set<BatchId> inGroup = new HashSet<>();
         Map<NodeId, Long> newSenders = new HashMap<>();
         for (Waiting waiting : group) {
-            Verdict verdict = judge(waiting.arrival(), inGroup, newSenders);
+            Verdict verdict = decide(waiting.arrival(), inGroup, newSenders);
             if (verdict instanceof Stored(Copy copy) && copy == Copy.FIRST) {
                 fresh.add(waiting.arrival());
             } else if (verdict instanceof Stored(Copy copy) && copy != Copy.AGAIN) {
@@ -322,9 +322,9 @@ public final class StagingWriter implements Stepper, AutoCloseable {
     }
 
     /// The result for the batch, provided that the group is written successfully.
-    private Verdict judge(Arrival arrival, Set<BatchId> inGroup, Map<NodeId, Long> newSenders) {
+    private Verdict decide(Arrival arrival, Set<BatchId> inGroup, Map<NodeId, Long> newSenders) {
         BatchMetadata metadata = arrival.metadata();
-        Optional<StaleSender> stale = judgeSender(metadata, newSenders);
+        Optional<StaleSender> stale = checkSender(metadata, newSenders);
         if (stale.isPresent()) {
             return stale.get();
         }
@@ -333,14 +333,14 @@ public final class StagingWriter implements Stepper, AutoCloseable {
                 return new Stored(Copy.ERASED);
             }
         } catch (IOException e) {
-            return refuse("storage cannot check whether the batch was erased: " + FailureText.of(e));
+            return throttleWithAlarm("storage cannot check whether the batch was erased: " + FailureText.of(e));
         }
         if (!erased.mayStage(metadata.tenant(), metadata.id())) {
             return new NotNow("the earlier rows of " + metadata.tenant() + " are being erased");
         }
         DayPartition partition = arrival.partition();
         if (metadata.rows() > 0 && retention.drops(partition)) {
-            return judgeLate(metadata, partition);
+            return decideForDroppedDay(metadata, partition);
         }
         metadata.settled().ifPresent(settled -> lostInLake.ifPresentOrElse(
                 lake -> lake.note(settled, metadata.settledOrigin()),
@@ -348,14 +348,15 @@ public final class StagingWriter implements Stepper, AutoCloseable {
         try {
             return new Stored(copyOf(arrival, inGroup));
         } catch (IOException e) {
-            return refuse("storage cannot check whether it already has the batch: " + FailureText.of(e));
+            return throttleWithAlarm("storage cannot check whether it already has the batch: " + FailureText.of(e));
         }
     }
 
     /// In doubt, a batch counts as erased only if storage has had it. A node that knows the cut sends no batch from
     /// before it, so any other doubtful batch comes from a restored or new disk, and may have new rows.
     ///
-    /// With a lake, a doubtful batch that was published lands again, and its claim keeps it out of queries and tables.
+    /// With a lake, a doubtful batch that was published is staged again, and its claim keeps it out of queries and
+    /// tables.
     private boolean isErased(BatchMetadata metadata) throws IOException {
         if (!erased.covers(metadata.tenant(), metadata.id())) {
             return false;
@@ -370,10 +371,10 @@ public final class StagingWriter implements Stepper, AutoCloseable {
     }
 
     /// The result for a batch of a dropped day.
-    private Verdict judgeLate(BatchMetadata metadata, DayPartition partition) {
+    private Verdict decideForDroppedDay(BatchMetadata metadata, DayPartition partition) {
         DroppedDays dropped = retention.dropped();
         // The ports do not know the days that a size limit has dropped, and go on accepting rows for them. If these
-        // batches were refused, they would fill the sender's dead letters, and then hold its WAL for all tenants.
+        // batches were rejected, they would fill the sender's dead letters, and then hold its WAL for all tenants.
         if (metadata.senderEpoch() != BatchMetadata.REPLAY
                 && dropped.reason(partition.tenant(), partition.day()) != DropReason.DAYS) {
             return new Stored(Copy.DROPPED);
@@ -399,7 +400,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
         return Copy.FIRST;
     }
 
-    private Optional<StaleSender> judgeSender(BatchMetadata metadata, Map<NodeId, Long> newSenders) {
+    private Optional<StaleSender> checkSender(BatchMetadata metadata, Map<NodeId, Long> newSenders) {
         if (metadata.senderEpoch() == 0 || metadata.sender().isEmpty()) {
             return Optional.empty();
         }
@@ -441,11 +442,11 @@ public final class StagingWriter implements Stepper, AutoCloseable {
 
     /// Used when the group must be sent again and a later group can still succeed.
     private NotNow cannotWrite(IOException e) {
-        return refuse(
+        return throttleWithAlarm(
                 "storage cannot write " + directory + ": " + FailureText.of(e));
     }
 
-    private NotNow refuse(String detail) {
+    private NotNow throttleWithAlarm(String detail) {
         telemetry.alarms().raise(Alarm.STORAGE_WRITE_FAILED,
                 detail + "; storage accepts no batches until this succeeds");
         return new NotNow(detail);

@@ -132,13 +132,13 @@ final class SqlComparisons {
                 && operands.stream().anyMatch(operand -> mayBeText(operand) && mayBeRounded(operand));
     }
 
-    /// The engine converts other literal texts without a loss, or refuses them.
+    /// The engine converts other literal texts without a loss, or rejects them.
     private static boolean mayBeRounded(Node text) {
         return !SqlEdits.isText(text) || FRACTION.matcher(literal(text)).matches();
     }
 
     /// Makes an equality of a value of unknown type with literal numbers compare numbers if the value is a text. The
-    /// engine knows the type, and drops the other branch when it plans the query. It refuses `<` and `>` for a text.
+    /// engine knows the type, and drops the other branch when it plans the query. It rejects `<` and `>` for a text.
     ///
     /// @param comparison a comparison or an `in` whose operands have been made comparable
     void compareByEngineType(Node comparison) throws QueryFailedException {

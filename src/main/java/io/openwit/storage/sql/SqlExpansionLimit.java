@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Refuses a parsed statement of which the engine would copy too much while it plans the query.
+/// Rejects a parsed statement of which the engine would copy too much while it plans the query.
 ///
 /// Plans are outside the engine's memory limit, and copies of copies grow exponentially. The engine copies an argument
 /// that a macro mentions twice, the left side of `between` and `in`, the body of a lambda, the source of a pivot, the

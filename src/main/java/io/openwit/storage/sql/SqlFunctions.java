@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 /// The list excludes functions that access anything besides their arguments, such as the engine's settings. It excludes
 /// functions that read the engine's internal formats, such as aggregate states. It also excludes functions that can
 /// create a huge value from a small argument, or that take hours for two long strings.
-/// Functions that a later version of the engine adds are refused until they are added to the list.
+/// Functions that a later version of the engine adds are rejected until they are added to the list.
 final class SqlFunctions {
     /// The statements that add OpenWit's own functions to an engine.
     static final String MACROS = ClasspathText.read("/sql/macros.sql");

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 /// Reads the numbers, times, zones and ids that a query contains as texts.
 ///
 /// Design note: the engine cannot read the zones. Its casts to a time without a zone ignore whatever follows the time.
-/// Its casts to a time with a zone refuse `CEST` and a blank before an offset, drop the minutes of `UTC+5:30`, and take
+/// Its casts to a time with a zone reject `CEST` and a blank before an offset, drop the minutes of `UTC+5:30`, and take
 /// `BST` for Bangladesh.
 final class SqlLiterals {
     private static final Pattern WITH_ZONE = Pattern.compile(

@@ -30,7 +30,7 @@ record SqlStatement(
         TimeFilters times,
         Optional<String> comparisonWarning) {
     /// The parser returns no syntax tree for EXPLAIN, so the guard checks the query that follows it. EXPLAIN ANALYZE is
-    /// refused.
+    /// rejected.
     private static final Pattern EXPLAIN = Pattern.compile("(?i)^\\s*explain\\s+(?!analyze\\b)");
 
     private static final Pattern DESCRIBE = Pattern.compile("(?i)^\\s*(describe|desc|show)\\s");

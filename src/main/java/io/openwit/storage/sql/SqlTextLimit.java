@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Refuses a statement whose syntax tree would be much larger than its text, before the engine parses it.
+/// Rejects a statement whose syntax tree would be much larger than its text, before the engine parses it.
 ///
 /// The parser has no memory limit, and it copies parts of a statement. Copies of copies grow exponentially.
 ///

@@ -43,7 +43,7 @@ import java.util.logging.Logger;
 /// Makes the rows of staging files readable for queries, as Parquet files in `tmp/`. Thread-safe.
 ///
 /// A copy is made when a query first needs the rows, so they cost nothing extra if there are no queries. Later queries
-/// use it again, and add a copy of what has staged since. A small copy is replaced together with the next rows, so that
+/// use it again, and add a copy of what was staged since. A small copy is replaced together with the next rows, so that
 /// a staging file never has many. The files are not forced, because the staging file has the rows too.
 ///
 /// A copy has only rows that its query may see, because the engine's plans show how many rows a file has.
@@ -56,7 +56,7 @@ public final class StagedRowCopies implements AutoCloseable {
     private final Disk disk;
     private final StorageCatalogue catalogue;
     private final FileChecks checks;
-    private final CrashLoopGuard riskyWork;
+    private final CrashLoopGuard crashLoopGuard;
     private final Telemetry telemetry;
     private final InMemoryStagedCopies inMemory;
 
@@ -97,14 +97,14 @@ public final class StagedRowCopies implements AutoCloseable {
         StorageLayout layout = store.layout;
         catalogue = store.catalogue;
         checks = store.checks;
-        riskyWork = store.riskyWork;
+        crashLoopGuard = store.crashLoopGuard;
         telemetry = store.telemetry;
         temporary = layout.temporary();
         inMemory = new InMemoryStagedCopies(layout.disk(), telemetry.metrics());
         disk = layout.disk();
     }
 
-    /// Copies what has staged since the last call, and returns all copies of a signal. The caller must call [#release]
+    /// Copies what was staged since the last call, and returns all copies of a signal. The caller must call [#release]
     /// when it has read them.
     ///
     /// @param in the open staging file
@@ -217,11 +217,11 @@ public final class StagedRowCopies implements AutoCloseable {
             throws IOException, QueryFailedException {
         for (DayPartition partition : StagedBatch.byPartition(batches).keySet()) {
             String work = CrashLoopGuard.conversion(staging, partition);
-            switch (riskyWork.advice(work)) {
+            switch (crashLoopGuard.advice(work)) {
                 case RUN -> {
                 }
                 case POSTPONE -> {
-                    return riskyWork.run(work, () -> write(staged, batches, file));
+                    return crashLoopGuard.run(work, () -> write(staged, batches, file));
                 }
                 case GIVE_UP -> throw new QueryFailedException(BUSY, "storage is setting rows aside; try again soon");
             }

@@ -20,7 +20,7 @@ final class StreamedResult {
     private static final String STREAMING = "jdbc_stream_results";
     private static final String MAX_MILLIS = "max_execution_time";
 
-    /// The settings that [DuckDbEngine] must leave unlocked. [SqlGuard] refuses statements that would change them.
+    /// The settings that [DuckDbEngine] must leave unlocked. [SqlGuard] rejects statements that would change them.
     static final List<String> SETTINGS = List.of(STREAMING, MAX_MILLIS);
 
     /// The driver's message for any error before the first rows.

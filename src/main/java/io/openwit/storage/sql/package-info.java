@@ -1,8 +1,8 @@
 /// Answers read-only SQL over the stored rows, with an embedded DuckDB.
 ///
 /// 1. [SqlQuery] is the interface. [SqlStore] implements it, and runs each query in the [DuckDbEngine], on one of
-///    the [QueryThreads].
-/// 2. [SqlStatement] prepares a statement. [SqlTextLimit], [SqlGuard] and [SqlExpansionLimit] refuse it if it is
+///    the [SqlStore.QueryThreads].
+/// 2. [SqlStatement] prepares a statement. [SqlTextLimit], [SqlGuard] and [SqlExpansionLimit] reject it if it is
 ///    forbidden or too large. [SqlTree] and [SqlEdits] read and change its syntax tree.
 /// 3. [SqlRewriter] converts texts where they meet numbers, times or ids, with [SqlExpressions], [SqlCalls] and
 ///    [SqlComparisons].

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.openwit.base.process.SystemClocks;
 import io.openwit.cluster.gossip.MemberRecords.Entry;
+import io.openwit.cluster.gossip.Membership.LeaveMessageFilter;
 import io.scalecube.cluster.Member;
 import io.scalecube.cluster.gossip.GossipProtocolImpl;
 import io.scalecube.cluster.membership.MemberStatus;

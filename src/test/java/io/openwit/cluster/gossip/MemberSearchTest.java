@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cluster.gossip.MemberRecords.Entry;
-import io.openwit.cluster.gossip.PacketAuthenticator.Refusal;
+import io.openwit.cluster.gossip.MemberSearch.FormerMembers;
+import io.openwit.cluster.gossip.PacketAuthenticator.Rejection;
 import io.openwit.wal.ManualClocks;
 import io.scalecube.cluster.Member;
 import io.scalecube.cluster.membership.MemberStatus;
@@ -136,7 +137,7 @@ class MemberSearchTest {
         askedWithin(1);
         assertThat(alarm()).contains("seed all.test:7946 does not answer at 192.0.2.2:7946;", "has another secret");
 
-        check.refuse(Refusal.SECRET, new InetSocketAddress(InetAddress.ofLiteral("192.0.2.2"), 7946));
+        check.reject(Rejection.SECRET, new InetSocketAddress(InetAddress.ofLiteral("192.0.2.2"), 7946));
         askedWithin(1);
         assertThat(alarm()).contains("a packet from 192.0.2.2:7946 was refused: it was not signed with the secret");
 

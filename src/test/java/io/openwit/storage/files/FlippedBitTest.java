@@ -116,7 +116,7 @@ class FlippedBitTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"LANDING_AFTER_A_KILL", "LANDING_AFTER_A_STOP"})
+    @EnumSource(names = {"STAGING_AFTER_A_KILL", "STAGING_AFTER_A_STOP"})
     void aStagingFileThatWasCutBelowItsForcedEndIsDamaged(Kind kind) throws Exception {
         SimulatedDisk whole = stored(kind);
         Path file = SteppedStore.files(whole, SteppedStore.ROOT.resolve("landing")).getFirst();
@@ -131,7 +131,7 @@ class FlippedBitTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"LANDING_AFTER_A_KILL", "PARQUET_AND_SMALL_FILES"})
+    @EnumSource(names = {"STAGING_AFTER_A_KILL", "PARQUET_AND_SMALL_FILES"})
     void aFileThatHasDisappearedOrIsEmptyGivesTheRightAnswerOrAnAlarm(Kind kind) throws Exception {
         SimulatedDisk whole = stored(kind);
         for (Path file : SteppedStore.files(whole, SteppedStore.ROOT)) {

@@ -80,7 +80,7 @@ class RetentionTest {
     private void keep(RunningStorage storage, Duration time) {
         for (Duration passed = Duration.ZERO; passed.compareTo(time) < 0; passed = passed.plusSeconds(30)) {
             clocks.pass(Duration.ofSeconds(30));
-            while (storage.node.keeper().step()) {
+            while (storage.node.housekeeper().step()) {
             }
         }
     }

@@ -101,7 +101,7 @@ class SoleWriterCheckTest {
     @Test
     void onlyTheInstallationThatHasStoredNothingMayMoveToAnotherLake() throws Exception {
         renew(1);
-        first.lake.ledger().noteSetBack("a test says so");
+        first.lake.ledger().noteOutdated("a test says so");
 
         PostgresLedger moved = new PostgresLedger(second.database, "elsewhere");
 

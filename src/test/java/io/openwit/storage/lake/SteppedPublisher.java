@@ -27,7 +27,7 @@ public final class SteppedPublisher {
                 process.store, new LakeConversion(process.store, lake, new SecureRandom(), Runnable::run), _ -> {});
     }
 
-    /// Lands a batch and publishes it in a file of its own.
+    /// Stages a batch and publishes it in a file of its own.
     public void publish(Arrival arrival) {
         assertThat(process.stage(arrival)).isInstanceOf(StagingWriter.Stored.class);
         assertThat(convert()).as(() -> "published, with the alarms " + process.alarms()).isTrue();

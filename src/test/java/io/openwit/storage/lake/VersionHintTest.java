@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// The content of the metadata tells whether a catalog was set back, whatever it calls the files.
+/// The content of the metadata tells whether a catalog was restored from an older copy, whatever it calls the files.
 @Tag(Effort.SLOW)
 class VersionHintTest {
     private static final String UUID_END = "-0000-4000-8000-000000000000";

@@ -103,7 +103,7 @@ final class ExtremeRows {
                 });
             }
             clocks.advanceMillis(Duration.ofHours(1).toMillis());
-            while (storage.node.keeper().step()) {
+            while (storage.node.housekeeper().step()) {
                 clocks.advanceMillis(1);
             }
             List<Path> files = RunningStorage.files(home.resolve("parquet"), ".parquet");

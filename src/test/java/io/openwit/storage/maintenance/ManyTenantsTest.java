@@ -99,7 +99,7 @@ class ManyTenantsTest {
             assertThat(RunningStorage.files(dir.resolve("parquet"), ".parquet")).hasSize(2 * TENANTS);
 
             clocks.advanceMillis(MergeQueue.QUIET_NANOS / 1_000_000 + 1);
-            assertThat(mostOpenFiles(storage.node.keeper())).isBetween(2L, 10L);
+            assertThat(mostOpenFiles(storage.node.housekeeper())).isBetween(2L, 10L);
             assertThat(RunningStorage.files(dir.resolve("parquet"), ".parquet")).hasSize(TENANTS);
             assertThat(storage.telemetry.alarms().standing()).isEmpty();
         }

@@ -77,10 +77,10 @@ class ParquetCompactionTest {
         return RunningStorage.files(home, ".parquet");
     }
 
-    /// Runs the keeper until it has nothing to do at the current time.
+    /// Runs the housekeeper until it has nothing to do at the current time.
     private void compact(RunningStorage storage) {
         clocks.advanceMillis(10_000);
-        while (storage.node.keeper().step()) {
+        while (storage.node.housekeeper().step()) {
             clocks.advanceMillis(1);
         }
     }

@@ -103,6 +103,22 @@ class DamagedParquetTest {
                 .hasMessageContaining("damaged footer");
     }
 
+    /// The checksums of the file are right. Its number of rows must not reach the invariant of the merge.
+    @Test
+    void aRowGroupWithANegativeNumberOfRowsIsDamaged() throws Exception {
+        Path file = dir.resolve("1.parquet");
+        ParquetSchema schema = ParquetSchema.of(Signal.LOGS);
+        try (ParquetWriter out = new ParquetWriter(new FileDisk(), file, schema, new ParquetWriter.Memory())) {
+            out.writeGroup(new RowSource(-1, RowGroupExpansion.NONE, _ -> false, (_, _) -> {}));
+            var _ = out.finish(METADATA);
+        }
+
+        assertThatThrownBy(() -> ParquetMerge.merge(
+                new FileDisk(), dir.resolve("2.parquet"), schema, List.of(file), METADATA, () -> false))
+                .isInstanceOf(IOException.class)
+                .hasMessage(file + " is damaged: a row group has a negative number of rows");
+    }
+
     @Test
     void theMetadataOfAnotherWriterCanBeReadButItsFileCannotBeMerged() throws Exception {
         Path file = dir.resolve("1.parquet");

@@ -249,7 +249,7 @@ class TwoNodesTest {
                             storage.close();
                             storage = new RunningStorage(config, Optional.empty(), clocks);
                             clocks.advanceMillis(Duration.ofHours(1).toMillis());
-                            while (storage.node.keeper().step()) {
+                            while (storage.node.housekeeper().step()) {
                                 clocks.advanceMillis(1); // merges all small files
                             }
                             first.connect(storage);

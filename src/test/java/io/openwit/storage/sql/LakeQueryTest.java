@@ -343,7 +343,7 @@ class LakeQueryTest {
                 .hasMessageNotContaining("b1");
         assertThat(s1.number(COUNT)).isEqualTo(ROWS);
 
-        nodes.lake.lake.ledger().noteSetBack("by the test");
+        nodes.lake.lake.ledger().noteOutdated("by the test");
         assertThat(countAndWarning(s1)).isEqualTo(ROWS + ": " + LakeSnapshot.SET_BACK);
         nodes.lake.database.close();
         assertThatThrownBy(() -> s1.number(COUNT)).hasMessageStartingWith("the lake cannot be read: Postgres at ");

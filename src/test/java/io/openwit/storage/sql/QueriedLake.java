@@ -148,7 +148,7 @@ public final class QueriedLake implements AutoCloseable {
                 })));
     }
 
-    /// Lands [#ROWS] logs of `acme`. Batches with the same number have the same origin.
+    /// Stages [#ROWS] logs of `acme`. Batches with the same number have the same origin.
     public static void put(RunningStorage storage, String ingestNode, int batch) {
         put(storage, new SteppedStore.Rows(batch, "acme", SealedLogs.MIDNIGHT, ROWS).from(ingestNode));
     }

@@ -44,22 +44,23 @@ public interface LakeLedger {
     /// The ledger at one moment, so a batch is claimed exactly if its file is published.
     ///
     /// @param isPruned whether files above one of the marks are not listed any more
-    /// @param isSetBack whether the ledger is known or seen to be older than the tables or a node
-    record Moment(List<LakeFile> files, Set<BatchId> claimed, boolean isPruned, boolean isSetBack) {}
+    /// @param isOutdated whether the ledger is known or seen to be older than the tables or a node
+    record Moment(List<LakeFile> files, Set<BatchId> claimed, boolean isPruned, boolean isOutdated) {}
 
     /// Those of the names that are claimed, on any day.
     ///
-    /// @throws OutdatedLedgerException the ledger is known to be set back
+    /// @throws OutdatedLedgerException the ledger is known to have been restored from an older copy
     Set<BatchId> claimed(Collection<BatchId> names) throws IOException;
 
     /// Claims the batches and lists the files under the next number, or does neither.
     ///
     /// @return the number; empty if one of [Publication#unclaimed] has a claim
-    /// @throws OutdatedLedgerException the ledger lacks the node's previous publish, or is known to be set back
+    /// @throws OutdatedLedgerException the ledger lacks the node's previous publish, or is known to have been restored
+    ///     from an older copy
     OptionalLong publish(Publication publication) throws IOException;
 
     /// @param maxNumbers limits the publishes whose files are listed
-    /// @throws OutdatedLedgerException the ledger is known to be set back
+    /// @throws OutdatedLedgerException the ledger is known to have been restored from an older copy
     FilesAbove above(Signal signal, long mark, int maxNumbers) throws IOException;
 
     /// Notes that the table has the files up to the mark, and forgets those that it has had for this long.
@@ -74,7 +75,7 @@ public interface LakeLedger {
     void release(String candidate) throws IOException;
 
     /// Makes all nodes stop, until the ledger is repaired. The first finding stays.
-    void noteSetBack(String finding) throws IOException;
+    void noteOutdated(String finding) throws IOException;
 
     /// @param names those whose claims are read
     /// @param maxFiles further files are left out

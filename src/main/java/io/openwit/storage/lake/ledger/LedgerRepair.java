@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /// One repair of a ledger in Postgres. Each call is one transaction, and fails if a later repair has begun. The ledger
-/// stays set back until [#finish], so a repair that ends early only has to begin again.
+/// stays marked as outdated until [#finish], so a repair that ends early only has to begin again.
 public final class LedgerRepair {
 
     /// The milliseconds since 1970 are above every number that a node or a table can have, even a node that is away,

@@ -45,9 +45,10 @@ public final class NodeTable {
     /// @param previous as in [LakeLedger.Publication]
     /// @param unpublished how long the node's oldest staged batch has waited, at most
     /// @return the number at which the last repair began; 0 if there was none
-    /// @throws OutdatedLedgerException the ledger lacks that publish, or is known to be set back
+    /// @throws OutdatedLedgerException the ledger lacks that publish, or is known to have been restored from an older
+    ///     copy
     public long report(long previous, Supplier<Duration> unpublished) throws IOException {
-        return ledger.unlessSetBack(connection -> {
+        return ledger.unlessOutdated(connection -> {
             Sql.of(connection, REPORT, node.toString(), unpublished.get().toMillis(), SILENCE.toMillis() / 2).update();
             return PostgresLedger.checkPrevious(connection, node, previous);
         }, connection -> Sql.of(connection, "select repaired from openwit_lake").value(Long.class).orElseThrow());

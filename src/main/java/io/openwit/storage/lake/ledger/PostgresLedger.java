@@ -40,8 +40,8 @@ public final class PostgresLedger implements LakeLedger {
     /// Any failure clears it, because afterwards another or an empty Postgres may answer.
     private volatile boolean isPrepared;
 
-    /// The result of a transaction, unless it has found the ledger set back.
-    private record Checked<T>(Optional<String> setBack, Optional<T> result) {}
+    /// The result of a transaction, unless it has found that the ledger was restored from an older copy.
+    private record Checked<T>(Optional<String> whyOutdated, Optional<T> result) {}
 
     /// @param name the warehouse and the namespace. A database has the ledger of one lake
     public PostgresLedger(MetadataDatabase database, String name) {
@@ -83,12 +83,12 @@ public final class PostgresLedger implements LakeLedger {
 
     @Override
     public Set<BatchId> claimed(Collection<BatchId> names) throws IOException {
-        return unlessSetBack(PostgresLedger::setBack, connection -> new ClaimTable(connection).claimed(names));
+        return unlessOutdated(PostgresLedger::whyOutdated, connection -> new ClaimTable(connection).claimed(names));
     }
 
     @Override
     public OptionalLong publish(Publication publication) throws IOException {
-        return unlessSetBack(connection -> lockAndCheck(connection, publication), connection -> {
+        return unlessOutdated(connection -> lockAndCheck(connection, publication), connection -> {
             ClaimTable claims = new ClaimTable(connection);
             // Another node may have published one of the batches since the caller has asked.
             if (!claims.claimed(publication.unclaimed()).isEmpty()) {
@@ -106,7 +106,7 @@ public final class PostgresLedger implements LakeLedger {
         });
     }
 
-    /// @return why the ledger is set back
+    /// @return what shows that the ledger was restored from an older copy
     private static Optional<String> lockAndCheck(Connection connection, Publication publication) throws SQLException {
         // The node deletes its staging file after the answer, so the publish must be on the disk of Postgres by then.
         var _ = Sql.of(connection, """
@@ -116,22 +116,22 @@ public final class PostgresLedger implements LakeLedger {
         return checkPrevious(connection, publication.node(), publication.previous());
     }
 
-    /// Notes that the ledger is set back if it lacks the previous publish of a node.
+    /// Notes that the ledger was restored from an older copy if it lacks the previous publish of a node.
     ///
-    /// @return why the ledger is set back
+    /// @return what shows that the ledger was restored from an older copy
     static Optional<String> checkPrevious(Connection connection, NodeId node, long previous) throws SQLException {
         Sql.of(connection, """
                 update openwit_lake set set_back = ?
                 where set_back is null
                   and ? > greatest(repaired, (select number from openwit_lake_publishers where node = ?))""",
                 "Postgres lacks upload " + previous + " of " + node, previous, node.toString()).update();
-        return setBack(connection);
+        return whyOutdated(connection);
     }
 
     @Override
     public FilesAbove above(Signal signal, long mark, int maxNumbers) throws IOException {
-        return unlessSetBack(
-                PostgresLedger::setBack, connection -> new FileTable(connection).above(signal, mark, maxNumbers));
+        return unlessOutdated(
+                PostgresLedger::whyOutdated, connection -> new FileTable(connection).above(signal, mark, maxNumbers));
     }
 
     @Override
@@ -155,7 +155,7 @@ public final class PostgresLedger implements LakeLedger {
     }
 
     @Override
-    public void noteSetBack(String finding) throws IOException {
+    public void noteOutdated(String finding) throws IOException {
         update("update openwit_lake set set_back = ? where set_back is null", finding);
     }
 
@@ -176,9 +176,9 @@ public final class PostgresLedger implements LakeLedger {
 
     /// Claims a batch without storing it, unless it has a claim. No file with this batch can be published afterwards.
     ///
-    /// @throws OutdatedLedgerException the ledger is known to be set back
+    /// @throws OutdatedLedgerException the ledger is known to have been restored from an older copy
     public void bar(BatchId batch, LocalDate day) throws IOException {
-        var _ = unlessSetBack(PostgresLedger::lockedSetBack, connection -> {
+        var _ = unlessOutdated(PostgresLedger::lockedWhyOutdated, connection -> {
             ClaimTable claims = new ClaimTable(connection);
             if (claims.claimed(List.of(batch)).isEmpty()) {
                 claims.claim(Map.of(batch, day));
@@ -192,29 +192,29 @@ public final class PostgresLedger implements LakeLedger {
     ///
     /// @param marks of all tables, at a moment at which each had no rows of those days
     /// @return the number of deleted pages; 0 if none is left to delete
-    /// @throws OutdatedLedgerException the ledger is known to be set back
+    /// @throws OutdatedLedgerException the ledger is known to have been restored from an older copy
     public int deleteClaimsBefore(LocalDate firstKept, Map<Signal, Long> marks) throws IOException {
-        return unlessSetBack(
-                PostgresLedger::lockedSetBack, connection -> new ClaimTable(connection).deleteBefore(firstKept, marks));
+        return unlessOutdated(
+                PostgresLedger::lockedWhyOutdated, connection -> new ClaimTable(connection).deleteBefore(firstKept, marks));
     }
 
     /// Takes the lock under which each publish checks and adds its claims.
-    private static Optional<String> lockedSetBack(Connection connection) throws SQLException {
+    private static Optional<String> lockedWhyOutdated(Connection connection) throws SQLException {
         return Sql.of(connection, "select set_back from openwit_lake for update").value(String.class);
     }
 
-    private static Optional<String> setBack(Connection connection) throws SQLException {
+    private static Optional<String> whyOutdated(Connection connection) throws SQLException {
         return Sql.of(connection, "select set_back from openwit_lake").value(String.class);
     }
 
-    /// @param check gives the reason why the ledger is set back; what it writes is committed
-    <T> T unlessSetBack(MetadataDatabase.Query<Optional<String>> check, MetadataDatabase.Query<T> query)
+    /// @param check says what shows that the ledger was restored from an older copy; what it writes is committed
+    <T> T unlessOutdated(MetadataDatabase.Query<Optional<String>> check, MetadataDatabase.Query<T> query)
             throws IOException {
         Checked<T> checked = transaction(connection -> {
-            Optional<String> setBack = check.run(connection);
-            return new Checked<>(setBack, setBack.isEmpty() ? Optional.of(query.run(connection)) : Optional.empty());
+            Optional<String> whyOutdated = check.run(connection);
+            return new Checked<>(whyOutdated, whyOutdated.isEmpty() ? Optional.of(query.run(connection)) : Optional.empty());
         });
-        return checked.result.orElseThrow(() -> new OutdatedLedgerException(checked.setBack.orElseThrow(), true));
+        return checked.result.orElseThrow(() -> new OutdatedLedgerException(checked.whyOutdated.orElseThrow(), true));
     }
 
     /// Runs one statement as a transaction, and returns the number of changed rows.

@@ -25,7 +25,7 @@ import org.apache.iceberg.io.CloseableIterable;
 ///
 /// A file of such a day that is still in the ledger is committed as any other, and a later run removes it. The claims
 /// of its day stay until then, so a batch is claimed as long as its rows are stored.
-record DayExpiry(MaintenanceContext upkeep) {
+record DayExpiry(MaintenanceContext context) {
     private static final Logger LOG = Logger.getLogger(DayExpiry.class.getName());
 
     /// Files that one commit removes. More take several commits in a row.
@@ -39,7 +39,7 @@ record DayExpiry(MaintenanceContext upkeep) {
     ///
     /// @return whether more is due at once
     boolean drop() throws IOException {
-        LocalDate firstKept = upkeep.store().retention.dropped().firstKeptOfAny();
+        LocalDate firstKept = context.store().retention.dropped().firstKeptOfAny();
         if (!firstKept.isAfter(LocalDate.EPOCH)) {
             return false;
         }
@@ -51,7 +51,7 @@ record DayExpiry(MaintenanceContext upkeep) {
         boolean hasRemoved = false;
         boolean hasMixed = false;
         for (Signal signal : Signal.values()) {
-            LakeTable table = upkeep.load(signal);
+            LakeTable table = context.load(signal);
             marks.put(signal, table.mark());
             Found found = find(table.iceberg(), dropped);
             hasMixed |= found.hasMixed;
@@ -63,9 +63,9 @@ record DayExpiry(MaintenanceContext upkeep) {
         if (hasRemoved || hasMixed) {
             return hasRemoved;
         }
-        upkeep.checkGoingOn();
-        int pages = upkeep.lake().postgres().deleteClaimsBefore(firstKept, marks);
-        upkeep.metrics().droppedClaims.inc(pages);
+        context.checkGoingOn();
+        int pages = context.lake().postgres().deleteClaimsBefore(firstKept, marks);
+        context.metrics().droppedClaims.inc(pages);
         return pages > 0;
     }
 
@@ -76,7 +76,7 @@ record DayExpiry(MaintenanceContext upkeep) {
         try (CloseableIterable<FileScanTask> tasks =
                 table.newScan().filter(dropped).includeColumnStats(List.of(TableColumn.BATCH_DAY)).planFiles()) {
             for (FileScanTask task : tasks) {
-                upkeep.checkGoingOn();
+                context.checkGoingOn();
                 if (task.residual().op() == Expression.Operation.TRUE || bounds.eval(task.file())) {
                     whole.add(task.file().copyWithoutStats());
                 } else {
@@ -91,17 +91,17 @@ record DayExpiry(MaintenanceContext upkeep) {
     }
 
     private void remove(Signal signal, Found found, Expression dropped, LocalDate firstKept) throws IOException {
-        DeleteFiles removal = upkeep.load(signal).iceberg().newDelete();
+        DeleteFiles removal = context.load(signal).iceberg().newDelete();
         if (found.hasMixed || found.whole.size() == MAX_FILES) {
             found.whole.forEach(removal::deleteFile);
         } else {
             // This also removes the delete files of those days.
             removal.deleteFromRowFilter(dropped);
         }
-        CommitMarker.draw(upkeep.random()).commit(removal, () -> true);
-        upkeep.metrics().droppedFiles.labelValues(signal.label()).inc(found.whole.size());
+        CommitMarker.draw(context.random()).commit(removal, () -> true);
+        context.metrics().droppedFiles.labelValues(signal.label()).inc(found.whole.size());
         LOG.info("days dropped from the lake: table=" + signal.label() + " before=" + firstKept + " files="
                 + found.whole.size() + " bytes=" + found.whole.stream().mapToLong(DataFile::fileSizeInBytes).sum());
-        upkeep.moveHint(signal);
+        context.moveHint(signal);
     }
 }

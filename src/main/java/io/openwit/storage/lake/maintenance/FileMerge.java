@@ -33,10 +33,10 @@ import org.apache.iceberg.DataFile;
 final class FileMerge implements Closeable {
     private static final Logger LOG = Logger.getLogger(FileMerge.class.getName());
 
-    private final MaintenanceContext upkeep;
+    private final MaintenanceContext context;
     private final LakeTable table;
     private final LakePartition partition;
-    private final DataFileFindings notes;
+    private final DataFileFindings findings;
     private final Disk disk;
     private final Path directory;
 
@@ -45,13 +45,13 @@ final class FileMerge implements Closeable {
 
     private record Source(BatchRanges batches, long weight) {}
 
-    FileMerge(MaintenanceContext upkeep, LakeTable table, LakePartition partition, DataFileFindings notes) {
-        this.upkeep = upkeep;
+    FileMerge(MaintenanceContext context, LakeTable table, LakePartition partition, DataFileFindings findings) {
+        this.context = context;
         this.table = table;
         this.partition = partition;
-        this.notes = notes;
-        disk = upkeep.store().layout.disk();
-        directory = upkeep.store().layout.temporary().resolve("lake-merge");
+        this.findings = findings;
+        disk = context.store().layout.disk();
+        directory = context.store().layout.temporary().resolve("lake-merge");
     }
 
     /// Merges those of the files that are sound and fit into one. The notes then have the reason for a file that does
@@ -81,11 +81,11 @@ final class FileMerge implements Closeable {
         return sources.size() < 2 ? Optional.empty() : Optional.of(merge(sources, copies, batches));
     }
 
-    /// A WAL on the same volume must not refuse clients because of a merge.
+    /// A WAL on the same volume must not throttle clients because of a merge.
     private void checkRoom(List<DataFile> chosen) throws IOException {
-        Path root = upkeep.store().layout.root();
+        Path root = context.store().layout.root();
         long needed = 2 * chosen.stream().mapToLong(DataFile::fileSizeInBytes).sum();
-        if (disk.usableBytes(root) - upkeep.store().retention.config().reserveBytes() < needed) {
+        if (disk.usableBytes(root) - context.store().retention.config().reserveBytes() < needed) {
             throw new IOException("the volume of " + root + " has no room for " + needed + " bytes");
         }
     }
@@ -99,12 +99,12 @@ final class FileMerge implements Closeable {
                 download(url.get(), file.fileSizeInBytes(), copy);
                 source = verify(file, copy);
             }
-            source.ifPresentOrElse(sound -> notes.weigh(file.location(), sound.weight), () -> notes.leaveAlone(file));
+            source.ifPresentOrElse(sound -> findings.weigh(file.location(), sound.weight), () -> findings.leaveAlone(file));
             return source.filter(sound -> MergeChoice.isSmall(sound.weight));
         } catch (DamagedFileException e) {
             String finding = OneLine.of(String.valueOf(e.getMessage()).replace(copy.toString(), file.location()));
             LOG.warning("a file of the lake is not merged: " + finding);
-            notes.noteDamage(file, new DataFileFindings.Damage(partition.day(), finding));
+            findings.noteDamage(file, new DataFileFindings.Damage(partition.day(), finding));
             return Optional.empty();
         }
     }
@@ -112,11 +112,11 @@ final class FileMerge implements Closeable {
     private void download(ObjectUrl url, long bytes, Path copy) throws IOException {
         long at;
         try (DiskFile out = disk.create(copy); InputStream in = open(url)) {
-            at = Download.copy(in, out, bytes, upkeep::checkGoingOn);
+            at = Download.copy(in, out, bytes, context::checkGoingOn);
         }
         if (at != bytes) {
             // A connection that ends early is no damage.
-            if (upkeep.lake().objects().size(url).equals(OptionalLong.of(bytes))) {
+            if (context.lake().objects().size(url).equals(OptionalLong.of(bytes))) {
                 throw new IOException("the download of " + url + " has ended after " + at + " of " + bytes + " bytes");
             }
             throw new DamagedFileException(url + " is damaged: it does not have " + bytes + " bytes");
@@ -125,7 +125,7 @@ final class FileMerge implements Closeable {
 
     private InputStream open(ObjectUrl url) throws IOException {
         try {
-            return upkeep.lake().objects().read(url, 0);
+            return context.lake().objects().read(url, 0);
         } catch (NoSuchFileException e) {
             throw new DamagedFileException(url + " is missing", e);
         }
@@ -154,10 +154,10 @@ final class FileMerge implements Closeable {
     private Merged merge(List<DataFile> sources, List<Path> copies, BatchRanges batches) throws IOException {
         Path draft = directory.resolve("merged" + ParquetFile.SUFFIX);
         ParquetFooter footer = ParquetMerge.merge(
-                disk, draft, table.columns(), copies, ParquetFile.metadata(table.signal(), batches), upkeep.mustEnd());
-        ObjectUrl url = table.newFile(partition, upkeep.random());
-        upkeep.lake().objects().put(url, ObjectContent.of(disk, draft));
-        notes.weigh(url.toString(), weightOf(footer, batches));
+                disk, draft, table.columns(), copies, ParquetFile.metadata(table.signal(), batches), context.mustEnd());
+        ObjectUrl url = table.newFile(partition, context.random());
+        context.lake().objects().put(url, ObjectContent.of(disk, draft));
+        findings.weigh(url.toString(), weightOf(footer, batches));
         return new Merged(LakeFile.of(partition, url, footer), sources);
     }
 

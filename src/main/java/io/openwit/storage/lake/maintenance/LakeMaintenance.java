@@ -43,7 +43,7 @@ public final class LakeMaintenance implements Stepper {
     /// A single failure raises no alarm, because another engine may have deleted a file that the task was reading.
     private static final int ALARM_AT_FAILURES = 2;
 
-    private final MaintenanceContext upkeep;
+    private final MaintenanceContext context;
     private final boolean isExternal;
     private final Alarms alarms;
     private final Job notice;
@@ -82,16 +82,16 @@ public final class LakeMaintenance implements Stepper {
     /// @param random for the names of files; no other process draws the same numbers
     public LakeMaintenance(Lake lake, DiskStore store, boolean isExternal, BooleanSupplier holdsLease, RandomGenerator random) {
         this.isExternal = isExternal;
-        upkeep = new MaintenanceContext(lake, store, random, () -> isStopping || !holdsLease.getAsBoolean());
+        context = new MaintenanceContext(lake, store, random, () -> isStopping || !holdsLease.getAsBoolean());
         alarms = store.telemetry.alarms();
-        notice = Job.every(RETRY, store.clocks, new RetentionWarning(upkeep, () -> isStopping)::giveOnce);
+        notice = Job.every(RETRY, store.clocks, new RetentionWarning(context, () -> isStopping)::giveOnce);
     }
 
     /// Runs one task that is due.
     @Override
     public boolean step() {
         notice.step();
-        if (upkeep.mustEnd().getAsBoolean()) {
+        if (context.mustEnd().getAsBoolean()) {
             handOver();
             return false;
         }
@@ -113,15 +113,15 @@ public final class LakeMaintenance implements Stepper {
     }
 
     private void takeOver() {
-        add(Task.RETENTION, "the tables", new DayExpiry(upkeep)::drop);
+        add(Task.RETENTION, "the tables", new DayExpiry(context)::drop);
         for (Signal signal : Signal.values()) {
             String table = "the table " + signal.label();
             if (!isExternal) {
-                SmallFileMerger merging = new SmallFileMerger(upkeep, signal);
-                mergings.add(merging);
-                add(Task.MERGE, table, merging::round);
-                add(Task.EXPIRE, table, new SnapshotExpiry(upkeep, signal)::expire);
-                add(Task.ORPHANS, table, new OrphanCleanup(upkeep, signal)::delete);
+                SmallFileMerger merger = new SmallFileMerger(context, signal);
+                mergings.add(merger);
+                add(Task.MERGE, table, merger::round);
+                add(Task.EXPIRE, table, new SnapshotExpiry(context, signal)::expire);
+                add(Task.ORPHANS, table, new OrphanCleanup(context, signal)::delete);
             }
             add(Task.MEASURE, table, () -> measure(signal));
         }
@@ -130,7 +130,7 @@ public final class LakeMaintenance implements Stepper {
     /// @param work returns whether more is due at once
     private void add(Task task, String tables, IoWork<Boolean> work) {
         String subject = task.label() + " of " + tables;
-        schedule.add(new Scheduled(subject, Job.inRounds(task.period, upkeep.store().clocks, () -> run(task, work))
+        schedule.add(new Scheduled(subject, Job.inRounds(task.period, context.store().clocks, () -> run(task, work))
                 .after(task.delay)
                 .retrying(new Backoff(RETRY, Collections.min(List.of(task.period, MAX_RETRY))))
                 .alarm(alarms, Alarm.LAKE_MAINTENANCE_FAILED, subject, ALARM_AT_FAILURES,
@@ -146,7 +146,7 @@ public final class LakeMaintenance implements Stepper {
         schedule.clear();
         mergings.forEach(SmallFileMerger::clearAlarm);
         mergings.clear();
-        LakeMetrics metrics = upkeep.metrics();
+        LakeMetrics metrics = context.metrics();
         for (Signal signal : Signal.values()) {
             Stream.of(metrics.tableFiles, metrics.tableBytes, metrics.tableSnapshots, metrics.tableManifests,
                     metrics.mergeDays, metrics.rememberedFiles).forEach(gauge -> gauge.remove(signal.label()));
@@ -163,7 +163,7 @@ public final class LakeMaintenance implements Stepper {
             count(task, "set_back");
             throw new Job.PutOffException(RETRY, e);
         } catch (IOException e) {
-            if (upkeep.mustEnd().getAsBoolean()) {
+            if (context.mustEnd().getAsBoolean()) {
                 throw new Job.PutOffException(Duration.ZERO, e);
             }
             count(task, "failed");
@@ -172,14 +172,14 @@ public final class LakeMaintenance implements Stepper {
     }
 
     private void count(Task task, String result) {
-        upkeep.metrics().maintenanceRuns.labelValues(task.label(), result).inc();
+        context.metrics().maintenanceRuns.labelValues(task.label(), result).inc();
     }
 
     private boolean measure(Signal signal) throws IOException {
-        Table table = upkeep.lake().tables().load(signal).iceberg();
+        Table table = context.lake().tables().load(signal).iceberg();
         Snapshot current = table.currentSnapshot();
         Map<String, String> totals = current == null || current.summary() == null ? Map.of() : current.summary();
-        LakeMetrics metrics = upkeep.metrics();
+        LakeMetrics metrics = context.metrics();
         metrics.tableFiles.labelValues(signal.label())
                 .set(Double.parseDouble(totals.getOrDefault(SnapshotSummary.TOTAL_DATA_FILES_PROP, "0")));
         metrics.tableBytes.labelValues(signal.label())

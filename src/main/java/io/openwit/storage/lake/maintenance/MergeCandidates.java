@@ -44,7 +44,7 @@ final class MergeCandidates {
     /// The names of [LakeTable#newFile]. Files with other names are of other writers, and not worth a download.
     private static final Pattern OWN_NAME = Pattern.compile(".*/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\\.parquet");
 
-    private final MaintenanceContext upkeep;
+    private final MaintenanceContext context;
 
     /// By the location of each manifest of the current snapshot.
     private final Map<String, Set<LocalDate>> daysOfManifests = new HashMap<>();
@@ -64,8 +64,8 @@ final class MergeCandidates {
         void visit(LakePartition partition, DataFile file);
     }
 
-    MergeCandidates(MaintenanceContext upkeep) {
-        this.upkeep = upkeep;
+    MergeCandidates(MaintenanceContext context) {
+        this.context = context;
     }
 
     /// @param table has a current snapshot
@@ -132,7 +132,7 @@ final class MergeCandidates {
     }
 
     private void read(LakeTable table, ManifestFile manifest, Visitor visitor) throws IOException {
-        upkeep.checkGoingOn();
+        context.checkGoingOn();
         if (manifest.partitionSpecId() != table.partitionSpecId()) {
             return;
         }

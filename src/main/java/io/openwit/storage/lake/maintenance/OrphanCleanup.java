@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.logging.Logger;
 
 /// Deletes old objects of a table that nothing names, such as the uploads of a node that died before its publish.
-record OrphanCleanup(MaintenanceContext upkeep, Signal signal) {
+record OrphanCleanup(MaintenanceContext context, Signal signal) {
     /// Far longer than a publish or a merge may take from its upload to its commit.
     static final Duration MIN_AGE = Duration.ofDays(3);
 
@@ -24,20 +24,20 @@ record OrphanCleanup(MaintenanceContext upkeep, Signal signal) {
     ///
     /// @return false, because nothing is left
     boolean delete() throws IOException {
-        LakeTable table = upkeep.load(signal);
+        LakeTable table = context.load(signal);
         if (!UnreferencedObjectSweep.isAllowed(table)) {
             return false;
         }
         // The ledger of another installation may list objects that look like orphans.
-        SoleWriterCheck.check(upkeep.lake());
-        Instant limit = Collections.min(List.of(upkeep.now(), timeOfStore(table))).minus(MIN_AGE);
+        SoleWriterCheck.check(context.lake());
+        Instant limit = Collections.min(List.of(context.now(), timeOfStore(table))).minus(MIN_AGE);
         // The filter only keeps the offers few. The sweep decides, by references that it reads after the listing.
-        BloomFilter<ObjectUrl> named = upkeep.newFilter();
-        ReferencedObjects.visit(upkeep, signal, location -> ReferencedObjects.urlOf(location).ifPresent(named::put), (_, _) -> {});
-        UnreferencedObjectSweep sweep = new UnreferencedObjectSweep(upkeep, table, "orphans");
+        BloomFilter<ObjectUrl> named = context.newFilter();
+        ReferencedObjects.visit(context, signal, location -> ReferencedObjects.urlOf(location).ifPresent(named::put), (_, _) -> {});
+        UnreferencedObjectSweep sweep = new UnreferencedObjectSweep(context, table, "orphans");
         for (ObjectUrl root : sweep.roots()) {
-            upkeep.lake().objects().list(root, object -> {
-                upkeep.checkGoingOn();
+            context.lake().objects().list(root, object -> {
+                context.checkGoingOn();
                 if (object.modified().isBefore(limit) && !named.mightContain(object.url())) {
                     sweep.offer(object.url());
                 }
@@ -53,9 +53,9 @@ record OrphanCleanup(MaintenanceContext upkeep, Signal signal) {
     /// The time by the clock that dates the objects. If the node's clock were days ahead, an upload that is about to
     /// be published would look old.
     private Instant timeOfStore(LakeTable table) throws IOException {
-        ObjectStore objects = upkeep.lake().objects();
+        ObjectStore objects = context.lake().objects();
         ObjectUrl probes = table.directory().resolve("probes");
-        String name = upkeep.lake().node().toString();
+        String name = context.lake().node().toString();
         Instant now = objects.now(probes, name);
         objects.delete(probes.resolve(name));
         return now;

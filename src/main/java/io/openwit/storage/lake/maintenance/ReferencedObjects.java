@@ -36,14 +36,14 @@ final class ReferencedObjects {
     /// Visits what the ledger, the metadata, and any snapshot of any branch or tag name; some of it more than once.
     ///
     /// @throws IOException a file cannot be read or contradicts another, so the visited locations are incomplete
-    static void visit(MaintenanceContext upkeep, Signal signal, Consumer<String> visitor, Check check) throws IOException {
+    static void visit(MaintenanceContext context, Signal signal, Consumer<String> visitor, Check check) throws IOException {
         // Files move from the ledger to the table, so the other order could miss some.
-        List<Entry> page = upkeep.lake().ledger().above(signal, 0, PAGE_PUBLISHES).entries();
+        List<Entry> page = context.lake().ledger().above(signal, 0, PAGE_PUBLISHES).entries();
         while (!page.isEmpty()) {
             page.forEach(entry -> visitor.accept(entry.file().url().toString()));
-            page = upkeep.lake().ledger().above(signal, page.getLast().number(), PAGE_PUBLISHES).entries();
+            page = context.lake().ledger().above(signal, page.getLast().number(), PAGE_PUBLISHES).entries();
         }
-        Table table = upkeep.load(signal).iceberg();
+        Table table = context.load(signal).iceberg();
         TableMetadata metadata = LakeTable.metadataOf(table);
         visitor.accept(metadata.metadataFileLocation());
         metadata.previousFiles().forEach(earlier -> visitor.accept(earlier.file()));
@@ -55,7 +55,7 @@ final class ReferencedObjects {
         }
         Set<String> visited = new HashSet<>();
         for (Snapshot snapshot : metadata.snapshots()) {
-            upkeep.checkGoingOn();
+            context.checkGoingOn();
             visitor.accept(snapshot.manifestListLocation());
             Set<String> ofSnapshot = new HashSet<>();
             for (ManifestFile manifest : LakeTable.manifestsOf(table, snapshot)) {
@@ -64,7 +64,7 @@ final class ReferencedObjects {
                     throw UnreferencedObjectSweep.refusal(snapshot.manifestListLocation() + " names " + manifest.path() + " twice");
                 }
                 if (visited.add(manifest.path())) {
-                    upkeep.checkGoingOn();
+                    context.checkGoingOn();
                     visitor.accept(manifest.path());
                     for (String location : countedFiles(table, manifest)) {
                         check.check(manifest.path(), location);

@@ -36,7 +36,7 @@ import org.apache.iceberg.types.Types;
 final class RetentionWarning {
     private static final Logger LOG = Logger.getLogger(RetentionWarning.class.getName());
 
-    private final MaintenanceContext upkeep;
+    private final MaintenanceContext context;
     private final BooleanSupplier isStopping;
     private boolean isDone;
 
@@ -45,8 +45,8 @@ final class RetentionWarning {
     /// @param end the first day that stays
     private record Span(String key, int days, LocalDate first, LocalDate end) {}
 
-    RetentionWarning(MaintenanceContext upkeep, BooleanSupplier isStopping) {
-        this.upkeep = upkeep;
+    RetentionWarning(MaintenanceContext context, BooleanSupplier isStopping) {
+        this.context = context;
         this.isStopping = isStopping;
     }
 
@@ -69,7 +69,7 @@ final class RetentionWarning {
         LocalDate end = spans.stream().map(Span::end).max(Comparator.naturalOrder()).orElseThrow();
         NavigableSet<LocalDate> stored = new TreeSet<>();
         for (Signal signal : Signal.values()) {
-            addDays(upkeep.lake().tables().load(signal).iceberg(), first, end, stored);
+            addDays(context.lake().tables().load(signal).iceberg(), first, end, stored);
         }
         List<String> drops = new ArrayList<>();
         for (Span span : spans) {
@@ -86,8 +86,8 @@ final class RetentionWarning {
     }
 
     private List<Span> spans() {
-        RetentionDays days = upkeep.store().retention.config().days();
-        DroppedDays before = upkeep.store().retention.dropped();
+        RetentionDays days = context.store().retention.config().days();
+        DroppedDays before = context.store().retention.dropped();
         List<Span> spans = new ArrayList<>();
         spans.add(span("storage_node.retention.days", days.general(),
                 DroppedDays.firstKept(before.today(), before.days().general())));
@@ -105,7 +105,7 @@ final class RetentionWarning {
         // Rows without a time are stored under 1970-01-01, and are always kept.
         LocalDate first = firstKeptBefore.isAfter(LocalDate.EPOCH) ? firstKeptBefore : LocalDate.EPOCH.plusDays(1);
         return new Span(key, days, first,
-                DroppedDays.firstKept(LocalDate.ofInstant(upkeep.now(), ZoneOffset.UTC), days));
+                DroppedDays.firstKept(LocalDate.ofInstant(context.now(), ZoneOffset.UTC), days));
     }
 
     private void addDays(Table table, LocalDate first, LocalDate end, NavigableSet<LocalDate> days) throws IOException {

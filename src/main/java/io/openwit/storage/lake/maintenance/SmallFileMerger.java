@@ -45,63 +45,63 @@ final class SmallFileMerger {
 
     private static final int MAX_FAILURES = 3;
 
-    private final MaintenanceContext upkeep;
+    private final MaintenanceContext context;
     private final Signal signal;
     private final String subject;
-    private final MergeCandidates smallFiles;
-    private final DataFileFindings notes = new DataFileFindings();
+    private final MergeCandidates candidates;
+    private final DataFileFindings findings = new DataFileFindings();
 
-    SmallFileMerger(MaintenanceContext upkeep, Signal signal) {
-        this.upkeep = upkeep;
+    SmallFileMerger(MaintenanceContext context, Signal signal) {
+        this.context = context;
         this.signal = signal;
         subject = "merge of the table " + signal.label();
-        smallFiles = new MergeCandidates(upkeep);
+        candidates = new MergeCandidates(context);
     }
 
     /// Plans, merges and commits.
     ///
     /// @return whether more is due at once
     boolean round() throws IOException {
-        Instant began = upkeep.now();
-        LakeTable table = upkeep.load(signal);
+        Instant began = context.now();
+        LakeTable table = context.load(signal);
         if (table.iceberg().currentSnapshot() == null) {
             return false;
         }
-        MergeCandidates.Found found = smallFiles.find(table);
+        MergeCandidates.Found found = candidates.find(table);
         // The alarm follows a round after the finding, because an erasure may have just removed a missing file.
-        notes.keepDamageIn(found);
-        int damaged = notes.damage().size();
+        findings.keepDamageIn(found);
+        int damaged = findings.damage().size();
         reportDamage();
         Round round = new Round(table, began);
         found.files().forEach(round::mergeIn);
         if (!round.merged.isEmpty()) {
             round.commit();
         }
-        notes.damage().forEach(damage -> round.unsettled.add(damage.day()));
+        findings.damage().forEach(damage -> round.unsettled.add(damage.day()));
         if (!found.isCut() && !found.isBehind()) {
-            found.days().stream().filter(day -> !round.unsettled.contains(day)).forEach(smallFiles::settle);
+            found.days().stream().filter(day -> !round.unsettled.contains(day)).forEach(candidates::settle);
         }
-        upkeep.metrics().mergeDays.labelValues(signal.label()).set(smallFiles.dueDays());
-        upkeep.metrics().rememberedFiles.labelValues(signal.label()).set(notes.size());
+        context.metrics().mergeDays.labelValues(signal.label()).set(candidates.dueDays());
+        context.metrics().rememberedFiles.labelValues(signal.label()).set(findings.size());
         if (!round.failures.isEmpty()) {
             throw round.failures.getFirst();
         }
-        return found.isBehind() || round.isCut || notes.damage().size() > damaged
+        return found.isBehind() || round.isCut || findings.damage().size() > damaged
                 || (found.isCut() && !round.merged.isEmpty());
     }
 
     private void reportDamage() {
-        List<DataFileFindings.Damage> damage = notes.damage();
+        List<DataFileFindings.Damage> damage = findings.damage();
         if (damage.isEmpty()) {
             clearAlarm();
         } else {
-            upkeep.store().telemetry.alarms().raise(Alarm.LAKE_FILE_DAMAGED, subject, damage.getFirst().finding()
+            context.store().telemetry.alarms().raise(Alarm.LAKE_FILE_DAMAGED, subject, damage.getFirst().finding()
                     + (damage.size() > 1 ? "; the log names " + (damage.size() - 1) + " more" : ""));
         }
     }
 
     void clearAlarm() {
-        upkeep.store().telemetry.alarms().clear(Alarm.LAKE_FILE_DAMAGED, subject);
+        context.store().telemetry.alarms().clear(Alarm.LAKE_FILE_DAMAGED, subject);
     }
 
     private final class Round {
@@ -116,7 +116,7 @@ final class SmallFileMerger {
 
         private final LakeTable table;
         private final Instant began;
-        private final long endNanos = upkeep.store().clocks.monotonicNanos() + MAX_ROUND.toNanos();
+        private final long endNanos = context.store().clocks.monotonicNanos() + MAX_ROUND.toNanos();
         private final long snapshotId;
 
         /// Files from this sequence number on are younger than [#QUIET].
@@ -136,21 +136,21 @@ final class SmallFileMerger {
         /// @param files oldest first
         void mergeIn(LakePartition partition, List<DataFile> files) {
             List<DataFile> left = new ArrayList<>(files);
-            left.removeIf(file -> !MergeChoice.isSmall(notes.weightOf(file)));
+            left.removeIf(file -> !MergeChoice.isSmall(findings.weightOf(file)));
             if (left.size() < 2) {
                 return;
             }
             boolean isQuiet = MergeCandidates.sequenceOf(left.getLast()) < firstRecent;
-            CrashLoopGuard risky = upkeep.store().riskyWork;
+            CrashLoopGuard risky = context.store().crashLoopGuard;
             String work = "a merge of " + partition + " in the lake";
             Advice advice = risky.advice(work);
             if (advice != Advice.GIVE_UP) {
                 unsettled.add(partition.day());
             }
-            List<DataFile> chosen = MergeChoice.choose(left, notes::weightOf, isQuiet);
+            List<DataFile> chosen = MergeChoice.choose(left, findings::weightOf, isQuiet);
             while (advice == Advice.RUN && !chosen.isEmpty() && mayGoOn()) {
                 List<DataFile> sources = chosen;
-                try (FileMerge merge = new FileMerge(upkeep, table, partition, notes)) {
+                try (FileMerge merge = new FileMerge(context, table, partition, findings)) {
                     risky.run(work, () -> merge.run(sources)).ifPresent(done -> {
                         merged.add(done);
                         left.removeAll(done.sources());
@@ -160,52 +160,52 @@ final class SmallFileMerger {
                     failures.add(e);
                     return;
                 }
-                chosen = MergeChoice.choose(left, notes::weightOf, isQuiet);
+                chosen = MergeChoice.choose(left, findings::weightOf, isQuiet);
             }
         }
 
         private boolean mayGoOn() {
-            isCut |= failures.size() >= MAX_FAILURES || upkeep.store().clocks.monotonicNanos() - endNanos >= 0
-                    || upkeep.mustEnd().getAsBoolean();
+            isCut |= failures.size() >= MAX_FAILURES || context.store().clocks.monotonicNanos() - endNanos >= 0
+                    || context.mustEnd().getAsBoolean();
             return !isCut;
         }
 
-        /// After any failure but a refused validation, the commit may have had its effect, so the uploads stay.
+        /// After any failure but a rejected validation, the commit may have had its effect, so the uploads stay.
         void commit() throws IOException {
-            LakeTable newest = upkeep.load(signal);
-            CommitMarker name = CommitMarker.draw(upkeep.random());
+            LakeTable newest = context.load(signal);
+            CommitMarker name = CommitMarker.draw(context.random());
             RewriteFiles rewrite = newest.iceberg().newRewrite().validateFromSnapshot(snapshotId);
             for (Merged each : merged) {
                 each.sources().forEach(rewrite::deleteFile);
                 rewrite.addFile(newest.entryOf(each.file()));
             }
             try {
-                name.commit(rewrite, () -> upkeep.now().isBefore(began.plus(MAX_ATTEMPT)));
+                name.commit(rewrite, () -> context.now().isBefore(began.plus(MAX_ATTEMPT)));
             } catch (ValidationException e) {
                 LOG.log(Level.FINE, "a round of merges begins again: {0}", e.getMessage());
-                upkeep.metrics().mergeConflicts.labelValues(signal.label()).inc();
+                context.metrics().mergeConflicts.labelValues(signal.label()).inc();
                 discardUnlessCommitted(name);
                 return;
             }
             for (Merged each : merged) {
-                each.sources().forEach(notes::forget);
-                upkeep.metrics().mergedFiles.labelValues(signal.label()).inc(each.sources().size());
-                upkeep.store().telemetry.metrics().storageBytesWritten.labelValues("compacted")
+                each.sources().forEach(findings::forget);
+                context.metrics().mergedFiles.labelValues(signal.label()).inc(each.sources().size());
+                context.store().telemetry.metrics().storageBytesWritten.labelValues("compacted")
                         .inc(each.file().bytes());
             }
-            upkeep.moveHint(signal);
+            context.moveHint(signal);
         }
 
         /// The uploads may have rows that an erasure has just removed, so they do not wait for [OrphanCleanup]. But
         /// Iceberg repeats a commit whose answer was lost, and that then conflicts with itself.
         private void discardUnlessCommitted(CommitMarker name) throws IOException {
-            Table newest = upkeep.load(signal).iceberg();
+            Table newest = context.load(signal).iceberg();
             // Without all snapshots since the round began, that of the commit may have expired already.
             boolean hasAllSnapshots = SnapshotUtil.currentAncestorIds(newest).stream()
                     .anyMatch(id -> id == snapshotId || Objects.equals(newest.snapshot(id).parentId(), snapshotId));
             if (hasAllSnapshots && !name.isAmong(newest.snapshots())) {
                 for (Merged each : merged) {
-                    upkeep.lake().objects().delete(each.file().url());
+                    context.lake().objects().delete(each.file().url());
                 }
             }
         }

@@ -31,14 +31,14 @@ final class SnapshotExpiry {
 
     private static final Logger LOG = Logger.getLogger(SnapshotExpiry.class.getName());
 
-    private final MaintenanceContext upkeep;
+    private final MaintenanceContext context;
     private final Signal signal;
 
     /// Whether the last sweep has failed.
     private boolean isInDoubt;
 
-    SnapshotExpiry(MaintenanceContext upkeep, Signal signal) {
-        this.upkeep = upkeep;
+    SnapshotExpiry(MaintenanceContext context, Signal signal) {
+        this.context = context;
         this.signal = signal;
     }
 
@@ -46,7 +46,7 @@ final class SnapshotExpiry {
     ///
     /// @return false, because nothing is left
     boolean expire() throws IOException {
-        LakeTable loaded = upkeep.load(signal);
+        LakeTable loaded = context.load(signal);
         Table table = loaded.iceberg();
         if (!UnreferencedObjectSweep.isAllowed(loaded) || table.currentSnapshot() == null) {
             return false;
@@ -58,17 +58,17 @@ final class SnapshotExpiry {
         if (expiry.apply().isEmpty()) {
             // The commit of the failed run has left nothing to expire, and a success would hide the damage.
             if (isInDoubt) {
-                new UnreferencedObjectSweep(upkeep, loaded, "expire").checkReferences();
+                new UnreferencedObjectSweep(context, loaded, "expire").checkReferences();
                 isInDoubt = false;
             }
             return false;
         }
         expiry.commit();
-        Table after = upkeep.load(signal).iceberg();
+        Table after = context.load(signal).iceberg();
         List<Snapshot> expired =
                 before.snapshots().stream().filter(each -> after.snapshot(each.snapshotId()) == null).toList();
-        upkeep.metrics().expiredSnapshots.labelValues(signal.label()).inc(expired.size());
-        UnreferencedObjectSweep sweep = new UnreferencedObjectSweep(upkeep, loaded, "expire");
+        context.metrics().expiredSnapshots.labelValues(signal.label()).inc(expired.size());
+        UnreferencedObjectSweep sweep = new UnreferencedObjectSweep(context, loaded, "expire");
         isInDoubt = true;
         offerFiles(after, expired, sweep);
         List<String> rest = new ArrayList<>(expired.stream().map(Snapshot::manifestListLocation).toList());
@@ -82,7 +82,7 @@ final class SnapshotExpiry {
 
     /// The time of the snapshot that was current [#KEEP] ago. In a table with few commits it is much older.
     private long firstKeptMillis(Table table) {
-        long limit = upkeep.now().minus(KEEP).toEpochMilli();
+        long limit = context.now().minus(KEEP).toEpochMilli();
         for (Snapshot snapshot : SnapshotUtil.currentAncestors(table)) {
             if (snapshot.timestampMillis() <= limit) {
                 return snapshot.timestampMillis();
@@ -95,12 +95,12 @@ final class SnapshotExpiry {
         Set<String> passed = new HashSet<>();
         table.currentSnapshot().allManifests(table.io()).forEach(manifest -> passed.add(manifest.path()));
         for (Snapshot snapshot : expired) {
-            upkeep.checkGoingOn();
+            context.checkGoingOn();
             List<ManifestFile> manifests = new ArrayList<>();
             unlessDeleted(() -> manifests.addAll(LakeTable.manifestsOf(table, snapshot)));
             for (ManifestFile manifest : manifests) {
                 if (passed.add(manifest.path())) {
-                    upkeep.checkGoingOn();
+                    context.checkGoingOn();
                     List<String> locations = new ArrayList<>();
                     unlessDeleted(() -> ReferencedObjects.visitFiles(table, manifest, locations::add));
                     locations.add(manifest.path());

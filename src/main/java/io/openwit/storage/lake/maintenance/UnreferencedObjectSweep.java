@@ -1,7 +1,9 @@
 package io.openwit.storage.lake.maintenance;
 
+import com.google.common.hash.BloomFilter;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectUrl;
+import io.openwit.storage.files.OneLine;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.VersionHint;
 import java.io.IOException;
@@ -23,10 +25,10 @@ final class UnreferencedObjectSweep {
     /// Offers that wait in memory. At this number, the sweep reads the references and deletes.
     static final int MAX_OFFERS = 20_000;
 
-    /// While it deletes, the sweep checks this often that the lake is not set back.
+    /// While it deletes, the sweep checks this often that the lake was not restored from an older copy.
     private static final Duration CHECK_EVERY = Duration.ofSeconds(5);
 
-    private final MaintenanceContext upkeep;
+    private final MaintenanceContext context;
     private final Signal signal;
     private final String task;
     private final ObjectUrl directory;
@@ -37,14 +39,14 @@ final class UnreferencedObjectSweep {
     private final Map<String, List<ObjectUrl>> offers = new LinkedHashMap<>();
 
     /// Null until the references are first read.
-    private @Nullable MissingFileCheck inventory;
+    private @Nullable MissingFileCheck missingFiles;
 
     private int offered;
     private long deleted;
 
     /// @param task the label of the metric
-    UnreferencedObjectSweep(MaintenanceContext upkeep, LakeTable table, String task) {
-        this.upkeep = upkeep;
+    UnreferencedObjectSweep(MaintenanceContext context, LakeTable table, String task) {
+        this.context = context;
         this.task = task;
         signal = table.signal();
         directory = table.directory();
@@ -95,14 +97,14 @@ final class UnreferencedObjectSweep {
     ///
     /// @throws IOException the references cannot be trusted
     void checkReferences() throws IOException {
-        ObjectUrl expected = upkeep.lake().config().directoryOf(signal);
+        ObjectUrl expected = context.lake().config().directoryOf(signal);
         if (!directory.equals(expected)) {
             throw refusal("the table's metadata has the location " + directory + " instead of " + expected);
         }
-        if (inventory == null) {
-            inventory = new MissingFileCheck(upkeep, directory, roots);
+        if (missingFiles == null) {
+            missingFiles = new MissingFileCheck(context, directory, roots);
         }
-        ReferencedObjects.visit(upkeep, signal, this::keep, inventory::check);
+        ReferencedObjects.visit(context, signal, this::keep, missingFiles::check);
     }
 
     private void flush() throws IOException {
@@ -110,15 +112,15 @@ final class UnreferencedObjectSweep {
             return;
         }
         checkReferences();
-        long checkNanos = upkeep.store().clocks.monotonicNanos();
+        long checkNanos = context.store().clocks.monotonicNanos();
         for (ObjectUrl url : offers.values().stream().flatMap(List::stream).toList()) {
-            upkeep.checkGoingOn();
-            if (upkeep.store().clocks.monotonicNanos() - checkNanos >= 0) {
-                var _ = upkeep.load(signal);
-                checkNanos = upkeep.store().clocks.monotonicNanos() + CHECK_EVERY.toNanos();
+            context.checkGoingOn();
+            if (context.store().clocks.monotonicNanos() - checkNanos >= 0) {
+                var _ = context.load(signal);
+                checkNanos = context.store().clocks.monotonicNanos() + CHECK_EVERY.toNanos();
             }
-            upkeep.lake().objects().delete(url);
-            upkeep.metrics().deletedObjects.labelValues(signal.label(), task).inc();
+            context.lake().objects().delete(url);
+            context.metrics().deletedObjects.labelValues(signal.label(), task).inc();
             deleted++;
         }
         offers.clear();
@@ -130,6 +132,49 @@ final class UnreferencedObjectSweep {
         List<ObjectUrl> namesakes = offers.get(location.substring(location.lastIndexOf('/') + 1));
         if (namesakes != null && !namesakes.isEmpty()) {
             ReferencedObjects.urlOf(location).filter(directory::contains).ifPresentOrElse(namesakes::remove, namesakes::clear);
+        }
+    }
+
+    /// Checks that the files which a table names exist. Used by one thread.
+    ///
+    /// A missing file may be one whose name is damaged in a manifest without a checksum. Its object then looks like an
+    /// orphan, and it may be any object, so a [UnreferencedObjectSweep] deletes none.
+    private static final class MissingFileCheck {
+        private final MaintenanceContext context;
+        private final ObjectUrl directory;
+        private final BloomFilter<ObjectUrl> existing;
+
+        /// Lists the directories, which saves a request for each file in them.
+        ///
+        /// @param directory of the table
+        MissingFileCheck(MaintenanceContext context, ObjectUrl directory, List<ObjectUrl> roots) throws IOException {
+            this.context = context;
+            this.directory = directory;
+            existing = context.newFilter();
+            for (ObjectUrl root : roots) {
+                context.lake().objects().list(root, object -> {
+                    context.checkGoingOn();
+                    existing.put(object.url());
+                });
+            }
+        }
+
+        /// @param source the object that names the file
+        /// @throws IOException the file is missing, or is not in the table's bucket
+        void check(String source, String location) throws IOException {
+            // A damaged name may lead to the bucket of a stranger, which gets no request.
+            ObjectUrl url = ReferencedObjects.urlOf(location).filter(named -> named.bucket().equals(directory.bucket()))
+                    .orElseThrow(() -> refusal(source + " names " + OneLine.of(location)
+                            + ", which is not in the bucket of the table"));
+            if (existing.mightContain(url)) {
+                return;
+            }
+            // The file is newer than the listing, or in another directory.
+            context.checkGoingOn();
+            if (context.lake().objects().size(url).isEmpty()) {
+                throw refusal(source + " names " + OneLine.of(location) + ", which does not exist");
+            }
+            existing.put(url);
         }
     }
 }

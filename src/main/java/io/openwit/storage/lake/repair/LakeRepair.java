@@ -36,7 +36,7 @@ import java.util.logging.Logger;
 /// 4. It publishes those files of the ledger again whose batches are all unclaimed, and forgets the others.
 /// 5. It lets the nodes go on, and looks in the warehouse for the publishes that are lost.
 ///
-/// The ledger is set back until step 5, and each repair begins at step 1. So it may be killed at any point.
+/// The ledger is marked as outdated until step 5, and each repair begins at step 1. So it may be killed at any point.
 public final class LakeRepair {
     private static final Logger LOG = Logger.getLogger(LakeRepair.class.getName());
 
@@ -52,14 +52,14 @@ public final class LakeRepair {
 
     /// What a call has done and found.
     ///
-    /// @param changes empty if the lake was not set back
+    /// @param changes empty if the lake was not restored from an older copy
     /// @param lostFiles uploads with rows that no table has or will get
     /// @param restoreFrom the time of arrival from which the archives have those rows; empty if there are none
     public record Result(Optional<Changes> changes, long lostFiles, Optional<Instant> restoreFrom) {}
 
     /// What a repair has changed.
     ///
-    /// @param finding what showed that the lake was set back
+    /// @param finding what showed that the lake was restored from an older copy
     /// @param registered the tables whose hinted metadata the catalog has got
     /// @param tableFiles the files of the tables, whose batches are claimed
     /// @param keptFiles the files of the ledger that the next commits append
@@ -74,14 +74,14 @@ public final class LakeRepair {
         ledger = lake.postgres();
     }
 
-    /// Changes nothing in a lake that is not set back, and then only tells what is still lost since the last repair.
-    /// Refuses while another installation writes to the lake.
+    /// Changes nothing in a lake that was not restored from an older copy, and then only tells what is still lost since
+    /// the last repair. Refuses while another installation writes to the lake.
     public Result run() throws IOException {
         if (!running.tryLock()) {
             throw new IOException("a repair is running on this node; try again when it has finished");
         }
         try {
-            Optional<String> finding = findSetBack();
+            Optional<String> finding = findWhyOutdated();
             Optional<Changes> changes = Optional.empty();
             if (finding.isPresent()) {
                 SoleWriterCheck.await(lake, clocks);
@@ -103,7 +103,7 @@ public final class LakeRepair {
         }
     }
 
-    private Optional<String> findSetBack() throws IOException {
+    private Optional<String> findWhyOutdated() throws IOException {
         try {
             for (Signal signal : Signal.values()) {
                 new TableRepair(lake, signal).check();

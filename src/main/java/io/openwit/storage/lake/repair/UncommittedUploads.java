@@ -43,7 +43,7 @@ final class UncommittedUploads {
     /// ahead by more than this.
     private static final Duration MARGIN = Duration.ofHours(1);
 
-    /// The names of one question to the ledger.
+    /// The names of one query of the ledger.
     private static final int MAX_NAMES = 20_000;
 
     /// The hashes of known files that are in memory, about 16 MB. Each further share costs another listing.

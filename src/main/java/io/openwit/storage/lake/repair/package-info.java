@@ -1,4 +1,5 @@
-/// Repairs the ledger and the catalog after Postgres was restored. Begin with [io.openwit.storage.lake.repair.LakeRepair].
+/// Repairs the ledger and the catalog after Postgres was restored. Begin with
+/// [io.openwit.storage.lake.repair.LakeRepair].
 @NullMarked
 package io.openwit.storage.lake.repair;
 

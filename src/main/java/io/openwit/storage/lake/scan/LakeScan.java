@@ -77,8 +77,8 @@ public final class LakeScan {
 
     /// @param files have the needed rows of all batches that were published at one moment, and rows of other tenants
     /// @param claimed the names that were claimed at the same moment
-    /// @param isSetBack whether the ledger is older than the lake, so that files or claims may be missing
-    public record Plan(List<ScanFile> files, Set<BatchId> claimed, boolean isSetBack) {}
+    /// @param isOutdated whether the ledger is older than the lake, so that files or claims may be missing
+    public record Plan(List<ScanFile> files, Set<BatchId> claimed, boolean isOutdated) {}
 
     /// @param threads run the calls to the catalog and the ledger, so that a query can stop waiting for them
     public LakeScan(Lake lake, Executor threads, Clocks clocks) {
@@ -147,7 +147,7 @@ public final class LakeScan {
                 .filter(file -> ParquetViewQueries.isNeeded(file.times(), times))
                 .forEach(files::add));
         checkCount(files);
-        return Optional.of(new Plan(files, ledger.claimed(), ledger.isSetBack()));
+        return Optional.of(new Plan(files, ledger.claimed(), ledger.isOutdated()));
     }
 
     private static void checkCount(List<?> files) throws QueryFailedException {

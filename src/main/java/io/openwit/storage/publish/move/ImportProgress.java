@@ -40,7 +40,7 @@ public record ImportProgress(
         return new ImportProgress(phase, files, bytes, rows, Optional.of(reason), refusals);
     }
 
-    ImportProgress refused(Collection<String> reasons) {
+    ImportProgress rejected(Collection<String> reasons) {
         return new ImportProgress(phase, files, bytes, rows, failure, List.copyOf(reasons));
     }
 

@@ -31,25 +31,25 @@ import org.jspecify.annotations.Nullable;
 /// A local file is deleted only when all of its batches are claimed. The import keeps no state on the disk: after a
 /// crash, the next one finds claimed what was published. A restart ends an import, so no file can cause a crash loop.
 ///
-/// Design note: its steps alternate with those of the keeper, on the thread `storage-keeper`. That thread also merges,
-/// drops and erases the local files, so none of this happens between the reading of a file and its publish.
+/// Design note: its steps alternate with those of the housekeeper, on the thread `storage-keeper`. That thread also
+/// merges, drops and erases the local files, so none of this happens between the reading of a file and its publish.
 public final class LakeImport implements Stepper {
 
     private static final Logger LOG = Logger.getLogger(LakeImport.class.getName());
     private static final Duration RETRY_AFTER = Duration.ofSeconds(2);
     /// The import gives up when this many files cannot be copied.
-    private static final int MAX_REFUSED = 100;
+    private static final int MAX_REJECTED = 100;
 
     private final DiskStore store;
     private final Lake lake;
     private final LakeConversion publisher;
     private final ImportLimits limits;
     private final RandomGenerator random;
-    private final Stepper keeper;
-    /// Any thread may begin an import. While one runs, only the keeper's thread changes this.
+    private final Stepper housekeeper;
+    /// Any thread may begin an import. While one runs, only the housekeeper's thread changes this.
     private final AtomicReference<ImportProgress> progress = new AtomicReference<>(ImportProgress.NONE);
-    private final Map<Path, String> refused = new LinkedHashMap<>();
-    /// The partitions of the last round. The keeper deletes their files before the next one.
+    private final Map<Path, String> rejected = new LinkedHashMap<>();
+    /// The partitions of the last round. The housekeeper deletes their files before the next one.
     private final List<DayPartition> visited = new ArrayList<>();
     private volatile ErasedTenants erased = ErasedTenants.NOTHING;
     /// Null unless an import runs.
@@ -58,16 +58,16 @@ public final class LakeImport implements Stepper {
     private boolean isAlarmRaised;
 
     /// @param publisher shares the number of this node's last publish
-    /// @param keeper gets a step before each step of the import
+    /// @param housekeeper gets a step before each step of the import
     public LakeImport(
             DiskStore store, Lake lake, LakeConversion publisher, ImportLimits limits, RandomGenerator random,
-            Stepper keeper) {
+            Stepper housekeeper) {
         this.store = store;
         this.lake = lake;
         this.publisher = publisher;
         this.limits = limits;
         this.random = random;
-        this.keeper = keeper;
+        this.housekeeper = housekeeper;
         notBeforeNanos = store.clocks.monotonicNanos();
     }
 
@@ -85,14 +85,14 @@ public final class LakeImport implements Stepper {
         return Objects.requireNonNull(progress.get());
     }
 
-    /// The local files, as far as the keeper has counted them. May be called by any thread.
+    /// The local files, as far as the housekeeper has counted them. May be called by any thread.
     public TenantDiskUsage.Held left() {
         return store.catalogue.usage().ofTenants().values().stream().reduce(TenantDiskUsage.Held.NOTHING, TenantDiskUsage.Held::plus);
     }
 
     @Override
     public boolean step() {
-        boolean hasWorked = keeper.step();
+        boolean hasWorked = housekeeper.step();
         showAlarm();
         if (!progress().isRunning() || store.isStopping() || store.clocks.monotonicNanos() - notBeforeNanos < 0) {
             return hasWorked;
@@ -113,12 +113,12 @@ public final class LakeImport implements Stepper {
 
     @Override
     public boolean polls() {
-        return keeper.polls() || progress().isRunning();
+        return housekeeper.polls() || progress().isRunning();
     }
 
     @Override
     public void awaitWork(long maxNanos) {
-        keeper.awaitWork(maxNanos);
+        housekeeper.awaitWork(maxNanos);
     }
 
     private void showAlarm() {
@@ -139,8 +139,8 @@ public final class LakeImport implements Stepper {
         visited.clear();
         LocalPartitions partitions = walk != null ? walk : new LocalPartitions(store.layout);
         walk = partitions;
-        if (refused.size() >= MAX_REFUSED) {
-            progress.set(progress().failed("it has given up, because " + refused.size() + " files cannot be copied"));
+        if (rejected.size() >= MAX_REJECTED) {
+            progress.set(progress().failed("it has given up, because " + rejected.size() + " files cannot be copied"));
             end();
             return;
         }
@@ -153,7 +153,7 @@ public final class LakeImport implements Stepper {
                 partitions.putBack(taken);
             }
         }
-        progress.set(progress().refused(refused.values()));
+        progress.set(progress().rejected(rejected.values()));
         if (taken.isEmpty()) {
             end();
         }
@@ -162,9 +162,9 @@ public final class LakeImport implements Stepper {
     /// @param taken gets the partitions that the round visits
     /// @return false if the round must be repeated
     private boolean runRound(LocalPartitions partitions, List<DayPartition> taken) throws IOException {
-        LakeImportRound round = new LakeImportRound(store, lake, publisher, limits, refused);
+        LakeImportRound round = new LakeImportRound(store, lake, publisher, limits, rejected);
         boolean hasRoom = true;
-        while (hasRoom && taken.size() < limits.files() && refused.size() < MAX_REFUSED) {
+        while (hasRoom && taken.size() < limits.files() && rejected.size() < MAX_REJECTED) {
             Optional<DayPartition> next = partitions.take();
             if (next.isEmpty()) {
                 break;
@@ -188,7 +188,7 @@ public final class LakeImport implements Stepper {
         return true;
     }
 
-    /// Whether the keeper is about to delete the partition's rows.
+    /// Whether the housekeeper is about to delete the partition's rows.
     private boolean isLeaving(DayPartition partition) {
         return erased.isLeavingStorage(partition.tenant()) || store.retention.drops(partition);
     }
@@ -196,10 +196,10 @@ public final class LakeImport implements Stepper {
     private void end() {
         ImportProgress result = progress().ended();
         LOG.log(Level.INFO, "import into the lake ended: files={0} rows={1} refused={2}", new Object[] {
-            Long.toString(result.files()), Long.toString(result.rows()), refused.size()
+            Long.toString(result.files()), Long.toString(result.rows()), rejected.size()
         });
         walk = null;
-        refused.clear();
+        rejected.clear();
         progress.set(result);
     }
 }

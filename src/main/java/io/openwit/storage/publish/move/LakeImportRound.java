@@ -33,9 +33,9 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /// One publish of an import: it collects local files, copies their unclaimed batches, and publishes the copies.
-/// Used once, on the keeper's thread, so that no file is merged, dropped or erased meanwhile.
+/// Used once, on the housekeeper's thread, so that no file is merged, dropped or erased meanwhile.
 final class LakeImportRound {
-    /// Names in one question to the ledger.
+    /// Names in one query of the ledger.
     private static final int NAMES_AT_ONCE = 20_000;
     /// A file of the lake takes no further local file at this number of row groups, whose metadata is in memory.
     private static final int MAX_GROUPS = 128;
@@ -44,7 +44,7 @@ final class LakeImportRound {
     private final Lake lake;
     private final LakeConversion publisher;
     private final ImportLimits limits;
-    private final Map<Path, String> refused;
+    private final Map<Path, String> rejected;
     private final long beganWallNanos;
     private final Map<LakePartition, Deque<Source>> sources = new LinkedHashMap<>();
     private final Map<BatchId, LocalDate> claims = new HashMap<>();
@@ -64,13 +64,13 @@ final class LakeImportRound {
         }
     }
 
-    /// @param refused the files to leave out, with the reasons; gets each further file that cannot be copied
-    LakeImportRound(DiskStore store, Lake lake, LakeConversion publisher, ImportLimits limits, Map<Path, String> refused) {
+    /// @param rejected the files to leave out, with the reasons; gets each further file that cannot be copied
+    LakeImportRound(DiskStore store, Lake lake, LakeConversion publisher, ImportLimits limits, Map<Path, String> rejected) {
         this.store = store;
         this.lake = lake;
         this.publisher = publisher;
         this.limits = limits;
-        this.refused = refused;
+        this.rejected = rejected;
         beganWallNanos = store.clocks.wallNanos();
     }
 
@@ -80,7 +80,7 @@ final class LakeImportRound {
     boolean add(DayPartition partition) throws IOException {
         try (StorageCatalogue.View view = store.catalogue.view(partition::equals)) {
             for (ParquetFile file : store.parquet.list(partition, view)) {
-                if (!refused.containsKey(file.path()) && (isFull() || !add(file))) {
+                if (!rejected.containsKey(file.path()) && (isFull() || !add(file))) {
                     return false;
                 }
             }
@@ -118,19 +118,19 @@ final class LakeImportRound {
 
     /// The copy gets new checksums, which must not cover old damage.
     ///
-    /// @return empty if the file has become a gap, or is refused
+    /// @return empty if the file has become a gap, or is rejected
     private Optional<BatchRanges> verifiedNames(ParquetFile file) {
         try {
             return store.parquet.verifiedBatches(file);
         } catch (IOException e) {
-            refuse(file, e);
+            reject(file, e);
             return Optional.empty();
         }
     }
 
-    private void refuse(ParquetFile file, IOException cause) {
+    private void reject(ParquetFile file, IOException cause) {
         String reason = OneLine.of(cause);
-        refused.put(file.path(), reason.contains(file.path().toString()) ? reason : file.path() + ": " + reason);
+        rejected.put(file.path(), reason.contains(file.path().toString()) ? reason : file.path() + ": " + reason);
     }
 
     /// @param fresh gets the names that have no claim yet
@@ -156,7 +156,7 @@ final class LakeImportRound {
         return finished;
     }
 
-    /// @return the number of published rows; empty if nothing is published, because a file was refused or another
+    /// @return the number of published rows; empty if nothing is published, because a file was rejected or another
     ///     publish has claimed a batch
     OptionalLong publish(RandomGenerator random) throws IOException {
         if (files == 0) {
@@ -175,7 +175,7 @@ final class LakeImportRound {
             publisher.discard(copies);
             return OptionalLong.empty();
         }
-        // Even without claims, so that no file is deleted on the word of a ledger that is set back.
+        // Even without claims, so that no file is deleted on the word of a ledger that was restored from an older copy.
         return publisher.publish(beganWallNanos, claims.keySet(), claims, copies)
                 ? OptionalLong.of(copies.stream().mapToLong(LakeFile::rows).sum())
                 : OptionalLong.empty();
@@ -184,7 +184,7 @@ final class LakeImportRound {
     /// Takes the first sources, and begins the upload of one file with their rows.
     ///
     /// @param copies gets that file, unless the sources have only origins to claim
-    /// @return false if a source was refused
+    /// @return false if a source was rejected
     private boolean copy(
             LakePartition partition, Deque<Source> left, RandomGenerator random, Uploads uploads, List<LakeFile> copies)
             throws IOException {
@@ -200,7 +200,7 @@ final class LakeImportRound {
                 try {
                     copy.add(source.file.path(), source::takes);
                 } catch (LakeFileWriter.SourceException e) {
-                    refuse(source.file, e);
+                    reject(source.file, e);
                     return false;
                 }
                 names.addAll(source.fresh);

@@ -136,7 +136,7 @@ final class ErasingStorage implements AutoCloseable {
         }
     }
 
-    /// Lands a batch of two rows with the bodies `NUMBER-0` and `NUMBER-1`.
+    /// Stages a batch of two rows with the bodies `NUMBER-0` and `NUMBER-1`.
     ErasingStorage stage(String node, int number, String tenant) {
         return stage(node, number, tenant, SealedLogs.MIDNIGHT);
     }

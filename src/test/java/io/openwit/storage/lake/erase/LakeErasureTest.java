@@ -404,7 +404,7 @@ class LakeErasureTest {
     void nothingIsDeletedWhileTheLakeIsSetBack() throws Exception {
         first.before = (_, url) -> {
             if (url.name().endsWith(".parquet")) {
-                lake.lake.ledger().noteSetBack("restored");
+                lake.lake.ledger().noteOutdated("restored");
             }
         };
 

@@ -273,7 +273,7 @@ class LakeDeletionTest {
         node.once(isExpiry ? "after readAll .*-m0.avro" : "after list .*/metadata", () -> node.once(
                 "after readAll .*" + current, () -> {
                     if (isFlag) {
-                        lake.test.lake.ledger().noteSetBack("made by the test");
+                        lake.test.lake.ledger().noteOutdated("made by the test");
                     } else {
                         lake.setCatalogBack();
                     }

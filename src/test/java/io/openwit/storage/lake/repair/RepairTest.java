@@ -195,7 +195,7 @@ class RepairTest {
         publish(first, 1, 2);
         lake.commit();
         rewriteWithout("n1-5e0f93aa-3-2");
-        lake.lake.ledger().noteSetBack("a test says so");
+        lake.lake.ledger().noteOutdated("a test says so");
 
         repair(lake.lake);
 
