@@ -28,17 +28,17 @@ import java.util.function.Supplier;
 public final class LocalMember {
     private final Config config;
     private final LocalMemberState own;
-    private final Supplier<Map<String, String>> openSources;
+    private final Supplier<Map<String, String>> openPorts;
     private final Clocks clocks;
 
     /// Guarded by `this`.
     private boolean isFull;
 
-    /// @param openSources maps the name of each open port to its HOST:PORT
-    public LocalMember(Config config, LocalMemberState own, Supplier<Map<String, String>> openSources, Clocks clocks) {
+    /// @param openPorts maps the name of each open port to its HOST:PORT
+    public LocalMember(Config config, LocalMemberState own, Supplier<Map<String, String>> openPorts, Clocks clocks) {
         this.config = config;
         this.own = own;
-        this.openSources = openSources;
+        this.openPorts = openPorts;
         this.clocks = clocks;
     }
 
@@ -49,7 +49,7 @@ public final class LocalMember {
 
     public Member now() {
         Map<String, String> ports = new HashMap<>();
-        openSources.get().forEach((name, address) -> ports.put(name, reachable(HostPort.parse(address))));
+        openPorts.get().forEach((name, address) -> ports.put(name, reachable(HostPort.parse(address))));
         MemberState state = own.state();
         return member(ports, state, capacity(), rounded(own.waiting(state), state), own.plan());
     }
