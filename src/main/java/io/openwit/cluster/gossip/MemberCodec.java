@@ -162,7 +162,7 @@ final class MemberCodec {
                 case NODE -> node = new String(value, UTF_8);
                 case EPOCH -> epoch = ByteBuffer.wrap(value).getLong();
                 case ROLE -> labelled(MemberRole.values(), MemberRole::label, value).ifPresent(roles::add);
-                case PORT_NAME -> server(new String(value, UTF_8));
+                case PORT_NAME -> addPort(new String(value, UTF_8));
                 case STATE -> state = labelled(MemberState.values(), MemberState::label, value).orElse(state);
                 case CAPACITY -> capacity = Math.clamp(ByteBuffer.wrap(value).getInt(), 0, Member.IDLE);
                 case PROGRAM -> program = new String(value, UTF_8);
@@ -192,7 +192,7 @@ final class MemberCodec {
             return Stream.of(known).filter(each -> label.apply(each).equals(new String(value, UTF_8))).findFirst();
         }
 
-        private void server(String text) {
+        private void addPort(String text) {
             int equals = text.indexOf('=');
             if (equals > 0) {
                 ports.put(text.substring(0, equals), text.substring(equals + 1));

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 ///
 /// The section `tls` serves each port and each client that has no keys of its own.
 public final class TlsRules {
-    private static final List<TlsKeys> SOURCES = List.of(
+    private static final List<TlsKeys> PORTS = List.of(
             GrpcSettings.GRPC_TLS,
             HttpSettings.HTTP_TLS,
             BulkSettings.INGEST_TLS,
@@ -41,12 +41,12 @@ public final class TlsRules {
 
     /// The ports of this node's role that use TLS.
     public static List<TlsKeys> ports(Config config) {
-        return sourcesOfRole(config).stream().filter(server -> isEnabled(config, server)).toList();
+        return portsOfRole(config).stream().filter(port -> isEnabled(config, port)).toList();
     }
 
-    private static List<TlsKeys> sourcesOfRole(Config config) {
+    private static List<TlsKeys> portsOfRole(Config config) {
         Role role = config.get(NodeSettings.DEPLOYMENT_ROLE);
-        return SOURCES.stream()
+        return PORTS.stream()
                 .filter(keys -> keys != GrpcSettings.GRPC_TLS
                         || role.hasGateway() && config.get(SourceSettings.GRPC_ENABLED))
                 .filter(keys -> keys != HttpSettings.HTTP_TLS
@@ -87,8 +87,8 @@ public final class TlsRules {
     }
 
     /// Whether a port takes a client certificate in place of a token.
-    public static boolean takesCertificates(Config config, TlsKeys server) {
-        return isEnabled(config, server) && config.get(inForce(config, server).authorities()).isPresent();
+    public static boolean takesCertificates(Config config, TlsKeys port) {
+        return isEnabled(config, port) && config.get(inForce(config, port).authorities()).isPresent();
     }
 
     /// The files of a port or a client: its own, or else those of the section `tls`.
@@ -99,14 +99,14 @@ public final class TlsRules {
     /// Replaces the keys of files that are not set by those of the section `tls`. A certificate and its key always
     /// come from the same section.
     private static TlsKeys inForce(Config config, TlsKeys own) {
-        boolean isSource = SOURCES.contains(own);
-        boolean sharesPair = isSource
+        boolean isPort = PORTS.contains(own);
+        boolean sharesPair = isPort
                 ? sharesPair(config, own)
                 : needsSharedPair(config, own) && sharedPairUnfitForClients(config).isEmpty();
         // A CA of tenants must never open a port for nodes, where a caller can send as any tenant.
         boolean sharesAuthorities = config.get(own.authorities()).isEmpty() && !OF_NODES.contains(own);
         ConfigKey<Optional<Path>> shared =
-                isSource ? TlsSettings.TLS_TENANT_AUTHORITIES : TlsSettings.TLS_SERVER_AUTHORITIES;
+                isPort ? TlsSettings.TLS_TENANT_AUTHORITIES : TlsSettings.TLS_SERVER_AUTHORITIES;
         return new TlsKeys(
                 own.enabled(),
                 sharesPair ? TlsSettings.TLS_CERTIFICATE : own.certificate(),
@@ -136,9 +136,9 @@ public final class TlsRules {
     /// All mistakes in the keys for TLS and in their files, one line each.
     static List<String> mistakes(Config config) {
         List<String> mistakes = new ArrayList<>();
-        for (TlsKeys server : ports(config)) {
-            ConfigKey<?> because = config.get(server.enabled()).isPresent() ? server.enabled() : TlsSettings.TLS_ENABLED;
-            mistakes.addAll(mistakes(config, inForce(config, server), Optional.of(because)));
+        for (TlsKeys port : ports(config)) {
+            ConfigKey<?> because = config.get(port.enabled()).isPresent() ? port.enabled() : TlsSettings.TLS_ENABLED;
+            mistakes.addAll(mistakes(config, inForce(config, port), Optional.of(because)));
         }
         for (TlsKeys client : clients(config)) {
             mistakes.addAll(clientMistakes(config, inForce(config, client)));
@@ -197,10 +197,10 @@ public final class TlsRules {
     /// What the operator should know, although the node starts.
     static List<String> warnings(Config config, Instant now) {
         List<String> warnings = new ArrayList<>();
-        for (TlsKeys server : SOURCES) {
-            if (!isEnabled(config, server) && config.get(server.certificate()).isPresent()) {
-                warnings.add(config.about(server.certificate()) + " has no effect, because "
-                        + server.enabled().name() + " is false");
+        for (TlsKeys port : PORTS) {
+            if (!isEnabled(config, port) && config.get(port.certificate()).isPresent()) {
+                warnings.add(config.about(port.certificate()) + " has no effect, because "
+                        + port.enabled().name() + " is false");
             }
         }
         unusedSection(config).ifPresent(warnings::add);
@@ -229,12 +229,12 @@ public final class TlsRules {
                     : Optional.of(config.where(TlsSettings.TLS_CERTIFICATE)
                             + "tls.cert_path has no effect, because tls.enabled is false");
         }
-        List<TlsKeys> ports = sourcesOfRole(config);
+        List<TlsKeys> ports = portsOfRole(config);
         List<String> off = ports.stream()
-                .filter(server -> !isEnabled(config, server))
-                .map(server -> server.enabled().name())
+                .filter(port -> !isEnabled(config, port))
+                .map(port -> port.enabled().name())
                 .toList();
-        return off.isEmpty() || ports.stream().anyMatch(server -> config.get(server.enabled()).isEmpty())
+        return off.isEmpty() || ports.stream().anyMatch(port -> config.get(port.enabled()).isEmpty())
                 ? Optional.empty()
                 : Optional.of(config.where(TlsSettings.TLS_ENABLED) + "tls.enabled has no effect on any port, because"
                         + " each has a key of its own; these are false: " + String.join(", ", off));
@@ -242,18 +242,18 @@ public final class TlsRules {
 
     /// Ports for nodes accept every certificate of their CA.
     private static void sharedAuthorities(Config config, List<String> warnings) {
-        List<TlsKeys> ports = ports(config).stream().filter(server -> takesCertificates(config, server)).toList();
+        List<TlsKeys> ports = ports(config).stream().filter(port -> takesCertificates(config, port)).toList();
         for (TlsKeys node : ports) {
             if (!OF_NODES.contains(node)) {
                 continue;
             }
             ports.stream()
-                    .filter(server -> !OF_NODES.contains(server))
-                    .map(server -> inForce(config, server))
-                    .filter(server -> config.get(server.authorities()).equals(config.get(node.authorities())))
+                    .filter(port -> !OF_NODES.contains(port))
+                    .map(port -> inForce(config, port))
+                    .filter(port -> config.get(port.authorities()).equals(config.get(node.authorities())))
                     .findFirst()
-                    .ifPresent(server -> warnings.add(config.about(node.authorities())
-                            + " is also " + server.authorities().name() + ", so the certificate of a tenant counts as"
+                    .ifPresent(port -> warnings.add(config.about(node.authorities())
+                            + " is also " + port.authorities().name() + ", so the certificate of a tenant counts as"
                             + " that of a node: use another CA for nodes"));
         }
     }
