@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// A follower of the WAL, as the console shows it.
+/// The labels and alarms with which the console shows one cursor of a [FollowerService].
 ///
 /// @param name also the name of its loop
 /// @param kind such as `output` or `archive`

@@ -4,6 +4,7 @@ import io.openwit.base.erase.Eraser;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.process.ShutdownDeadline;
 import io.openwit.base.process.ShutdownSteps;
+import io.openwit.follower.FollowerService.StopWait;
 import io.openwit.wal.FollowerCursor;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,7 +15,7 @@ import java.util.function.Function;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// Takes all followers of a node through the phases of [FollowerService], in the order of their list.
+/// Starts, drains and stops all [FollowerService]s of a node, phase by phase and in the order of their list.
 public final class FollowerLifecycle {
     private static final Logger LOG = Logger.getLogger(FollowerLifecycle.class.getName());
     private static final long LOOK_NANOS = 5_000_000L;
@@ -32,7 +33,7 @@ public final class FollowerLifecycle {
         this.clocks = clocks;
     }
 
-    /// Joins what each follower has, such as its [FollowerService#parts].
+    /// Joins what each follower has, such as its [FollowerService#descriptions].
     public <T> List<T> collect(Function<FollowerService, List<T>> ofOne) {
         return all.stream().flatMap(each -> ofOne.apply(each).stream()).toList();
     }
@@ -58,9 +59,14 @@ public final class FollowerLifecycle {
         for (FollowerService each : all) {
             for (FollowerCursor cursor : each.cursors()) {
                 ShutdownDeadline.Peer peer = stopWatch.watch(
-                        "follower " + cursor.name(), () -> cursor.lagBytes() > 0 && each.needsPeer(),
+                        "follower " + cursor.name(),
+                        () -> cursor.lagBytes() > 0 && each.stopWait(cursor) == StopWait.WHILE_MOVING,
                         cursor::doneBytes, () -> {});
-                awaited.put(cursor, () -> cursor.lagBytes() > 0 && each.isWorthWaitingFor(cursor, peer.isGivenUp()));
+                awaited.put(cursor, () -> cursor.lagBytes() > 0 && switch (each.stopWait(cursor)) {
+                    case NONE -> false;
+                    case WHILE_MOVING -> !peer.isGivenUp();
+                    case UNTIL_CAUGHT_UP -> true;
+                });
             }
             each.takeOver();
         }

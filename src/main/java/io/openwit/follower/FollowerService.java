@@ -6,38 +6,50 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/// One kind of work behind the WAL, with its cursors and threads. A node holds one list of them, and takes all through
-/// the same phases:
+/// The contract that each kind of follower implements, such as the archive or the outputs. A service owns cursors and
+/// threads, and [FollowerLifecycle] takes all services of a node through the same phases:
 ///
 /// ```
 /// constructor ─► start ─► takeOver ─► beginStop ─► stop ─► close ─► finish
 ///             │        │                        │                │
-///   writer runs   sources are open      cursors catch up    WAL is sealed
+///   writer runs   ports are open        cursors catch up    WAL is sealed
 /// ```
 ///
 /// A start that fails skips [#takeOver]. One thread at a time calls the phases; the other methods are thread-safe.
+///
+/// Design note: [#cursors], [#eraser] and [#stop] have no default, because a service that forgot one would silently
+/// lose batches, keep an erased tenant, or use a closed WAL.
 public interface FollowerService {
-    /// The WAL keeps each batch until these have passed it. Empty for work that only looks after other followers.
-    default List<FollowerCursor> cursors() {
-        return List.of();
+    /// How long a stop of the node waits for a cursor that is behind. The deadline of the stop ends each wait.
+    enum StopWait {
+        /// The cursor catches up at the next start.
+        NONE,
+
+        /// Until the cursor has not moved for `shutdown.stall_ms`. It depends on another process, which may be away.
+        WHILE_MOVING,
+
+        UNTIL_CAUGHT_UP
     }
+
+    /// The WAL keeps each batch until these cursors have passed it. Empty if the service does not read the WAL.
+    List<FollowerCursor> cursors();
+
+    /// Erases a tenant from the data that this service keeps. An implementation that returns none says why.
+    Optional<Eraser> eraser();
 
     /// Describes the cursors for the console.
-    default List<FollowerDescription> parts() {
+    default List<FollowerDescription> descriptions() {
         return List.of();
     }
 
-    /// The positions that Postgres is told.
+    /// The positions that the metastore writes to Postgres.
     default List<ReportedPosition> positions() {
         return List.of();
     }
 
-    /// Empty if no data of tenants is kept.
-    default Optional<Eraser> eraser() {
-        return Optional.empty();
-    }
-
-    /// Whether a drain need not wait for anything but the cursors. If it must, that work is hurried.
+    /// Hurries the work that a drain waits for besides the cursors.
+    ///
+    /// @return whether that work is done
     default boolean flush() {
         return true;
     }
@@ -56,24 +68,15 @@ public interface FollowerService {
     /// Gives up work that the next start repeats. Does not wait.
     default void beginStop() {}
 
-    /// Whether a stop waits for a cursor that is behind.
-    ///
-    /// @param isSilent the cursor has not moved for `shutdown.stall_ms` while it [#needsPeer]
-    default boolean isWorthWaitingFor(FollowerCursor cursor, boolean isSilent) {
-        return !isSilent;
-    }
-
-    /// Whether the cursors depend on another process, which may be away.
-    default boolean needsPeer() {
-        return true;
+    /// How long a stop waits for one of the [#cursors]. The stop asks again while it waits.
+    default StopWait stopWait(FollowerCursor cursor) {
+        return StopWait.WHILE_MOVING;
     }
 
     /// Ends the threads that use the WAL.
     ///
     /// @return whether they have ended. If any has not, the last two phases are skipped
-    default boolean stop() {
-        return true;
-    }
+    boolean stop();
 
     /// Stores the positions, and closes the files.
     default void close() throws IOException {}

@@ -1,10 +1,12 @@
 package io.openwit.follower;
 
+import io.openwit.base.erase.Eraser;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Wal;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /// The followers that `run --isolated` has cut off. The WAL keeps rows only for open cursors, so theirs stay open and
 /// never move.
@@ -19,5 +21,17 @@ public record IsolatedFollowerService(List<FollowerCursor> cursors) implements F
             }
         }
         return new IsolatedFollowerService(others);
+    }
+
+    /// The rows of these followers are in the WAL, which has its own eraser.
+    @Override
+    public Optional<Eraser> eraser() {
+        return Optional.empty();
+    }
+
+    /// No thread runs, and the WAL closes the cursors.
+    @Override
+    public boolean stop() {
+        return true;
     }
 }

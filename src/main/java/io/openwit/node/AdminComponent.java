@@ -137,7 +137,7 @@ final class AdminComponent {
         PipelineStages parts = new PipelineStages(
                 wiring.role().hasGateway(),
                 ingest.map(own -> own.node().wal()),
-                ingest.map(own -> own.followers().collect(FollowerService::parts)).orElse(List.of()),
+                ingest.map(own -> own.followers().collect(FollowerService::descriptions)).orElse(List.of()),
                 hasStorage,
                 quotas,
                 tenant -> gateway.map(own -> own.connections(tenant)).orElse(0L));

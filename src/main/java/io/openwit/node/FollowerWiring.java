@@ -50,7 +50,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.logging.Logger;
 
-/// The one place that names the kinds of followers, and tells each what it needs of the others.
+/// Builds the [FollowerService]s of a node from its configuration, and connects them with each other. It is the one
+/// place that lists them.
 final class FollowerWiring {
     private static final Logger LOG = Logger.getLogger(FollowerWiring.class.getName());
 

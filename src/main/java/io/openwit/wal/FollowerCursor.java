@@ -7,7 +7,8 @@ import java.io.IOException;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Delivers the durable batches of the WAL in order, and stores how far they have been handled.
+/// One follower's read position in the WAL: it returns the durable batches in order, and stores how far they have been
+/// handled.
 ///
 /// [#next] reads at the cursor. [#advance] says that everything before a position is handled, and [#commit] makes that
 /// position durable. A restart begins at the durable position, so a replay after a crash is the normal code. A batch

@@ -17,7 +17,8 @@ import java.util.TreeMap;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// The followers of a WAL: those that are open, and those that only have a position file beside the segments.
+/// The WAL's registry of every [FollowerCursor]: those that are open, and those that only have a position file beside
+/// the segments.
 ///
 /// Iterating over the open followers is thread-safe. All other methods belong to the thread that starts and stops the
 /// node.

@@ -2,12 +2,16 @@ package io.openwit.follower;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.base.erase.Eraser;
 import io.openwit.base.process.ShutdownDeadline;
 import io.openwit.follower.handoff.TestClocks;
+import io.openwit.wal.FollowerCursor;
 import java.io.IOException;
+import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class FollowerLifecycleTest {
@@ -18,6 +22,16 @@ class FollowerLifecycleTest {
             new ShutdownDeadline(Duration.ZERO, Duration.ZERO, clocks), clocks);
 
     private record Recorded(String name, boolean isSound, List<String> events) implements FollowerService {
+        @Override
+        public List<FollowerCursor> cursors() {
+            return List.of();
+        }
+
+        @Override
+        public Optional<Eraser> eraser() {
+            return Optional.empty();
+        }
+
         @Override
         public void beginStop() {
             events.add("begin " + name);
@@ -41,6 +55,14 @@ class FollowerLifecycleTest {
         public void finish() {
             events.add("finish " + name);
         }
+    }
+
+    @Test
+    void aFollowerMustStateItsCursorsItsEraserAndItsStop() {
+        assertThat(FollowerService.class.getDeclaredMethods())
+                .filteredOn(method -> !method.isDefault())
+                .extracting(Method::getName)
+                .contains("cursors", "eraser", "stop");
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.openwit.follower.copy;
 
 import io.openwit.base.disk.Disk;
+import io.openwit.base.erase.Eraser;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
@@ -188,8 +189,14 @@ public final class WalCopyService implements FollowerService {
         return List.of(follower);
     }
 
+    /// The WAL's eraser deletes the objects through [#sweeper], after the WAL itself has dropped the tenant's rows.
     @Override
-    public List<FollowerDescription> parts() {
+    public Optional<Eraser> eraser() {
+        return Optional.empty();
+    }
+
+    @Override
+    public List<FollowerDescription> descriptions() {
         String url = wiring.get(IngestSettings.WAL_COPY_URL).orElseThrow().toString();
         return List.of(new FollowerDescription(
                 WalCopyWriter.NAME, "copy", "The copy of the WAL", url, true, List.of(Alarm.WAL_COPY_FAILING), ""));

@@ -90,6 +90,12 @@ public final class DeadLetterService implements FollowerService {
         ofRemovedOutputs = all;
     }
 
+    /// The handoffs read the WAL, and write the dead letters.
+    @Override
+    public List<FollowerCursor> cursors() {
+        return List.of();
+    }
+
     @Override
     public Optional<Eraser> eraser() {
         return Optional.of(new BatchDeadLetterEraser(

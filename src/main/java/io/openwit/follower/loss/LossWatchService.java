@@ -1,6 +1,7 @@
 package io.openwit.follower.loss;
 
 import io.openwit.base.disk.Disk;
+import io.openwit.base.erase.Eraser;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
 import io.openwit.follower.FollowerService;
@@ -93,6 +94,18 @@ public final class LossWatchService implements FollowerService {
         watches.put("output-loss-watch", watch);
     }
 
+    /// The watches read Postgres, not the WAL.
+    @Override
+    public List<FollowerCursor> cursors() {
+        return List.of();
+    }
+
+    /// The watches store positions and batch ids, but no rows.
+    @Override
+    public Optional<Eraser> eraser() {
+        return Optional.empty();
+    }
+
     @Override
     public void takeOver() {
         // Rows that the copy brings back are not lost.
@@ -104,6 +117,12 @@ public final class LossWatchService implements FollowerService {
     public void beginStop() {
         watches.values().forEach(PagedBatchScan::stop);
         lookups.forEach(StorageLookup::close);
+    }
+
+    /// No watch uses the files of the WAL, so their threads end in [#finish].
+    @Override
+    public boolean stop() {
+        return true;
     }
 
     @Override

@@ -48,7 +48,7 @@ public final class MetastoreService implements FollowerService {
     }
 
     @Override
-    public List<FollowerDescription> parts() {
+    public List<FollowerDescription> descriptions() {
         return List.of(PART);
     }
 
@@ -73,8 +73,8 @@ public final class MetastoreService implements FollowerService {
 
     /// A stop has to wait for the start of an embedded Postgres anyway.
     @Override
-    public boolean needsPeer() {
-        return !isStarting.getAsBoolean();
+    public StopWait stopWait(FollowerCursor cursor) {
+        return isStarting.getAsBoolean() ? StopWait.UNTIL_CAUGHT_UP : StopWait.WHILE_MOVING;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.openwit.follower.output;
 
+import io.openwit.base.erase.Eraser;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
 import io.openwit.follower.FollowerDescription;
@@ -11,23 +12,24 @@ import io.openwit.wal.FollowerCursor;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /// What storage and the outputs share: each recipient has a [Handoff], with a cursor and a thread of its own.
 public abstract sealed class HandoffService implements FollowerService permits StorageHandoffService, OutputService {
     final Wiring wiring;
     final StepperThreads.Group threads;
     private final List<Handoff> handoffs = new ArrayList<>();
-    private final List<FollowerDescription> parts = new ArrayList<>();
+    private final List<FollowerDescription> descriptions = new ArrayList<>();
 
     HandoffService(Wiring wiring) {
         this.wiring = wiring;
         threads = wiring.threads();
     }
 
-    void add(Handoff handoff, RecipientDeadLetters letters, FollowerDescription part) {
+    void add(Handoff handoff, RecipientDeadLetters letters, FollowerDescription description) {
         letters.takeFrom(handoff);
         handoffs.add(handoff);
-        parts.add(part);
+        descriptions.add(description);
     }
 
     @Override
@@ -35,9 +37,16 @@ public abstract sealed class HandoffService implements FollowerService permits S
         return handoffs.stream().map(Handoff::follower).toList();
     }
 
+    /// A handoff stores no rows but its dead letters, which `DeadLetterService` erases. Storage erases its own rows, and
+    /// an erasure does not reach the backend of an output.
     @Override
-    public List<FollowerDescription> parts() {
-        return List.copyOf(parts);
+    public Optional<Eraser> eraser() {
+        return Optional.empty();
+    }
+
+    @Override
+    public List<FollowerDescription> descriptions() {
+        return List.copyOf(descriptions);
     }
 
     /// The positions up to which each recipient was sent batches, and has answered them.

@@ -256,8 +256,8 @@ public final class OutputService extends HandoffService {
     }
 
     @Override
-    public boolean isWorthWaitingFor(FollowerCursor cursor, boolean isSilent) {
-        return !isSilent && !isFailing(cursor);
+    public StopWait stopWait(FollowerCursor cursor) {
+        return isFailing(cursor) ? StopWait.NONE : StopWait.WHILE_MOVING;
     }
 
     /// Whether this is the follower of an output whose backend takes nothing at present.

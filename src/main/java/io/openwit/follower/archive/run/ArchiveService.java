@@ -55,7 +55,27 @@ public final class ArchiveService implements FollowerService {
     private final Optional<ArchiveUploader> shipper;
 
     /// With `archive.enabled: false` the WAL keeps nothing for the archive, and only erasures reach its files.
-    ///
+    private record SwitchedOff(Wiring wiring, Disk disk) implements FollowerService {
+        @Override
+        public List<FollowerCursor> cursors() {
+            return List.of();
+        }
+
+        @Override
+        public Optional<Eraser> eraser() {
+            Consumer<String> damage = what -> wiring.telemetry().alarms().raise(Alarm.ARCHIVE_DAMAGED, what);
+            return Optional.of(new ArchiveEraser(
+                    disk, directory(wiring), (files, day) -> files.erase(day, damage), Optional.empty(),
+                    Optional.empty()));
+        }
+
+        /// No thread runs.
+        @Override
+        public boolean stop() {
+            return true;
+        }
+    }
+
     /// @param walBytes the limit of the WAL
     public static FollowerService open(
             Wiring wiring, Disk disk, Wal wal, long walBytes, Optional<ObjectStore> bucket, ArchiveTables index)
@@ -64,15 +84,7 @@ public final class ArchiveService implements FollowerService {
             return new ArchiveService(wiring, disk, wal, walBytes, bucket, index);
         }
         wal.followers().release(Archive.NAME);
-        return new FollowerService() {
-            @Override
-            public Optional<Eraser> eraser() {
-                Consumer<String> damage = what -> wiring.telemetry().alarms().raise(Alarm.ARCHIVE_DAMAGED, what);
-                return Optional.of(new ArchiveEraser(
-                        disk, directory(wiring), (files, day) -> files.erase(day, damage), Optional.empty(),
-                        Optional.empty()));
-            }
-        };
+        return new SwitchedOff(wiring, disk);
     }
 
     public static Path directory(Wiring wiring) {
@@ -122,7 +134,7 @@ public final class ArchiveService implements FollowerService {
     }
 
     @Override
-    public List<FollowerDescription> parts() {
+    public List<FollowerDescription> descriptions() {
         boolean holdsWal = wiring.get(ArchiveSettings.ARCHIVE_ON_LAG) == ArchiveConfig.OnLag.BACKPRESSURE;
         List<Alarm> failures = List.of(Alarm.ARCHIVE_FULL, Alarm.ARCHIVE_FAILING);
         return List.of(new FollowerDescription(Archive.NAME, "archive", "The archive", null, holdsWal, failures, ""));
@@ -165,13 +177,8 @@ public final class ArchiveService implements FollowerService {
 
     /// A stalled archive needs an operator or the next day.
     @Override
-    public boolean isWorthWaitingFor(FollowerCursor cursor, boolean isSilent) {
-        return !archive.isStalled();
-    }
-
-    @Override
-    public boolean needsPeer() {
-        return false;
+    public StopWait stopWait(FollowerCursor cursor) {
+        return archive.isStalled() ? StopWait.NONE : StopWait.UNTIL_CAUGHT_UP;
     }
 
     @Override
