@@ -21,15 +21,15 @@ public final class FollowerLifecycle {
     private static final long LOOK_NANOS = 5_000_000L;
 
     private final List<FollowerService> all;
-    private final ShutdownDeadline stopWatch;
+    private final ShutdownDeadline deadline;
     private final Clocks clocks;
 
     /// For each cursor, whether a stop waits for it at this moment. Empty before [#takeOver].
     private final Map<FollowerCursor, BooleanSupplier> awaited = new LinkedHashMap<>();
 
-    public FollowerLifecycle(List<FollowerService> all, ShutdownDeadline stopWatch, Clocks clocks) {
+    public FollowerLifecycle(List<FollowerService> all, ShutdownDeadline deadline, Clocks clocks) {
         this.all = List.copyOf(all);
-        this.stopWatch = stopWatch;
+        this.deadline = deadline;
         this.clocks = clocks;
     }
 
@@ -58,7 +58,7 @@ public final class FollowerLifecycle {
     public void takeOver() throws InterruptedException {
         for (FollowerService each : all) {
             for (FollowerCursor cursor : each.cursors()) {
-                ShutdownDeadline.Peer peer = stopWatch.watch(
+                ShutdownDeadline.Peer peer = deadline.watch(
                         "follower " + cursor.name(),
                         () -> cursor.lagBytes() > 0 && each.stopWait(cursor) == StopWait.WHILE_MOVING,
                         cursor::doneBytes, () -> {});
@@ -86,7 +86,8 @@ public final class FollowerLifecycle {
         return haveEnded;
     }
 
-    /// Closes the followers and then the WAL. A failure is logged, and keeps no other follower from storing its position.
+    /// Closes the followers and then the WAL. A failure is logged, and keeps no other follower from storing its
+    /// position.
     public void close(ShutdownSteps.Step closeWal) {
         ShutdownSteps steps = new ShutdownSteps();
         steps.add("followers", () -> all.forEach(FollowerService::finish));
@@ -97,7 +98,7 @@ public final class FollowerLifecycle {
 
     private void catchUp() {
         while (awaited.values().stream().anyMatch(BooleanSupplier::getAsBoolean)
-                && stopWatch.timeToFlush().isPositive() && !Thread.currentThread().isInterrupted()) {
+                && deadline.timeToFlush().isPositive() && !Thread.currentThread().isInterrupted()) {
             clocks.pause(LOOK_NANOS);
         }
         awaited.keySet().stream()

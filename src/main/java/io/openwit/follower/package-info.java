@@ -2,10 +2,10 @@
 ///
 /// | sub-package | has |
 /// |---|---|
-/// | `handoff` | the one loop that sends batches until they are answered, and its wires for Flight and OTLP |
+/// | `handoff` | the one loop that sends batches until they are answered, and its protocols for Flight and OTLP |
 /// | `output` | the recipients of that loop, storage and the outputs, with their settings and gaps |
 /// | `resend` | the one loop that sends batches again: from a lost WAL, its copy, the archive or dead letters |
-/// | `letters` | the batches that a recipient has refused |
+/// | `deadletter` | the batches that a recipient has rejected |
 /// | `archive` | the long-term WAL, on the disk and in a bucket |
 /// | `copy` | the copy of the WAL in a bucket, for which answers wait |
 /// | `metastore` | batch ids, positions and states in Postgres |

@@ -57,7 +57,7 @@ final class AdminComponent {
     private final Wiring wiring;
     private final NodeId self;
     private final Instant started;
-    private final List<DeadLetterCollection> letters = new ArrayList<>();
+    private final List<DeadLetterCollection> deadLetters = new ArrayList<>();
     private Optional<AdminServer> server = Optional.empty();
     private Optional<RejectPages> rejects = Optional.empty();
     private Optional<IngestComponent> ingest = Optional.empty();
@@ -111,13 +111,13 @@ final class AdminComponent {
         BatchFinder finder = new BatchFinder(own.metadata().database());
         new BatchPages(finder::find, finder::search).addTo(routes());
         DeadLetterPrinter printer = new DeadLetterPrinter();
-        own.letters().forEach(kind -> letters.add(new RejectedBatchService(kind, printer)));
+        own.letters().forEach(kind -> deadLetters.add(new RejectedBatchService(kind, printer)));
         routes().add(AdminPath.TAIL, new TailPage(own.node().wal(), own.node().fingerprintKey(), wiring.clocks(),
                 Runtime.getRuntime().availableProcessors()));
     }
 
-    void show(RejectedInputRecorder refused) {
-        letters.addAll(refused.letters());
+    void show(RejectedInputRecorder rejected) {
+        deadLetters.addAll(rejected.letters());
     }
 
     void show(GatewayComponent own) {
@@ -163,9 +163,9 @@ final class AdminComponent {
 
     /// Serves all paths from here on.
     void endStart(ClusterComponent cluster) {
-        if (!letters.isEmpty()) {
-            new DeadLetterPages(List.copyOf(letters)).addTo(routes());
-            rejects = Optional.of(new RejectPages(letters, wiring.config(), wiring.clocks()));
+        if (!deadLetters.isEmpty()) {
+            new DeadLetterPages(List.copyOf(deadLetters)).addTo(routes());
+            rejects = Optional.of(new RejectPages(deadLetters, wiring.config(), wiring.clocks()));
             rejects.get().addTo(routes());
         }
         cluster.addPagesTo(routes());

@@ -94,7 +94,7 @@ final class ClusterComponent {
     }
 
     /// Follows the drain commands of operators. Refuses new work at once if the node drained at its last stop. Call
-    /// this after the ingest node has started, and before any source opens.
+    /// this after the ingest node has started, and before any port for data opens.
     ///
     /// A gateway goes on answering while it drains, because clients may know no other one. It only says that it is not
     /// ready, so that load balancers leave it out.

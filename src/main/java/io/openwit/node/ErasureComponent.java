@@ -68,8 +68,8 @@ final class ErasureComponent {
         }
     }
 
-    void add(RejectedInputRecorder refused) {
-        erasures.add(new InputDeadLetterEraser(refused.queues()));
+    void add(RejectedInputRecorder rejected) {
+        erasures.add(new InputDeadLetterEraser(rejected.queues()));
     }
 
     /// Resumes the unfinished erasures.

@@ -64,10 +64,10 @@ final class FollowerWiring {
 
     /// The followers of an open WAL.
     ///
-    /// @param letters the batches that the followers could not deliver
+    /// @param deadLetters the batches that the followers could not deliver
     /// @param replacedBy and `askedNanos` tell what Postgres knows of a later start of this node, and since when
     record Open(
-            FollowerLifecycle all, List<RecipientDeadLetters> letters, Supplier<Optional<String>> replacedBy,
+            FollowerLifecycle all, List<RecipientDeadLetters> deadLetters, Supplier<Optional<String>> replacedBy,
             LongSupplier askedNanos) {}
 
     /// Opens the buckets, which a start asks before it opens the WAL.
@@ -112,13 +112,13 @@ final class FollowerWiring {
             throws IOException, CommandException {
         Wal wal = node.wal();
         List<OutputConfig> configs = OutputConfigs.of(wiring.config());
-        DeadLetterService letters = new DeadLetterService(wiring, disk, configs.size(), erasure.erasures());
+        DeadLetterService deadLetters = new DeadLetterService(wiring, disk, configs.size(), erasure.erasures());
         OutputService outputs = new OutputService(
                 wiring, disk, node, config.maxBytes(), configs,
                 (name, started) -> ReloadedHeaders.open(
                         wiring.config(), name, started, wiring.clocks(), wiring.telemetry()),
-                letters);
-        Optional<StorageHandoffService> storage = StorageHandoffService.open(wiring, disk, node, target, letters);
+                deadLetters);
+        Optional<StorageHandoffService> storage = StorageHandoffService.open(wiring, disk, node, target, deadLetters);
         ArchiveTables index = new ArchiveTables(metadata.database(), node.node(), node.epoch());
         FollowerService archive = ArchiveService.open(wiring, disk, wal, config.maxBytes(), ofArchive, index);
         Optional<WalCopyService> copy = WalCopyService.open(wiring, disk, ofCopy, node, storage, outputs);
@@ -137,12 +137,12 @@ final class FollowerWiring {
             losses.watchOutputs();
         }
 
-        // They stop in this order: the letters after the handoffs that write them, and the metastore last, because it
-        // reports the positions of the others.
+        // They stop in this order: the dead letters after the handoffs that write them, and the metastore last, because
+        // it reports the positions of the others.
         List<FollowerService> all = new ArrayList<>();
         copy.ifPresent(all::add);
         storage.ifPresent(all::add);
-        all.addAll(List.of(outputs, letters, archive, losses));
+        all.addAll(List.of(outputs, deadLetters, archive, losses));
         Metastore metastore = new Metastore(
                 metadata.batches(), toPostgres,
                 new NodeStart(
@@ -150,7 +150,7 @@ final class FollowerWiring {
                         outputs.started()),
                 all.stream().flatMap(each -> each.positions().stream()).toList(),
                 frame -> storage.map(own -> own.followerOf(frame)).orElse(ReportedPosition.ALL_OUTPUTS),
-                letters::failed, outputs.gaps(), wiring.clocks(), wiring.randomOfOneThread(), wiring.telemetry());
+                deadLetters::failed, outputs.gaps(), wiring.clocks(), wiring.randomOfOneThread(), wiring.telemetry());
         all.add(new MetastoreService(
                 wiring, metastore, new PostgresEraser(metadata.database(), wal, toPostgres), metadata::isStarting));
         if (wiring.config().isIsolated()) {
@@ -161,7 +161,7 @@ final class FollowerWiring {
         erasure.erasures().cutAt(ofWal);
         erasure.erasures().add(ofWal);
         return new Open(
-                new FollowerLifecycle(all, wiring.stopWatch(), wiring.clocks()), letters.kinds(), metastore::replacedBy,
+                new FollowerLifecycle(all, wiring.stopWatch(), wiring.clocks()), deadLetters.kinds(), metastore::replacedBy,
                 metastore::askedNanos);
     }
 }

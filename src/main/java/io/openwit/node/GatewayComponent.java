@@ -53,7 +53,7 @@ final class GatewayComponent {
     private final @Nullable OtlpGrpcServer grpc;
     private final @Nullable OtlpHttpServer http;
 
-    /// Starts the workers of a gateway. Opens no source yet.
+    /// Starts the workers of a gateway. Opens no port yet.
     ///
     /// @param nodes the caller closes them, after this component
     GatewayComponent(

@@ -34,7 +34,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.logging.Logger;
 
-/// The ingest node of this process: its WAL, the followers of the WAL, and the source for gateways.
+/// The ingest node of this process: its WAL, the followers of the WAL, and the Arrow API for gateways.
 final class IngestComponent {
     private static final Logger LOG = Logger.getLogger(IngestComponent.class.getName());
 
@@ -45,9 +45,9 @@ final class IngestComponent {
     private final FollowerWiring.Open followers;
     private final BulkServer bulk;
     private final StepperThreads.Group ofWal;
-    private final StepperThreads.Group ofSource;
+    private final StepperThreads.Group ofPort;
 
-    /// Opens the WAL, and starts its threads. Opens no source yet.
+    /// Opens the WAL, and starts its threads. Opens no port yet.
     ///
     /// @param metadata the caller stops it, after this component
     IngestComponent(
@@ -82,7 +82,7 @@ final class IngestComponent {
                 gateways,
                 wiring.telemetry(),
                 wiring.virtualThreads());
-        ofSource = wiring.threads();
+        ofPort = wiring.threads();
         ofWal = wiring.threads();
         Stepper backlogs = FollowerBacklogs.of(node.wal(), wiring.telemetry().metrics());
         ofWal.startCritical("wal-writer", writer);
@@ -101,7 +101,7 @@ final class IngestComponent {
     }
 
     List<RecipientDeadLetters> letters() {
-        return followers.letters();
+        return followers.deadLetters();
     }
 
     MetadataComponent metadata() {
@@ -131,18 +131,18 @@ final class IngestComponent {
         return thread;
     }
 
-    /// Opens the source for gateways.
-    void openSource() throws CommandException {
+    /// Opens the Arrow API for gateways.
+    void openArrowApi() throws CommandException {
         String host = wiring.get(BulkSettings.INGEST_BIND);
         wiring.ports().open("bulk", BulkSettings.INGEST_PORT, host, wiring.get(BulkSettings.INGEST_PORT), () -> {
             bulk.start();
             return bulk.port();
         });
-        ofSource.start("bulk-access", Job.every(ListenAddresses.ACCESS_CHECK, wiring.clocks(), bulk::checkAccess));
+        ofPort.start("bulk-access", Job.every(ListenAddresses.ACCESS_CHECK, wiring.clocks(), bulk::checkAccess));
     }
 
-    void closeSource() {
-        ofSource.stop();
+    void closeArrowApi() {
+        ofPort.stop();
         // A gateway that hangs never confirms the end of its connection.
         ShutdownDeadline.Peer gateways = wiring.stopWatch()
                 .watch("gateways", () -> node.waiting() == 0, () -> node.wal().durable().bytes(), bulk::close);

@@ -48,7 +48,7 @@ record IngestNodes(
     /// connection is open stay here, and not on the node that gets their retries.
     private static final Duration FIRST_CONNECTIONS = Duration.ofSeconds(2);
 
-    /// The ingest nodes of a standalone node. Call this when the source for gateways is open.
+    /// The ingest nodes of a standalone node. Call this when the Arrow API for gateways is open.
     ///
     /// @param cluster the members that gossip knows; empty if this node belongs to no cluster
     static IngestNodes ofStandalone(Wiring wiring, IngestNode own, Optional<Supplier<ClusterView>> cluster)
@@ -63,9 +63,9 @@ record IngestNodes(
                     () -> routes, own.fingerprintKey(), clockSuspect, node -> !node.equals(own.node()), () -> {});
         }
         IngestConnections links = new IngestConnections(wiring);
-        HostPort source = HostPort.parse(Objects.requireNonNull(wiring.ports().addresses().get(RoutingPlanner.PORT_NAME)));
+        HostPort address = HostPort.parse(Objects.requireNonNull(wiring.ports().addresses().get(RoutingPlanner.PORT_NAME)));
         StandaloneRoutes routes = new StandaloneRoutes(
-                new StandaloneRoutes.Own(own.node(), source, new DirectConnection(own), own.fencing()::hasEnded),
+                new StandaloneRoutes.Own(own.node(), address, new DirectConnection(own), own.fencing()::hasEnded),
                 links, cluster.get(), wiring.clocks(), wiring.telemetry());
         links.follow(routes);
         links.await(routes::hasTriedAll, FIRST_CONNECTIONS.toMillis());

@@ -32,7 +32,7 @@ public final class KafkaComponent {
 
     private final Wiring wiring;
     private final Gateway gateway;
-    private final InputDeadLetterStore letters;
+    private final InputDeadLetterStore deadLetters;
 
     /// Null while the node drains. Guarded by `this`.
     private @Nullable Reader reader;
@@ -43,10 +43,10 @@ public final class KafkaComponent {
     private record Reader(KafkaSource source, StepperThreads.Group thread) {}
 
     /// @throws CommandException the configuration has a mistake; the message says what to change
-    KafkaComponent(Wiring wiring, Gateway gateway, InputDeadLetterStore letters, boolean drains) throws CommandException {
+    KafkaComponent(Wiring wiring, Gateway gateway, InputDeadLetterStore deadLetters, boolean drains) throws CommandException {
         this.wiring = wiring;
         this.gateway = gateway;
-        this.letters = letters;
+        this.deadLetters = deadLetters;
         reader = drains ? null : join();
     }
 
@@ -84,7 +84,7 @@ public final class KafkaComponent {
                     topics,
                     client,
                     gateway,
-                    letters,
+                    deadLetters,
                     new KnownTopics(new FileDisk(), wiring.directory().path()),
                     wiring.clocks(),
                     wiring.telemetry(),

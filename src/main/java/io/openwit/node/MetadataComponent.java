@@ -34,7 +34,8 @@ public final class MetadataComponent {
     MetadataComponent(Wiring wiring) throws CommandException {
         this.wiring = wiring;
         long maxBytes = maxBytes(wiring);
-        // With --isolated, an embedded Postgres would take the batches and erasures that are owed to the external one.
+        // With --isolated, an embedded Postgres would take the batches and erasures that are meant for the external
+        // one.
         boolean isExternal = wiring.config().beforeIsolation().get(PostgresSettings.POSTGRES).isPresent();
         embedded = isExternal ? null : new MetadataStart(wiring);
         database = embedded == null ? external(wiring) : embedded.database();

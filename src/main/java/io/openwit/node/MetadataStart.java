@@ -24,7 +24,7 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// Starts the embedded Postgres and migrates its tables in the background, because that takes seconds. The node opens
-/// its sources first, if it can tell without Postgres which epochs Postgres knows.
+/// its ports first, if it can tell without Postgres which epochs Postgres knows.
 final class MetadataStart {
     private static final Logger LOG = Logger.getLogger(MetadataStart.class.getName());
 
@@ -54,7 +54,7 @@ final class MetadataStart {
         isNew = !EmbeddedPostgresServer.hasData(directory);
     }
 
-    /// Called when the sources are open, because Postgres competes with them for the processor. May be called again.
+    /// Called when the ports are open, because Postgres competes with them for the processor. May be called again.
     void begin() {
         if (hasBegun.compareAndSet(false, true)) {
             var _ = database.completeAsync(

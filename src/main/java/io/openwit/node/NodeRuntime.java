@@ -69,8 +69,8 @@ public final class NodeRuntime {
         this.fatal = fatal;
     }
 
-    /// Opens everything up to the sources. The caller has to call [#stop] in any case. It closes what was opened before
-    /// a failure.
+    /// Opens everything up to the ports for data. The caller has to call [#stop] in any case. It closes what was opened
+    /// before a failure.
     ///
     /// @throws CommandException the configuration does not fit the machine; the message says what to change
     /// @throws IOException a disk or another node failed
@@ -95,7 +95,7 @@ public final class NodeRuntime {
         stops.add("tasks", virtualThreads::shutdownNow);
         StepperThreads loops = new StepperThreads(counting, LOOP_PAUSE, fatal);
         stops.add("remaining loops", loops::endRemaining);
-        ShutdownDeadline stopWatch = watchStop(clocks, loops);
+        ShutdownDeadline deadline = watchStop(clocks, loops);
         NodeTls tls = CertificateLoader.open(config, clocks, counting);
         Wiring wiring = new Wiring(
                 config,
@@ -107,7 +107,7 @@ public final class NodeRuntime {
                 loops,
                 ports,
                 tls,
-                stopWatch,
+                deadline,
                 fatal);
         TracingComponent.open(wiring).ifPresent(export -> stops.add("tracing", export::close));
         wiring.loops().start("certificates", tls.certificates());
@@ -128,7 +128,7 @@ public final class NodeRuntime {
         });
     }
 
-    /// Waits until the embedded Postgres runs, which may be later than the sources open. Call this after [#start].
+    /// Waits until the embedded Postgres runs, which may be later than the ports open. Call this after [#start].
     ///
     /// @throws CommandException Postgres does not start; the message says why
     public void awaitEmbeddedPostgres() throws CommandException, InterruptedException {
@@ -164,12 +164,12 @@ public final class NodeRuntime {
         });
     }
 
-    /// `ready grpc=HOST:PORT …`, with the sources that this role has.
+    /// `ready grpc=HOST:PORT …`, with the ports that this role has.
     public String readyLine() {
         return ports.readyLine();
     }
 
-    /// Maps the name of each open source to its HOST:PORT.
+    /// Maps the name of each open port to its HOST:PORT.
     public Map<String, String> ports() {
         return ports.addresses();
     }

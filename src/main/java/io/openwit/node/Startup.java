@@ -87,7 +87,7 @@ final class Startup {
         return state.get() == MemberState.READY;
     }
 
-    /// Says that the node is not ready, and keeps its sources open for `shutdown.delay_ms`.
+    /// Says that the node is not ready, and keeps its ports open for `shutdown.delay_ms`.
     private void leave(ClusterComponent cluster) {
         cluster.announceStop();
         try {
@@ -119,15 +119,15 @@ final class Startup {
             }
         }
         IngestComponent ingest = startIngest(cluster, metadata, storage);
-        RejectedInputRecorder refused = openRefusedInput();
+        RejectedInputRecorder rejected = openRejectedInput();
         showAdminPages(cluster);
-        stops.add("refused input", refused::stop);
-        // This source closes after the gateway, so the other members have time to learn of the stop.
-        openBulkSource(ingest);
+        stops.add("refused input", rejected::stop);
+        // This port closes after the gateway, so the other members have time to learn of the stop.
+        openArrowApi(ingest);
         GatewayComponent gateway =
-                startGateway(IngestNodes.ofStandalone(wiring, ingest.node(), cluster.members()), cluster, refused);
+                startGateway(IngestNodes.ofStandalone(wiring, ingest.node(), cluster.members()), cluster, rejected);
         storage.ifPresent(own -> own.receiveFrom(gateway.gateway()));
-        Optional<KafkaComponent> kafka = openClientSources(cluster, gateway, refused);
+        Optional<KafkaComponent> kafka = openClientSources(cluster, gateway, rejected);
         metadata.embedded().ifPresent(MetadataStart::begin);
         replacePredecessor(cluster, ingest);
         startControl(cluster);
@@ -139,12 +139,12 @@ final class Startup {
         ClusterComponent cluster = joinCluster();
         cluster.refuseSecondNode();
         stops.add("drain", cluster.follow(Optional.empty())::stop);
-        RejectedInputRecorder refused = openRefusedInput();
+        RejectedInputRecorder rejected = openRejectedInput();
         showAdminPages(cluster);
-        stops.add("refused input", refused::stop);
-        GatewayComponent gateway = startGateway(IngestNodes.open(wiring, cluster.members()), cluster, refused);
+        stops.add("refused input", rejected::stop);
+        GatewayComponent gateway = startGateway(IngestNodes.open(wiring, cluster.members()), cluster, rejected);
         cluster.drain().waitFor(() -> gateway.gateway().waiting() == 0);
-        openClientSources(cluster, gateway, refused);
+        openClientSources(cluster, gateway, rejected);
         replacePredecessor(cluster);
         return cluster;
     }
@@ -154,7 +154,7 @@ final class Startup {
         ClusterComponent cluster = joinCluster();
         IngestComponent ingest = startIngest(cluster, metadata, Optional.empty());
         showAdminPages(cluster);
-        openBulkSource(ingest);
+        openArrowApi(ingest);
         replacePredecessor(cluster, ingest);
         watchForSuccessor(cluster, ingest, Optional.empty());
         return cluster;
@@ -261,12 +261,12 @@ final class Startup {
         return ingest;
     }
 
-    private RejectedInputRecorder openRefusedInput() throws IOException {
-        RejectedInputRecorder refused = new RejectedInputRecorder(
+    private RejectedInputRecorder openRejectedInput() throws IOException {
+        RejectedInputRecorder rejected = new RejectedInputRecorder(
                 wiring.config(), wiring.deadLetters(), wiring.clocks(), wiring.telemetry(), wiring.threads());
-        admin.show(refused);
-        erasure.add(refused);
-        return refused;
+        admin.show(rejected);
+        erasure.add(rejected);
+        return rejected;
     }
 
     /// The admin port opens before the start waits for anything, so that it shows the metrics and the alarms meanwhile.
@@ -287,13 +287,13 @@ final class Startup {
         stops.add("admin pages", admin::close);
     }
 
-    private GatewayComponent startGateway(IngestNodes nodes, ClusterComponent cluster, RejectedInputRecorder refused)
+    private GatewayComponent startGateway(IngestNodes nodes, ClusterComponent cluster, RejectedInputRecorder rejected)
             throws CommandException {
         // Steps run in reverse order, so the connections close after the gateway, and also if its start fails.
         stops.add("gateway", nodes.closing()::run);
-        GatewayComponent gateway = new GatewayComponent(wiring, clients, quotas, refused, nodes);
+        GatewayComponent gateway = new GatewayComponent(wiring, clients, quotas, rejected, nodes);
         stops.add("gateway", gateway::stop);
-        refused.redriveThrough(gateway.gateway());
+        rejected.redriveThrough(gateway.gateway());
         admin.show(gateway);
         cluster.state().countWaiting(gateway.gateway()::waiting);
         cluster.state().countUse(gateway.gateway()::usedShare);
@@ -302,21 +302,21 @@ final class Startup {
         return gateway;
     }
 
-    private void openBulkSource(IngestComponent ingest) throws CommandException {
-        ingest.openSource();
-        stops.add("bulk door", ingest::closeSource);
+    private void openArrowApi(IngestComponent ingest) throws CommandException {
+        ingest.openArrowApi();
+        stops.add("Arrow API", ingest::closeArrowApi);
     }
 
     /// @return empty if this node reads no Kafka
     private Optional<KafkaComponent> openClientSources(ClusterComponent cluster, GatewayComponent gateway,
-            RejectedInputRecorder refused)
+            RejectedInputRecorder rejected)
             throws CommandException {
         gateway.openSources();
         if (!wiring.get(SourceSettings.KAFKA_ENABLED)) {
             return Optional.empty();
         }
         DrainState drain = cluster.drain();
-        KafkaComponent source = new KafkaComponent(wiring, gateway.gateway(), refused.records(), drain.drains());
+        KafkaComponent source = new KafkaComponent(wiring, gateway.gateway(), rejected.records(), drain.drains());
         stops.add("kafka", source::stop);
         admin.show(source);
         drain.onChange(source::drain);

@@ -28,7 +28,7 @@ import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.function.Predicate;
 import java.util.logging.Logger;
 
-/// The storage of this process: its threads, its Flight source and its SQL.
+/// The storage of this process: its threads, its Flight server and its SQL.
 final class StorageComponent {
     private static final Logger LOG = Logger.getLogger(StorageComponent.class.getName());
 
@@ -43,7 +43,7 @@ final class StorageComponent {
     /// Whether the gateway of this process has given the name to a batch since it started.
     private volatile Predicate<BatchId> isOwnOrigin = _ -> false;
 
-    /// Recovers the data of earlier runs, and opens the Flight source.
+    /// Recovers the data of earlier runs, and opens the Flight port.
     ///
     /// @param tokens accepts the tokens of senders; empty if every sender may send
     StorageComponent(

@@ -2,7 +2,7 @@
 /// the demo use this package.
 ///
 /// Read [NodeRuntime] first, then [Startup], which has one method for each role. Each `*Component` builds one area from
-/// the configuration, and owns its threads and sources. [FollowerWiring] has the followers of the WAL.
+/// the configuration, and owns its threads and ports. [FollowerWiring] has the followers of the WAL.
 @NullMarked
 package io.openwit.node;
 

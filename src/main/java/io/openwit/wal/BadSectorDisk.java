@@ -111,7 +111,7 @@ public final class BadSectorDisk extends DelegatingDisk {
     /// @param first number of the first sector that was read
     /// @param failed the sectors that failed, counted from `first`
     /// @return whether all failed sectors are lost
-    private synchronized boolean judge(Path path, int first, BitSet failed, int sectors) {
+    private synchronized boolean noteSectors(Path path, int first, BitSet failed, int sectors) {
         long now = clocks == null ? 0 : clocks.monotonicNanos();
         Failing failing = files.computeIfAbsent(path, _ -> new Failing(new HashMap<>(), new BitSet()));
         anyFails = true;
@@ -219,7 +219,7 @@ public final class BadSectorDisk extends DelegatingDisk {
             }
             BitSet unknown = new BitSet();
             failed.stream().filter(i -> !isKnown(path, first + i)).forEach(unknown::set);
-            if (!unknown.isEmpty() && !judge(path, first, unknown, sectors)) {
+            if (!unknown.isEmpty() && !noteSectors(path, first, unknown, sectors)) {
                 buffer.position(from);
                 throw new UnreadableSectorException(path, (long) (first + unknown.nextSetBit(0)) * SECTOR_BYTES, cause);
             }

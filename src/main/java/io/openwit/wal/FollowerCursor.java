@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// Owned by one thread, except for the methods that say otherwise.
 public final class FollowerCursor {
     private final Segments segments;
-    private final WalCapacity room;
+    private final WalCapacity capacity;
     private final String name;
     private final boolean needsRows;
     private final PositionFile file;
@@ -34,9 +34,9 @@ public final class FollowerCursor {
     }
 
     /// @param bornAt as for [FrameCursor]
-    FollowerCursor(Segments segments, WalCapacity room, String name, boolean needsRows, PositionFile file, long start, long bornAt) {
+    FollowerCursor(Segments segments, WalCapacity capacity, String name, boolean needsRows, PositionFile file, long start, long bornAt) {
         this.segments = segments;
-        this.room = room;
+        this.capacity = capacity;
         this.name = name;
         this.needsRows = needsRows;
         this.file = file;
@@ -122,7 +122,7 @@ public final class FollowerCursor {
         advanced = end.bytes();
     }
 
-    /// Writes and forces the position. The keeper may then recycle the segments before it.
+    /// Writes and forces the position. The housekeeper may then recycle the segments before it.
     ///
     /// @throws IOException either this position or the previous one is durable; the caller may try again
     public void commit() throws IOException {
@@ -131,7 +131,7 @@ public final class FollowerCursor {
             checkWithinWal(position);
             file.write(position, FollowerCursors.note(needsRows));
             durable = position;
-            segments.keeperWakeup.wake();
+            segments.housekeeperWakeup.wake();
         }
     }
 
@@ -204,7 +204,7 @@ public final class FollowerCursor {
     /// If the WAL runs out of room and only this follower is in the way: the position that it must pass to free a
     /// segment. Otherwise 0, also if passing it would give the WAL no room. Thread-safe.
     public long heldUpTo() {
-        long end = room.wanted();
+        long end = capacity.wanted();
         boolean isOnlyHolder = passed() < end && segments.followers().stream()
                 .noneMatch(other -> !other.equals(this) && other.holdsRows() && other.passed() < end);
         return isOnlyHolder ? end : 0;

@@ -33,7 +33,7 @@ public final class FollowerCursors implements Iterable<FollowerCursor> {
     private static final byte[] RELEASED = "released".getBytes(UTF_8);
 
     private final Segments segments;
-    private final WalCapacity room;
+    private final WalCapacity capacity;
     private final Disk disk;
     private final Path directory;
     private final Telemetry telemetry;
@@ -45,9 +45,9 @@ public final class FollowerCursors implements Iterable<FollowerCursor> {
     /// @param end first position of the oldest segment that is left
     public record Missed(WalPosition first, WalPosition end) {}
 
-    FollowerCursors(Segments segments, WalCapacity room, Telemetry telemetry) {
+    FollowerCursors(Segments segments, WalCapacity capacity, Telemetry telemetry) {
         this.segments = segments;
-        this.room = room;
+        this.capacity = capacity;
         this.telemetry = telemetry;
         open = segments.followers();
         disk = segments.disk();
@@ -80,11 +80,11 @@ public final class FollowerCursors implements Iterable<FollowerCursor> {
         long start = start(needsRows, known);
         if (known.isPresent()) {
             // Write and force the position again. The last force may have failed, and then the value that was just read
-            // stands only in the page cache, but the keeper would recycle segments behind it.
+            // stands only in the page cache, but the housekeeper would recycle segments behind it.
             file.write(start, note(needsRows));
         }
         boolean knowsAllBefore = known.isPresent() && start == known.get().position();
-        FollowerCursor follower = new FollowerCursor(segments, room, name, needsRows, file, start, knowsAllBefore ? 0 : start);
+        FollowerCursor follower = new FollowerCursor(segments, capacity, name, needsRows, file, start, knowsAllBefore ? 0 : start);
         open.add(follower);
         return follower;
     }
@@ -171,7 +171,7 @@ public final class FollowerCursors implements Iterable<FollowerCursor> {
     // --- followers that are not open
 
     /// Whether a follower with rows that is not open would receive a batch before `end`.
-    public boolean isOwed(String name, WalPosition end) throws IOException {
+    public boolean hasUndelivered(String name, WalPosition end) throws IOException {
         long start = start(true, stored(name));
         return start < end.bytes() && mayHoldBatch(start, end.bytes());
     }

@@ -225,7 +225,7 @@ final class FrameCursor implements Closeable {
             return null;
         }
         String whyNot = candidate.hasRows() ? open(candidate, candidate.path()) : "the segment is recycled";
-        // Try the heads file again: the keeper may have written it and recycled the segment in the meantime.
+        // Try the heads file again: the housekeeper may have written it and recycled the segment in the meantime.
         return whyNot != null && !withRows && candidate.hasHeads() ? open(candidate, candidate.headsPath()) : whyNot;
     }
 

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /// Steps through the groups of one segment or heads file, and through the frames of each group. Recovery, the writer of
 /// heads files and the followers all read this way. Used by one thread at a time.
 ///
-/// The walk does not judge: it returns null where no whole group or frame stands. The caller knows whether that is the
-/// end, a torn tail or damage, and where to go on.
+/// The iterator does not diagnose: it returns null where no whole group or frame stands. The caller knows whether that
+/// is the end, a torn tail or damage, and where to go on.
 final class FrameIterator implements Closeable {
     private final GroupReader in;
     private long nextGroupAt = SegmentHeader.BLOCK_BYTES;

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// Reads groups, heads and rows at given offsets of one segment or heads file, through a buffer. Used by one thread at
 /// a time.
 ///
-/// The reader does not judge: it returns null for what is not whole, and the caller knows whether that is the end, a
+/// The reader does not diagnose: it returns null for what is not whole, and the caller knows whether that is the end, a
 /// torn tail or damage. It reads ahead, but never beyond the caller's limit: the bytes behind the limit may still
 /// change.
 final class GroupReader implements Closeable {

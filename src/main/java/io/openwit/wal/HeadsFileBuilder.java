@@ -9,12 +9,12 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import org.jspecify.annotations.Nullable;
 
-/// The heads file of a segment, built in memory while the segment is written, so that the keeper need not read the
+/// The heads file of a segment, built in memory while the segment is written, so that the housekeeper need not read the
 /// segment again.
 ///
 /// This pays off for small batches. A draft is given up at the first large one, and when [Memory] is used up; the
-/// keeper then reads the segment. Owned by the thread that writes the WAL until the segment is closed, and then by the
-/// keeper.
+/// housekeeper then reads the segment. Owned by the thread that writes the WAL until the segment is closed, and then by
+/// the housekeeper.
 final class HeadsFileBuilder {
     /// The largest head that is worth its memory: about 200 rows.
     private static final int MAX_HEAD_BYTES = 4096;

@@ -52,27 +52,27 @@ final class LostSegments {
         // file, or was passed.
         Map.Entry<Long, String> oldest = files.segments().firstEntry();
         TreeMap<Long, String> heads = files.heads();
-        long owed = follower.isPresent() ? follower.getAsLong() : leastPositionWithRows();
+        long firstNeeded = follower.isPresent() ? follower.getAsLong() : leastPositionWithRows();
         SegmentHeader first = oldest == null ? null : files.headerOf(oldest.getValue());
         if (first == null) {
             return; // a damaged header is reported when the segment is read
         }
         long known = first.first();
         long number = first.number();
-        for (String name = heads.get(number - 1); known > owed && name != null; name = heads.get(number - 1)) {
+        for (String name = heads.get(number - 1); known > firstNeeded && name != null; name = heads.get(number - 1)) {
             SegmentHeader its = files.headerOf(name);
             if (its == null) {
                 return;
             }
             number--;
             known = its.first();
-            long rows = rowsBehind(owed, name, its);
+            long rows = rowsBehind(firstNeeded, name, its);
             if (rows > 0) {
                 damages.accept(new Damage(Segment.fileName(number), 0, known, rows, true, MISSING));
             }
         }
-        if (known > owed) {
-            damages.accept(Damage.ofUnknownRows(Segment.fileName(number - 1), 0, owed, MISSING));
+        if (known > firstNeeded) {
+            damages.accept(Damage.ofUnknownRows(Segment.fileName(number - 1), 0, firstNeeded, MISSING));
         }
     }
 

@@ -16,7 +16,7 @@ final class Segment {
     private volatile boolean removed;
     private volatile long roomBytes;
 
-    /// The heads file in the making. Owned by the writer while the segment is open, then by the keeper.
+    /// The heads file in the making. Owned by the writer while the segment is open, then by the housekeeper.
     private @Nullable HeadsFileBuilder draft;
 
     /// From the heads file, or counted in the segment file; [SegmentHeader.Summary#NONE] while neither has happened.

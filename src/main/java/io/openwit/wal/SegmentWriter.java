@@ -31,7 +31,7 @@ final class SegmentWriter {
     private final Disk disk;
     private final Segments segments;
     private final SpareSegments spares;
-    private final WalCapacity room;
+    private final WalCapacity capacity;
     private final RandomGenerator random;
     private final Telemetry telemetry;
     private final Wal.StartName start;
@@ -61,7 +61,7 @@ final class SegmentWriter {
     SegmentWriter(
             Segments segments,
             SpareSegments spares,
-            WalCapacity room,
+            WalCapacity capacity,
             RandomGenerator random,
             Telemetry telemetry,
             Wal.StartName start) {
@@ -69,7 +69,7 @@ final class SegmentWriter {
         disk = segments.disk();
         this.segments = segments;
         this.spares = spares;
-        this.room = room;
+        this.capacity = capacity;
         this.random = random;
         this.telemetry = telemetry;
         this.start = start;
@@ -119,7 +119,7 @@ final class SegmentWriter {
         }
         broken = true;
         try {
-            if (file == null || current().removed() || GroupHeader.aligned(bytes) > room.inOpenSegment()) {
+            if (file == null || current().removed() || GroupHeader.aligned(bytes) > capacity.inOpenSegment()) {
                 roll(stamp, bytes);
             }
             long first = nextFirst;
@@ -163,7 +163,7 @@ final class SegmentWriter {
         if (last != null) {
             LOG.log(Level.FINE, "segment closed: file={0} end={1}", new Object[] {last.path(), last.end()});
         }
-        segments.keeperWakeup.wake();
+        segments.housekeeperWakeup.wake();
     }
 
     /// Makes the spare the open segment: writes and forces its first block, renames it, and forces the new name.
@@ -202,7 +202,7 @@ final class SegmentWriter {
         nextNumber++;
         nextFirst = first;
         forced = first;
-        room.setInOpenSegment(spare.bytes() - SegmentHeader.BLOCK_BYTES - END_MARK_BYTES);
+        capacity.setInOpenSegment(spare.bytes() - SegmentHeader.BLOCK_BYTES - END_MARK_BYTES);
         segments.add(segment);
         if (before != null) {
             before.close();
@@ -231,7 +231,7 @@ final class SegmentWriter {
             current().path(), forced
         });
         nextFirst = forced;
-        room.setInOpenSegment(0);
+        capacity.setInOpenSegment(0);
         if (file != null) {
             disown(file, forced - current().first());
         }
@@ -239,10 +239,10 @@ final class SegmentWriter {
         return new WalFullException("the volume of " + config.directory() + " is full", cause);
     }
 
-    /// Overwrites the header of a group that was refused because the disk was full.
+    /// Overwrites the header of a group that failed because the disk was full.
     ///
-    /// All of its frames may have reached the disk, but its batches were refused and its positions will be used again.
-    /// A reader that has this segment but not the next one must not take the group for a part of the WAL.
+    /// All of its frames may have reached the disk, but its batches were throttled and its positions will be used
+    /// again. A reader that has this segment but not the next one must not take the group for a part of the WAL.
     private static void disown(DiskFile full, long offset) throws IOException {
         try {
             full.write(new ByteBuffer[] {ByteBuffer.allocateDirect(GroupHeader.BYTES)}, 1, offset);
@@ -271,13 +271,13 @@ final class SegmentWriter {
 
     private void writeGroup(GroupHeader.Kind kind) throws IOException {
         long bytes = GroupHeader.aligned(next.bytes());
-        long free = room.inOpenSegment() + END_MARK_BYTES;
+        long free = capacity.inOpenSegment() + END_MARK_BYTES;
         Invariant.check(nextFirst == forced, "a group begins at %d, but the WAL is synced to %d", nextFirst, forced);
         Invariant.check(bytes <= free, "a group has %d bytes, but its segment has only %d left", bytes, free);
         previousCrc = next.write(Objects.requireNonNull(file), nextFirst - current().first(), kind, previousCrc);
         telemetry.metrics().walBytesWritten.inc(bytes);
         nextFirst += bytes;
-        room.setInOpenSegment(room.inOpenSegment() - bytes);
+        capacity.setInOpenSegment(capacity.inOpenSegment() - bytes);
     }
 
     /// As [Wal#force].

@@ -10,7 +10,7 @@ import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/// The segments of an open WAL, and how far they are durable. The writer, the followers and the keeper share this
+/// The segments of an open WAL, and how far they are durable. The writer, the followers and the housekeeper share this
 /// object. Thread-safe.
 final class Segments {
     private final WalConfig config;
@@ -20,7 +20,7 @@ final class Segments {
     private final WalClock clock;
 
     /// Signalled when a segment was closed, and when a follower has stored a new position.
-    final Wakeup keeperWakeup = new Wakeup();
+    final Wakeup housekeeperWakeup = new Wakeup();
 
     private final ConcurrentNavigableMap<Long, Segment> byNumber = new ConcurrentSkipListMap<>();
     private final List<FollowerCursor> followers = new CopyOnWriteArrayList<>();

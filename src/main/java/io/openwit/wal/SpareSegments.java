@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// All spares have one size: that of `processing.wal.segment_bytes`, or [#SMALL_BYTES] while the load is light.
 ///
-/// Thread-safe. While the keeper makes a spare, a writer that needs one waits for it.
+/// Thread-safe. While the housekeeper makes a spare, a writer that needs one waits for it.
 final class SpareSegments {
     /// Spares to keep. If there are as many, a recycled segment is deleted.
     static final int MAX_SPARES = 2;

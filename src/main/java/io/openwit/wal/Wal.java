@@ -43,11 +43,11 @@ public final class Wal implements AutoCloseable {
     private final StartName start;
     private final Segments segments;
     private final SpareSegments spares;
-    private final WalCapacity room;
+    private final WalCapacity capacity;
     private final WalClock clock;
     private final SegmentWriter writer;
     private final FollowerCursors followers;
-    private final WalHousekeeper keeper;
+    private final WalHousekeeper housekeeper;
     private volatile BatchSizes onAppend = (_, _, _, _) -> {};
 
     /// Is told where batches stand and how many rows they have, in the order of the WAL.
@@ -142,23 +142,23 @@ public final class Wal implements AutoCloseable {
                 spares.adopt(segment);
             }
         }
-        room = new WalCapacity(segments, spares, new FreeSpace(disk, config.directory(), clocks));
+        capacity = new WalCapacity(segments, spares, new FreeSpace(disk, config.directory(), clocks));
         int incarnation = random.nextInt();
         // The original of a backup may have been started again, and outputs may know its epochs. No start has had an
         // epoch above the seconds since 1970.
         Path restored = config.directory().resolve(WalSnapshot.RESTORED);
         long ofOriginal = disk.exists(restored) ? clocks.wallNanos() / 1_000_000_000L : 0;
         long epoch = 1 + Math.max(Math.max(found.lastEpoch, ofOriginal), epochFloor.getAsLong());
-        followers = new FollowerCursors(segments, room, telemetry);
+        followers = new FollowerCursors(segments, capacity, telemetry);
         // Positions are never used twice, even if the WAL has lost its end and a follower had read further.
         long first = GroupHeader.aligned(Math.max(found.end, followers.farthest(found.end)));
         start = new StartName(epoch, incarnation);
-        writer = new SegmentWriter(segments, spares, room, random, telemetry, start);
+        writer = new SegmentWriter(segments, spares, capacity, random, telemetry, start);
         writer.begin(found, first);
         if (ofOriginal > 0) {
             disk.delete(restored);
         }
-        keeper = new WalHousekeeper(segments, spares, room, clocks, telemetry);
+        housekeeper = new WalHousekeeper(segments, spares, capacity, clocks, telemetry);
         LOG.log(
                 Level.INFO,
                 "WAL opened: directory={0} epoch={1} segments={2} first={3} durable={4} copied={5}",
@@ -234,7 +234,7 @@ public final class Wal implements AutoCloseable {
     // --- room
 
     public WalCapacity room() {
-        return room;
+        return capacity;
     }
 
     /// The value of `processing.wal.max_bytes`.
@@ -254,7 +254,7 @@ public final class Wal implements AutoCloseable {
 
     // --- writing
 
-    /// Returns the times for the next group. Duplicates are judged by its WAL age. Groups must be appended in the order
+    /// Returns the times for the next group. The dedup windows use its WAL age. Groups must be appended in the order
     /// of their stamps.
     public WalClock.Stamp stamp() {
         return clock.next();
@@ -344,7 +344,7 @@ public final class Wal implements AutoCloseable {
     public Optional<String> whyRowsBefore(long number) throws IOException {
         for (Segment segment : segments.youngestFirst()) {
             if (segment.number() < number && segments.disk().exists(segment.path())) {
-                List<String> behind = room.needingRowsBefore(segment.end());
+                List<String> behind = capacity.needingRowsBefore(segment.end());
                 return Optional.of("the segments up to " + segment.path().getFileName() + (behind.isEmpty()
                         ? " are being deleted"
                         : " have rows that wait for " + String.join(", ", behind)));
@@ -357,7 +357,7 @@ public final class Wal implements AutoCloseable {
     // --- reading and housekeeping
 
     /// Opens a follower, which continues at the position that is stored under its name. Open all followers before the
-    /// keeper's first step: the keeper recycles what all open followers have passed.
+    /// housekeeper's first step: the housekeeper recycles what all open followers have passed.
     ///
     /// @param name 1 to 100 letters, digits, dots, dashes and underscores; used in a file name and as the value of a
     ///     label
@@ -373,7 +373,7 @@ public final class Wal implements AutoCloseable {
 
     /// Prepares spare segments, writes heads files and recycles segments. Runs on a thread of its own.
     public Stepper keeper() {
-        return keeper;
+        return housekeeper;
     }
 
     /// Writes an end mark and releases the directory. Stop all threads that write, follow or keep the WAL first.

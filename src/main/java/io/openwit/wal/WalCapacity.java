@@ -68,7 +68,7 @@ public final class WalCapacity {
         return Math.max(0, Math.min(config.maxBytes() - spares.usedBytes(), freeSpace.bytes() - config.reserveBytes()));
     }
 
-    /// How near the WAL is to refusing all batches, 0 to 1: by its backlog, or by other files that fill its volume.
+    /// How near the WAL is to throttling all batches, 0 to 1: by its backlog, or by other files that fill its volume.
     public double usedShare() {
         long backlogBytes = Math.max(0, segments.durable() - rowsHeldFrom());
         WalConfig config = segments.config();
@@ -177,7 +177,7 @@ public final class WalCapacity {
         return names;
     }
 
-    /// Called by the keeper once a second.
+    /// Called by the housekeeper once a second.
     void measurePace() {
         long passed = rowsPassed();
         if (lastPassed >= 0) {

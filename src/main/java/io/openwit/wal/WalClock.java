@@ -158,7 +158,7 @@ public final class WalClock {
         return confirmed || jumped != (Math.abs(clocks.wallNanos() - nowNanos()) > MAX_JUMP_NANOS);
     }
 
-    /// Whether the wall clock is not trusted yet. Nothing may then be deleted or refused because of its age.
+    /// Whether the wall clock is not trusted yet. Nothing may then be deleted or rejected because of its age.
     /// Thread-safe.
     public boolean suspect() {
         return suspect;

@@ -36,7 +36,7 @@ final class WalHousekeeper implements Stepper {
     private final Disk disk;
     private final Segments segments;
     private final SpareSegments spares;
-    private final WalCapacity room;
+    private final WalCapacity capacity;
     private final Clocks clocks;
     private final Telemetry telemetry;
     private final Job checks;
@@ -46,15 +46,15 @@ final class WalHousekeeper implements Stepper {
     private long fromNanos;
     private long fromPosition = Long.MAX_VALUE;
 
-    /// After a failure the keeper does no jobs before this time.
+    /// After a failure the housekeeper does no jobs before this time.
     private long pausedUntilNanos;
 
-    WalHousekeeper(Segments segments, SpareSegments spares, WalCapacity room, Clocks clocks, Telemetry telemetry) {
+    WalHousekeeper(Segments segments, SpareSegments spares, WalCapacity capacity, Clocks clocks, Telemetry telemetry) {
         config = segments.config();
         disk = segments.disk();
         this.segments = segments;
         this.spares = spares;
-        this.room = room;
+        this.capacity = capacity;
         this.clocks = clocks;
         this.telemetry = telemetry;
         checks = Job.every(Duration.ofNanos(SECOND_NANOS), clocks, () -> {
@@ -82,7 +82,7 @@ final class WalHousekeeper implements Stepper {
             telemetry.alarms().clear(Alarm.WAL_KEEPER_FAILING);
             return worked;
         } catch (WalFullException _) {
-            pausedUntilNanos = now + SECOND_NANOS; // the gauges, the alarm and every refused request report it
+            pausedUntilNanos = now + SECOND_NANOS; // the gauges, the alarm and every throttled request report it
         } catch (IOException e) {
             pausedUntilNanos = now + SECOND_NANOS;
             LOG.log(Level.WARNING, "housekeeping of the WAL failed and will be tried again: {0}", FailureText.of(e));
@@ -102,15 +102,15 @@ final class WalHousekeeper implements Stepper {
         if (clocks.monotonicNanos() - pausedUntilNanos < 0) {
             telemetry.loopTimes().enter(State.BLOCKED);
         }
-        segments.keeperWakeup.await(Math.min(maxNanos, checks.rest().nanos()));
+        segments.housekeeperWakeup.await(Math.min(maxNanos, checks.rest().nanos()));
     }
 
     /// Whether small segments are enough. They are not under heavy load, with a backlog, or when room gets scarce: the
     /// WAL then takes its large files while it can.
     private boolean isLight(long nowNanos) {
         long position = segments.durable();
-        if (position - fromPosition >= HEAVY_BYTES_PER_SECOND || room.neededBytes() > BACKLOG_BYTES
-                || segments.oldestFirst().size() > MAX_SMALL_SEGMENTS || !room.isAmple()) {
+        if (position - fromPosition >= HEAVY_BYTES_PER_SECOND || capacity.neededBytes() > BACKLOG_BYTES
+                || segments.oldestFirst().size() > MAX_SMALL_SEGMENTS || !capacity.isAmple()) {
             largeUntilNanos = nowNanos + LARGE_NANOS;
         }
         if (nowNanos - fromNanos >= SECOND_NANOS) {
@@ -123,7 +123,7 @@ final class WalHousekeeper implements Stepper {
     // --- once a second
 
     private void updateGauges() {
-        room.measurePace();
+        capacity.measurePace();
         long usable = disk.usableBytes(config.directory());
         telemetry.metrics().diskReserveBytes.labelValues("usable").set(usable);
         telemetry.metrics().diskReserveBytes.labelValues("reserved").set(config.reserveBytes());
@@ -168,7 +168,7 @@ final class WalHousekeeper implements Stepper {
 
     /// Recycles the oldest segment file if all followers with rows have passed it.
     private boolean recycle() throws IOException {
-        long rowsPassed = room.rowsPassed();
+        long rowsPassed = capacity.rowsPassed();
         for (Segment segment : segments.oldestFirst()) {
             if (!segment.closed() || segment.end() > rowsPassed) {
                 return false;

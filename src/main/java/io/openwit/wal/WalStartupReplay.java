@@ -90,8 +90,8 @@ public final class WalStartupReplay {
         return earlierSegment(position).map(segment -> new WalPosition(segment.end())).orElse(position);
     }
 
-    /// Lists the batches from the position to [#segmentEndAfter], without copies. This may run beside the keeper. It
-    /// leaves out damaged batches and does not report them.
+    /// Lists the batches from the position to [#segmentEndAfter], without copies. This may run beside the housekeeper.
+    /// It leaves out damaged batches and does not report them.
     public void listSegmentAt(WalPosition position, Wal.BatchSizes listener) throws IOException {
         Segment segment = earlierSegment(position).orElse(null);
         if (segment == null) {
@@ -107,7 +107,7 @@ public final class WalStartupReplay {
         if (!segment.hasHeads()) {
             eachFrame(segment, segment.path(), list);
         }
-        // Asked again, because the keeper may have written the heads file and recycled the segment file meanwhile.
+        // Asked again, because the housekeeper may have written the heads file and recycled the segment file meanwhile.
         if (segment.hasHeads()) {
             eachFrame(segment, segment.headsPath(), list);
         }
@@ -129,7 +129,7 @@ public final class WalStartupReplay {
                         group -> in.eachFrame(limit, UNREPORTED, head -> visitor.accept(group, head)));
             }
         } catch (NoSuchFileException | DamagedSegmentException _) {
-            // The keeper has removed the file, or the followers will report it.
+            // The housekeeper has removed the file, or the followers will report it.
         }
     }
 

@@ -85,7 +85,7 @@ public final class WalTailReader implements Closeable {
             if (position < until && segment.hasRows()) {
                 position = walk(segment, segment.path(), position, until, visitor);
             }
-            // The keeper may also have recycled the segment during the walk above.
+            // The housekeeper may also have recycled the segment during the walk above.
             if (position < until && !visitor.enough() && !segment.hasRows()) {
                 position = walk(segment, segment.headsPath(), position, until, visitor);
             }

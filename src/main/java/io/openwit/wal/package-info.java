@@ -11,7 +11,7 @@
 ///
 /// [WalVerifier] shares only the format, so that it finds mistakes in the rest.
 ///
-/// The sub-package `ingest` has the ingest node, which admits batches, judges duplicates and writes them here.
+/// The sub-package `ingest` has the ingest node, which admits batches, finds duplicates and writes them here.
 /// `backlog` measures how far each follower is behind.
 @NullMarked
 package io.openwit.wal;

@@ -136,7 +136,7 @@ class HeadsFileBuilderTest {
     }
 
     @Test
-    void oneLargeBatchSendsTheKeeperToTheSegment() throws IOException {
+    void oneLargeBatchSendsTheHousekeeperToTheSegment() throws IOException {
         open();
         append(TestBatches.entry(TestBatches.of("small")));
         String[] rows = new String[1_000];

@@ -381,7 +381,7 @@ public final class Archive implements Stepper, AutoCloseable {
         }
         state = file;
         if (isRebuilt) {
-            // The note still has the length of the old catalogue, by which the new one would be judged.
+            // The note still has the length of the old catalogue, by which the new one would be checked.
             noteForced(requireNonNull(day));
         }
         notePastDays();

@@ -171,16 +171,17 @@ public final class ArchiveIndex implements IdleStepper {
             if (before != null && before.catalogueBytes == file.size()) {
                 return false;
             }
-            // Judged before the length is read, so that the length includes everything that the note covers.
-            ArchiveReader.Judged judged = reader.judged(day);
+            // The state is taken before the length is read, so that the length includes everything that the note
+            // covers.
+            ArchiveReader.DayState dayState = reader.dayState(day);
             // Entries of the current day beyond its forced length can still be withdrawn.
-            long bytes = judged.sure() > 0 ? Math.min(judged.sure(), file.size()) : file.size();
+            long bytes = dayState.sure() > 0 ? Math.min(dayState.sure(), file.size()) : file.size();
             if (followed == null || !followed.day.equals(day) || !followed.catalogue.isContinuedBy(file)) {
                 followed = new Followed(day);
             }
             whole = followed.catalogue.readOn(file, bytes, (_, _) -> {});
             // An incomplete entry that was never forced is no damage: it is being written, or the disk is full.
-            if (whole < bytes && !judged.whole(new DayCatalogue.Read(followed.catalogue, whole, bytes), disk)) {
+            if (whole < bytes && !dayState.whole(new DayCatalogue.Read(followed.catalogue, whole, bytes), disk)) {
                 damaged.add(day);
                 return false;
             }

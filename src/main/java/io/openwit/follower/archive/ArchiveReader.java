@@ -52,7 +52,7 @@ public final class ArchiveReader {
     ///
     /// @param open whether the day may still be written to
     /// @param sure length of the catalogue that is covered by the node's note
-    record Judged(Path dir, boolean open, long sure) {
+    record DayState(Path dir, boolean open, long sure) {
         Path catalogue() {
             return dir.resolve(CatalogueFormat.NAME);
         }
@@ -157,7 +157,7 @@ public final class ArchiveReader {
         Set<WalRange> skipped = new LinkedHashSet<>();
         gaps().forEach(gap -> skipped.add(new WalRange(gap.first(), gap.end())));
         for (LocalDate date : days()) {
-            try (DiskFile file = disk.openForReading(judged(date).catalogue())) {
+            try (DiskFile file = disk.openForReading(dayState(date).catalogue())) {
                 CatalogueReader.read(file, file.size(), entry -> {
                     if (entry instanceof CatalogueEntry.LeftOut gap) {
                         skipped.add(new WalRange(gap.first(), gap.end()));
@@ -177,14 +177,14 @@ public final class ArchiveReader {
             return List.of();
         }
         Map<Key, Long> batches = new LinkedHashMap<>();
-        Judged judged = judged(date);
-        DayCatalogue.Read read = catalogue(judged, DayCatalogue.SUMS);
-        if (judged.whole(read, disk) || !disk.exists(judged.dir())) {
+        DayState dayState = dayState(date);
+        DayCatalogue.Read read = catalogue(dayState, DayCatalogue.SUMS);
+        if (dayState.whole(read, disk) || !disk.exists(dayState.dir())) {
             read.catalogue().files().forEach(file -> batches.merge(file.key, file.batchCount, Long::sum));
-            unlisted(judged)
+            unlisted(dayState)
                     .forEach(stream -> batches.putIfAbsent(DayFiles.keyOf(requireNonNull(stream.getParent())), 0L));
         } else {
-            for (Path folder : DayFiles.folders(disk, judged.dir())) {
+            for (Path folder : DayFiles.folders(disk, dayState.dir())) {
                 try {
                     // The number of batches is unknown, so each stream gets a portion of its own.
                     batches.put(DayFiles.keyOf(folder), mostBatches);
@@ -213,30 +213,30 @@ public final class ArchiveReader {
 
     /// Reads the files of these streams on this day.
     Day read(LocalDate date, Set<Key> portion) throws IOException {
-        Judged judged = judged(date);
-        DayCatalogue.Read read = catalogue(judged, portion::contains);
-        if (judged.whole(read, disk) || !disk.exists(judged.dir())) {
-            List<ArchiveDamage> unlisted = unlisted(judged).stream()
+        DayState dayState = dayState(date);
+        DayCatalogue.Read read = catalogue(dayState, portion::contains);
+        if (dayState.whole(read, disk) || !disk.exists(dayState.dir())) {
+            List<ArchiveDamage> unlisted = unlisted(dayState).stream()
                     .filter(stream -> portion.stream()
-                            .anyMatch(key -> DayFiles.folderOf(judged.dir(), key).equals(stream.getParent())))
+                            .anyMatch(key -> DayFiles.folderOf(dayState.dir(), key).equals(stream.getParent())))
                     .map(DamagedStreamRecord::damageOf)
                     .toList();
-            return new Day(read.catalogue().files(date, judged.dir()), unlisted);
+            return new Day(read.catalogue().files(date, dayState.dir()), unlisted);
         }
         List<ArchiveDamage> damages = new ArrayList<>();
         damages.add(new ArchiveDamage(
-                judged.catalogue(),
+                dayState.catalogue(),
                 read.wholeBytes(),
                 -1,
                 (read.fileBytes() == 0 ? "the catalogue is missing" : "the catalogue is damaged")
                         + "; the content of the day is read from its files"));
         DayCatalogue found = new DayCatalogue(portion::contains);
-        new DayStreamScanner(disk, judged.dir(), portion::contains, null, found::add, damages::add).run();
-        return new Day(found.files(date, judged.dir()), damages);
+        new DayStreamScanner(disk, dayState.dir(), portion::contains, null, found::add, damages::add).run();
+        return new Day(found.files(date, dayState.dir()), damages);
     }
 
     /// The streams of a day that have [DamagedStreamRecord]; none if the day has been deleted.
-    List<Path> unlisted(Judged day) throws IOException {
+    List<Path> unlisted(DayState day) throws IOException {
         try {
             return disk.exists(day.dir()) ? DamagedStreamRecord.noted(disk, day.dir()) : List.of();
         } catch (NoSuchFileException _) {
@@ -252,40 +252,40 @@ public final class ArchiveReader {
     }
 
     private List<Path> unknownStreams(LocalDate date) throws IOException {
-        Judged judged = judged(date);
-        DayCatalogue.Read read = catalogue(judged, DayCatalogue.SUMS);
-        if (judged.open() || !judged.whole(read, disk)) {
+        DayState dayState = dayState(date);
+        DayCatalogue.Read read = catalogue(dayState, DayCatalogue.SUMS);
+        if (dayState.open() || !dayState.whole(read, disk)) {
             return List.of();
         }
         Set<Path> known = new HashSet<>();
-        read.catalogue().files().forEach(file -> known.add(file.path(judged.dir())));
+        read.catalogue().files().forEach(file -> known.add(file.path(dayState.dir())));
         try {
-            return DayFiles.streams(disk, judged.dir()).stream().filter(path -> !known.contains(path)).toList();
+            return DayFiles.streams(disk, dayState.dir()).stream().filter(path -> !known.contains(path)).toList();
         } catch (NoSuchFileException _) {
             // The day was deleted in the meantime.
             return List.of();
         }
     }
 
-    Judged judged(LocalDate date) throws IOException {
+    DayState dayState(LocalDate date) throws IOException {
         // The note is read before the catalogue, so that the catalogue contains at least what the note covers.
         ArchiveCheckpoint note = ArchiveCheckpoint.of(state());
         long sure = date.equals(note.day()) ? note.catalogueBytes() : 0;
-        return new Judged(dir.resolve(DayFiles.folderOf(date)), isOpen(date, note), sure);
+        return new DayState(dir.resolve(DayFiles.folderOf(date)), isOpen(date, note), sure);
     }
 
-    private DayCatalogue.Read catalogue(Judged judged, Predicate<Key> withBatches) throws IOException {
-        DayCatalogue.Read read = DayCatalogue.read(disk, judged.catalogue(), withBatches);
-        for (int i = 1; i < MAX_ATTEMPTS && !judged.whole(read, disk); i++) {
-            read = DayCatalogue.read(disk, judged.catalogue(), withBatches);
+    private DayCatalogue.Read catalogue(DayState dayState, Predicate<Key> withBatches) throws IOException {
+        DayCatalogue.Read read = DayCatalogue.read(disk, dayState.catalogue(), withBatches);
+        for (int i = 1; i < MAX_ATTEMPTS && !dayState.whole(read, disk); i++) {
+            read = DayCatalogue.read(disk, dayState.catalogue(), withBatches);
         }
         return read;
     }
 
     /// Whether a day's catalogue is intact, or the day has been deleted. It reads the whole catalogue.
     boolean isCatalogueWhole(LocalDate date) throws IOException {
-        Judged judged = judged(date);
-        return judged.whole(catalogue(judged, DayCatalogue.SUMS), disk) || !disk.exists(judged.dir());
+        DayState dayState = dayState(date);
+        return dayState.whole(catalogue(dayState, DayCatalogue.SUMS), disk) || !disk.exists(dayState.dir());
     }
 
     /// The day to which the node currently writes; empty if there is no note.

@@ -39,7 +39,7 @@ public record ArchiveRestore(ArchiveReader reader, ArchiveSelection selection, S
 
     private record Placed(ArchivedFile file, Archived batch) {}
 
-    /// Sends an archive to a Flight endpoint. A run that ends deletes the state file, even if batches were refused,
+    /// Sends an archive to a Flight endpoint. A run that ends deletes the state file, even if batches were rejected,
     /// because the next restore may be for a storage that has lost everything.
     ///
     /// @param resends gives the loop for the opened state

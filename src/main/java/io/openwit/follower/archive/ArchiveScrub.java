@@ -107,7 +107,7 @@ public final class ArchiveScrub implements PacedScrub.Check {
         final LocalDate date;
         boolean isDamaged;
 
-        private final ArchiveReader.Judged judged;
+        private final ArchiveReader.DayState dayState;
         private final DayCatalogue catalogue = new DayCatalogue(DayCatalogue.SUMS);
         private final Deque<ArchiveFileVerifier> streams = new ArrayDeque<>();
         private long catalogueAt;
@@ -115,7 +115,7 @@ public final class ArchiveScrub implements PacedScrub.Check {
 
         DayCheck(LocalDate date) throws IOException {
             this.date = date;
-            judged = reader.judged(date);
+            dayState = reader.dayState(date);
         }
 
         boolean isDone() {
@@ -130,37 +130,37 @@ public final class ArchiveScrub implements PacedScrub.Check {
         private long checkCatalogue() throws IOException {
             long from = catalogueAt;
             // Entries of the current day beyond its forced length can still be withdrawn, together with their data.
-            long limit = Math.min(from + CATALOGUE_PIECE_BYTES, judged.open() ? judged.sure() : Long.MAX_VALUE);
+            long limit = Math.min(from + CATALOGUE_PIECE_BYTES, dayState.open() ? dayState.sure() : Long.MAX_VALUE);
             try {
                 long size = readCatalogue(limit);
                 if (catalogueAt > from) {
                     return catalogueAt - from;
                 }
-                boolean isWhole = judged.open()
-                        ? catalogueAt >= judged.sure()
-                        : size > 0 && catalogueAt == size && !catalogue.isCutShort(disk, judged.dir());
+                boolean isWhole = dayState.open()
+                        ? catalogueAt >= dayState.sure()
+                        : size > 0 && catalogueAt == size && !catalogue.isCutShort(disk, dayState.dir());
                 if (!isWhole && !reader.isCatalogueWhole(date)) {
-                    damaged(judged.catalogue(), catalogueAt, "no valid entry begins here",
+                    damaged(dayState.catalogue(), catalogueAt, "no valid entry begins here",
                             "restart the node, which rebuilds the catalogue from the files of the day");
                 }
             } catch (IOException e) {
-                if (disk.exists(judged.dir())) {
-                    damaged(judged.catalogue(), catalogueAt, FailureText.of(e), "repair the disk and restart the node");
+                if (disk.exists(dayState.dir())) {
+                    damaged(dayState.catalogue(), catalogueAt, FailureText.of(e), "repair the disk and restart the node");
                 }
             }
-            for (Path stream : reader.unlisted(judged)) {
+            for (Path stream : reader.unlisted(dayState)) {
                 damaged(stream, 0, DamagedStreamRecord.damageOf(stream).what(), "replace the file by its copy from a backup"
-                        + " or move it away, then delete " + judged.catalogue() + " and restart the node");
+                        + " or move it away, then delete " + dayState.catalogue() + " and restart the node");
             }
             catalogue.files().forEach(file -> streams.add(
-                    new ArchiveFileVerifier(disk, file.path(judged.dir()), file.key.signal(), 0, file.length)));
+                    new ArchiveFileVerifier(disk, file.path(dayState.dir()), file.key.signal(), 0, file.length)));
             isListed = true;
             return 0;
         }
 
         /// @return size of the catalogue; 0 if it is missing
         private long readCatalogue(long limit) throws IOException {
-            try (DiskFile file = disk.openForReading(judged.catalogue())) {
+            try (DiskFile file = disk.openForReading(dayState.catalogue())) {
                 catalogueAt = CatalogueReader.read(file, catalogueAt, limit, (entry, _) -> catalogue.add(entry));
                 return file.size();
             } catch (NoSuchFileException _) {
@@ -189,7 +189,7 @@ public final class ArchiveScrub implements PacedScrub.Check {
         /// Whether a file should exist. It should not if it was merged, or its day deleted, after the catalogue was
         /// read.
         private boolean isStillListed(Path path) throws IOException {
-            return readCatalogue(Long.MAX_VALUE) > 0 && catalogue.knows(judged.dir(), path);
+            return readCatalogue(Long.MAX_VALUE) > 0 && catalogue.knows(dayState.dir(), path);
         }
 
         private void damaged(Path file, long offset, String what, String remedy) {

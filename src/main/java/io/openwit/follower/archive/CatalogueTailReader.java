@@ -1,5 +1,6 @@
 package io.openwit.follower.archive;
 
+import io.openwit.base.disk.BlockInput;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.Signal;
@@ -81,12 +82,12 @@ public final class CatalogueTailReader {
 
     /// Reads the new entries, up to the last commit of the archive.
     public void refresh() throws IOException {
-        ArchiveReader.Judged judged = reader.judged(date);
-        isOpen = judged.open();
+        ArchiveReader.DayState dayState = reader.dayState(date);
+        isOpen = dayState.open();
         // A start truncates the entries that the note does not cover.
         boolean isNoted = isOpen && reader.presentDay().equals(Optional.of(date));
         try (DiskFile file = disk.openForReading(catalogue())) {
-            long limit = isNoted ? judged.sure() : file.size();
+            long limit = isNoted ? dayState.sure() : file.size();
             if (!files.isContinuedBy(file)) {
                 forget();
             }
@@ -252,5 +253,42 @@ public final class CatalogueTailReader {
     /// The batches after the mark arrived at this time or later, in ns since 1970.
     public long oldestNanos() {
         return oldestNanos;
+    }
+
+    /// The bytes of batches from several streams, one batch after the other. Owned by one thread.
+    private static final class ArchivedBatchBytes extends BlockInput {
+        private final OpenArchiveFiles streams;
+        private final List<Located> batches;
+        private int index;
+        private long at;
+
+        ArchivedBatchBytes(Disk disk, List<Located> batches) {
+            streams = new OpenArchiveFiles(disk);
+            this.batches = batches;
+        }
+
+        @Override
+        public int read(byte[] into, int offset, int length) throws IOException {
+            if (index == batches.size()) {
+                return -1;
+            }
+            Located batch = batches.get(index);
+            int count = (int) Math.min(length, batch.entry().length() - at);
+            DiskFile file = streams.of(batch.file()).file();
+            if (file.read(ByteBuffer.wrap(into, offset, count), batch.offset() + at) < count) {
+                throw new IOException(batch.file() + " ends within batch " + batch.entry().id());
+            }
+            at += count;
+            if (at == batch.entry().length()) {
+                index++;
+                at = 0;
+            }
+            return count;
+        }
+
+        @Override
+        public void close() throws IOException {
+            streams.close();
+        }
     }
 }

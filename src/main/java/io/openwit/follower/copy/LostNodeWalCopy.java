@@ -53,15 +53,15 @@ public final class LostNodeWalCopy {
 
     /// The names of the outputs of all starts, each with whether it may lack batches.
     public SortedMap<String, Boolean> outputs() {
-        SortedMap<String, Boolean> owed = new TreeMap<>();
+        SortedMap<String, Boolean> undelivered = new TreeMap<>();
         heads().forEach(head -> head.outputs()
-                .forEach(output -> owed.merge(output.name(), output.position() < head.end(), Boolean::logicalOr)));
-        return owed;
+                .forEach(output -> undelivered.merge(output.name(), output.position() < head.end(), Boolean::logicalOr)));
+        return undelivered;
     }
 
     /// The batches for storage, divided among the endpoints that an operator names as [Destination#among] says.
     public BatchSource toStorage(Map<Destination, ResendTarget> endpoints) {
-        return owed((debt, head) -> debt.endpoint().flatMap(owner -> {
+        return owed((undeliveredBatches, head) -> undeliveredBatches.endpoint().flatMap(owner -> {
             List<Destination> all = head.endpoints();
             return owner.among(endpoints.keySet(), named -> all.size() > 1 && all.stream().anyMatch(named::standsFor))
                     .map(endpoints::get)
@@ -70,7 +70,7 @@ public final class LostNodeWalCopy {
     }
 
     public BatchSource toOutput(String name, ResendTarget to) {
-        return owed((debt, _) -> Optional.of(to).filter(_ -> debt.endpoint().isEmpty() && debt.name().equals(name)));
+        return owed((undeliveredBatches, _) -> Optional.of(to).filter(_ -> undeliveredBatches.endpoint().isEmpty() && undeliveredBatches.name().equals(name)));
     }
 
     /// The batches of all starts, the oldest first. If one recipient fails, the others still get theirs.
@@ -82,13 +82,13 @@ public final class LostNodeWalCopy {
                 } catch (IOException e) {
                     resend.failed(String.valueOf(e.getMessage()));
                 }
-                for (UndeliveredBatches debt : reader.head().map(UndeliveredBatches::all).orElse(List.of())) {
-                    Optional<ResendTarget> target = ways.apply(debt, reader.head().orElseThrow());
+                for (UndeliveredBatches undeliveredBatches : reader.head().map(UndeliveredBatches::all).orElse(List.of())) {
+                    Optional<ResendTarget> target = ways.apply(undeliveredBatches, reader.head().orElseThrow());
                     if (target.isPresent()) {
-                        WalCopyReplay.Part part = new WalCopyReplay.Part(debt.firstObject(), Long.MAX_VALUE, debt::includes);
+                        WalCopyReplay.Part part = new WalCopyReplay.Part(undeliveredBatches.firstObject(), Long.MAX_VALUE, undeliveredBatches::includes);
                         WalCopyReplay replay = new WalCopyReplay(reader, part, target.get(), _ -> {});
                         resend.attempt(replay.to(), replay,
-                                why -> "the batches in " + reader.start().place().url() + " for " + debt + ": " + why);
+                                why -> "the batches in " + reader.start().place().url() + " for " + undeliveredBatches + ": " + why);
                     }
                 }
             }

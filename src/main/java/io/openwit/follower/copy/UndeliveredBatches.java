@@ -14,11 +14,11 @@ import java.util.Optional;
 /// @param firstObject no earlier object has one of the batches
 record UndeliveredBatches(String name, Optional<Destination> endpoint, long firstObject, long firstPosition) {
     static List<UndeliveredBatches> all(WalCopyHeader head) {
-        List<UndeliveredBatches> debts = new ArrayList<>();
-        head.endpoints().forEach(to -> debts.add(new UndeliveredBatches(to.name(), Optional.of(to), 1, 0)));
+        List<UndeliveredBatches> found = new ArrayList<>();
+        head.endpoints().forEach(to -> found.add(new UndeliveredBatches(to.name(), Optional.of(to), 1, 0)));
         head.outputs()
-                .forEach(to -> debts.add(new UndeliveredBatches(to.name(), Optional.empty(), to.firstObject(), to.position())));
-        return debts;
+                .forEach(to -> found.add(new UndeliveredBatches(to.name(), Optional.empty(), to.firstObject(), to.position())));
+        return found;
     }
 
     boolean includes(CopiedBatch batch) {

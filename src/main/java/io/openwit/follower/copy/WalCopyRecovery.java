@@ -68,7 +68,7 @@ public final class WalCopyRecovery implements Stepper {
     /// The first damage of each start.
     private final Map<WalCopyDirectory, String> damaged = new ConcurrentHashMap<>();
 
-    /// For each start and recipient, the first object that is still owed.
+    /// For each start and recipient, the first object that is still undelivered.
     private final Map<WalCopyDirectory, Map<String, Long>> reached = new HashMap<>();
 
     private final Set<Long> deliveredEpochs = ConcurrentHashMap.newKeySet();
@@ -241,12 +241,12 @@ public final class WalCopyRecovery implements Stepper {
             long first = head.end() <= kept ? head.number() + 1 : start.floor();
             Predicate<CopiedBatch> isLost =
                     batch -> batch.position() >= kept && !erased.test(batch.tenant(), batch.id());
-            for (UndeliveredBatches debt : UndeliveredBatches.all(head)) {
+            for (UndeliveredBatches undeliveredBatches : UndeliveredBatches.all(head)) {
                 try {
-                    replay(reader, debt, first, isLost);
+                    replay(reader, undeliveredBatches, first, isLost);
                 } catch (IOException e) {
                     fail(whyNot,
-                            "acknowledged rows in " + place.url() + " do not reach " + debt + ": " + e.getMessage());
+                            "acknowledged rows in " + place.url() + " do not reach " + undeliveredBatches + ": " + e.getMessage());
                 }
             }
         }
@@ -255,21 +255,21 @@ public final class WalCopyRecovery implements Stepper {
         }
     }
 
-    private void replay(WalCopyReader reader, UndeliveredBatches debt, long first, Predicate<CopiedBatch> isLost)
+    private void replay(WalCopyReader reader, UndeliveredBatches undeliveredBatches, long first, Predicate<CopiedBatch> isLost)
             throws IOException, InterruptedException {
         WalCopyDirectory place = reader.start().place();
         Map<String, Long> numbers = reached.computeIfAbsent(place, _ -> new HashMap<>());
-        long from = Math.max(Math.max(first, debt.firstObject()), numbers.getOrDefault(debt.toString(), 0L));
+        long from = Math.max(Math.max(first, undeliveredBatches.firstObject()), numbers.getOrDefault(undeliveredBatches.toString(), 0L));
         if (from >= reader.start().end()) {
             return;
         }
         WalCopyTarget target =
-                debt.endpoint().isPresent() ? node.endpoint(debt.endpoint().get()) : node.output(debt.name());
-        Part part = new Part(from, Long.MAX_VALUE, isLost.and(debt::includes));
-        LOG.info("recovery from the copy of the WAL begins: from=" + place.object(from) + " to=" + debt);
-        Sending sending = new Sending(reader, target, debt.toString(), line -> noteDamage(place, line));
-        sending.run(part, number -> numbers.merge(debt.toString(), number, Math::max));
-        LOG.info("recovered from the copy of the WAL: from=" + place.url() + " to=" + debt + " batches="
+                undeliveredBatches.endpoint().isPresent() ? node.endpoint(undeliveredBatches.endpoint().get()) : node.output(undeliveredBatches.name());
+        Part part = new Part(from, Long.MAX_VALUE, isLost.and(undeliveredBatches::includes));
+        LOG.info("recovery from the copy of the WAL begins: from=" + place.object(from) + " to=" + undeliveredBatches);
+        Sending sending = new Sending(reader, target, undeliveredBatches.toString(), line -> noteDamage(place, line));
+        sending.run(part, number -> numbers.merge(undeliveredBatches.toString(), number, Math::max));
+        LOG.info("recovered from the copy of the WAL: from=" + place.url() + " to=" + undeliveredBatches + " batches="
                 + sending.batches + " rows=" + sending.rows);
     }
 
@@ -294,13 +294,13 @@ public final class WalCopyRecovery implements Stepper {
                 + "; the intact batches are sent; to accept the loss, delete " + place.url());
     }
 
-    /// One replay to one recipient. Refused rows become dead letters at the end of their round.
+    /// One replay to one recipient. Rejected rows become dead letters at the end of their round.
     final class Sending implements Resend.Listener {
         private final WalCopyReader reader;
         private final WalCopyTarget target;
         private final String recipient;
         private final Consumer<String> onDamage;
-        private final List<Answer.Refused> refusals = new ArrayList<>();
+        private final List<Answer.Refused> rejections = new ArrayList<>();
         private long batches;
         private long rows;
         private long toldRejectedRows;
@@ -315,16 +315,16 @@ public final class WalCopyRecovery implements Stepper {
 
         /// Sends the batches whose tenants are not erased, and waits for the answers.
         ///
-        /// @param onReached takes the numbers of objects before which nothing is owed
+        /// @param onReached takes the numbers of objects before which all batches are delivered
         void run(Part part, LongConsumer onReached) throws IOException, InterruptedException {
             Part unerased = new Part(
                     part.first(), part.end(),
-                    part.isOwed().and(batch -> !node.erased().covers(batch.tenant(), batch.id())));
+                    part.isUndelivered().and(batch -> !node.erased().covers(batch.tenant(), batch.id())));
             Resend resend = new Resend(target.answered(), this);
             try {
                 resend.run(new WalCopyReplay(reader, unerased, target.way(), number -> {
                     tellRejected(resend.results());
-                    keepRefused();
+                    keepRejected();
                     onReached.accept(number);
                     if (isStopped || !isOwn(reader.start().place())) {
                         throw new InterruptedException("the replay is not wanted any more");
@@ -344,7 +344,7 @@ public final class WalCopyRecovery implements Stepper {
                     count(answer.batch());
                     settle(answer.batch());
                 }
-                case Answer.Refused refusal -> refusals.add(refusal);
+                case Answer.Refused refusal -> rejections.add(refusal);
                 case Answer.Unfinished _ -> {
                 } // the next attempt sends the rest
             }
@@ -356,25 +356,25 @@ public final class WalCopyRecovery implements Stepper {
             telemetry.metrics().walCopy.replayedRows.inc(batch.rows());
         }
 
-        /// Records that no later replay owes the batch.
+        /// Records that no later replay sends the batch.
         private void settle(BatchToResend batch) throws IOException {
             if (target.answered().isPresent()) {
                 target.answered().get().add(batch.id());
             }
         }
 
-        private void keepRefused() throws IOException {
-            for (Answer.Refused refusal : refusals) {
+        private void keepRejected() throws IOException {
+            for (Answer.Refused refusal : rejections) {
                 BatchToResend rest = refusal.batch().without(refusal.taken());
-                BatchDeadLetter letter = new BatchDeadLetter(
+                BatchDeadLetter deadLetter = new BatchDeadLetter(
                         rest.id(), rest.origin(), rest.tenant(), rest.signal(), rest.rows(),
                         Instant.ofEpochSecond(0, clocks.wallNanos()), BatchDeadLetter.TRANSFER, refusal.endpoint(),
                         refusal.why(), 0, 0);
-                target.refusals().keep(letter, rest.sealed());
+                target.rejections().keep(deadLetter, rest.sealed());
                 settle(rest);
-                LOG.warning("a batch of the copy of the WAL is kept as a dead letter: " + letter.reason());
+                LOG.warning("a batch of the copy of the WAL is kept as a dead letter: " + deadLetter.reason());
             }
-            refusals.clear();
+            rejections.clear();
         }
 
         private void tellRejected(RowResults results) {

@@ -39,7 +39,7 @@ final class WalCopyReplay implements BatchSource {
     ///
     /// @param first the first object that may have some
     /// @param end the number behind the last such object
-    record Part(long first, long end, Predicate<CopiedBatch> isOwed) {}
+    record Part(long first, long end, Predicate<CopiedBatch> isUndelivered) {}
 
     interface Rounds {
         /// Every batch that was sent has its answer, and the objects before this number have no others.
@@ -90,7 +90,7 @@ final class WalCopyReplay implements BatchSource {
 
     private void offerObject(long number, Content content, Resend resend) throws IOException, InterruptedException {
         for (CopiedBatch batch : content.batches()) {
-            if (part.isOwed.test(batch) && selection.takes(batch.tenant(), batch.signal())) {
+            if (part.isUndelivered.test(batch) && selection.takes(batch.tenant(), batch.signal())) {
                 offer(batch, resend);
             }
         }

@@ -57,7 +57,7 @@ public final class WalCopyService implements FollowerService {
     private final RecoveryTargets recovering;
     private final WalCopyRecovery recovery;
     private final WalCopySweeper sweeper;
-    private final LiveEpochProbe roll;
+    private final LiveEpochProbe liveEpochs;
     private final List<Skipper> skippers = new ArrayList<>();
     private final StepperThreads.Group copying;
     private final StepperThreads.Group upkeep;
@@ -155,11 +155,11 @@ public final class WalCopyService implements FollowerService {
                 wiring.clocks(), wiring.telemetry());
         LiveEpochProbe.Self self = new LiveEpochProbe.Self(
                 place, recovering.starts(place.node()), node.fencing()::hasEnded, disk, directory.resolve("foreign"));
-        roll = new LiveEpochProbe(around.store, self, alarms);
+        liveEpochs = new LiveEpochProbe(around.store, self, alarms);
         DeletionGracePeriod grace =
                 new DeletionGracePeriod(Duration.ofSeconds(wiring.get(IngestSettings.WAL_COPY_KEEP_SECONDS)), around.oldestStaging);
         sweeper = new WalCopySweeper(
-                around.store, copy, recovery, roll, wal.durable(), grace, wiring.virtualThreads(), wiring.clocks(),
+                around.store, copy, recovery, liveEpochs, wal.durable(), grace, wiring.virtualThreads(), wiring.clocks(),
                 wiring.telemetry());
         outputs.repairedBy(this::isRepairing);
     }
@@ -219,7 +219,7 @@ public final class WalCopyService implements FollowerService {
 
     @Override
     public void takeOver() {
-        upkeep.start("copy-roll-call", roll.job(wiring.clocks()));
+        upkeep.start("copy-roll-call", liveEpochs.job(wiring.clocks()));
         upkeep.start("copy-sweeper", sweeper);
         recoveries.start("copy-recovery", recovery);
     }

@@ -50,7 +50,7 @@ public final class WalCopySweeper implements Stepper {
     private final ObjectStore store;
     private final WalCopyWriter follower;
     private final WalCopyRecovery recovery;
-    private final LiveEpochProbe roll;
+    private final LiveEpochProbe liveEpochs;
     private final WalPosition walEnd;
     private final DeletionGracePeriod grace;
     private final Executor executor;
@@ -69,9 +69,9 @@ public final class WalCopySweeper implements Stepper {
     private volatile long goneEnd;
 
     /// The most objects that a listing has had of each earlier start whose batches wait in the WAL.
-    private final Map<WalCopyDirectory, Long> owedObjects = new HashMap<>();
+    private final Map<WalCopyDirectory, Long> undeliveredObjects = new HashMap<>();
 
-    private long rollChanges;
+    private long liveEpochChanges;
     private long lastSweepNanos;
     private boolean hasSwept;
     private int failures;
@@ -90,7 +90,7 @@ public final class WalCopySweeper implements Stepper {
             ObjectStore store,
             WalCopyWriter follower,
             WalCopyRecovery recovery,
-            LiveEpochProbe roll,
+            LiveEpochProbe liveEpochs,
             WalPosition walEnd,
             DeletionGracePeriod grace,
             Executor executor,
@@ -99,7 +99,7 @@ public final class WalCopySweeper implements Stepper {
         this.store = store;
         this.follower = follower;
         this.recovery = recovery;
-        this.roll = roll;
+        this.liveEpochs = liveEpochs;
         this.walEnd = walEnd;
         this.grace = grace;
         this.executor = executor;
@@ -153,7 +153,7 @@ public final class WalCopySweeper implements Stepper {
     private long nanosUntilSweep(long now) {
         long usual = isHurried() ? HURRIED_NANOS : grace.sweepNanos();
         long pause = failures > 0 ? Backoff.USUAL.pauseNanos(failures) : usual;
-        return hasSwept && rollChanges == roll.changes() ? pause - (now - lastSweepNanos) : 0;
+        return hasSwept && liveEpochChanges == liveEpochs.changes() ? pause - (now - lastSweepNanos) : 0;
     }
 
     private boolean isHurried() {
@@ -162,7 +162,7 @@ public final class WalCopySweeper implements Stepper {
 
     private void sweep() throws IOException {
         WalCopyDirectory place = follower.place();
-        rollChanges = roll.changes();
+        liveEpochChanges = liveEpochs.changes();
         passMoments();
         long storedEnd = follower.storedEnd();
         List<WalCopyListing> starts = WalCopyListing.list(store, place.node());
@@ -174,7 +174,7 @@ public final class WalCopySweeper implements Stepper {
         reportVanished(own, storedEnd, others);
         boolean hasOthers = others.stream().anyMatch(start -> start.objects() > 0);
         goneEnd = hasOthers ? 0 : own.objects() > 0 ? Math.min(own.next(0), storedEnd) : storedEnd;
-        Optional<List<WalCopyListing>> earlier = roll.endedOf(others);
+        Optional<List<WalCopyListing>> earlier = liveEpochs.endedOf(others);
         earlier.ifPresent(recovery::found);
         deleteBefore(own, floor);
         settled.keySet().retainAll(others.stream().map(WalCopyListing::place).toList());
@@ -223,10 +223,10 @@ public final class WalCopySweeper implements Stepper {
         long missing = own.missing(follower.firstNeeded(), storedEnd);
         Map<WalCopyDirectory, Long> present = new HashMap<>();
         others.forEach(start -> present.put(start.place(), start.objects()));
-        present.forEach((place, objects) -> owedObjects.merge(place, objects, Math::max));
-        owedObjects.keySet().removeIf(place -> follower.isPassed(new WalPosition(recovery.node().keptOf(place))));
-        for (Map.Entry<WalCopyDirectory, Long> owed : owedObjects.entrySet()) {
-            missing += owed.getValue() - present.getOrDefault(owed.getKey(), 0L);
+        present.forEach((place, objects) -> undeliveredObjects.merge(place, objects, Math::max));
+        undeliveredObjects.keySet().removeIf(place -> follower.isPassed(new WalPosition(recovery.node().keptOf(place))));
+        for (Map.Entry<WalCopyDirectory, Long> undelivered : undeliveredObjects.entrySet()) {
+            missing += undelivered.getValue() - present.getOrDefault(undelivered.getKey(), 0L);
         }
         if (missing > 0) {
             telemetry.alarms().raise(Alarm.WAL_COPY_SHARED, VANISHED, missing + " objects have vanished from "

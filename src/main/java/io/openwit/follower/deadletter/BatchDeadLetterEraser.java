@@ -17,9 +17,9 @@ import java.util.Optional;
 
 /// Erases the dead letters of a tenant's batches, for storage and for all outputs.
 ///
-/// @param open the letters of storage and of the configured outputs
-/// @param unused the directories with the letters of outputs that were removed
-/// @param afterUnused called when letters in those directories may have been deleted
+/// @param open the dead letters of storage and of the configured outputs
+/// @param unused the directories with the dead letters of outputs that were removed
+/// @param afterUnused called when dead letters in those directories may have been deleted
 public record BatchDeadLetterEraser(
         Disk disk, List<BatchDeadLetterStore> open, List<Path> unused, ErasedTenants erased, Job.Task afterUnused)
         implements
@@ -32,26 +32,26 @@ public record BatchDeadLetterEraser(
     @Override
     public Optional<String> describe(TenantId tenant) throws IOException {
         List<BatchDeadLetter> all = new ArrayList<>();
-        open.forEach(letters -> all.addAll(letters.all()));
+        open.forEach(deadLetters -> all.addAll(deadLetters.all()));
         for (Path directory : unused) {
             all.addAll(BatchDeadLetterStore.peek(disk, directory));
         }
-        long own = all.stream().filter(letter -> letter.tenant().equals(tenant)).count();
+        long own = all.stream().filter(deadLetter -> deadLetter.tenant().equals(tenant)).count();
         return own == 0 ? Optional.empty() : Optional.of("letters: " + own);
     }
 
     @Override
     public Work begin(Erasure erasure) {
         return () -> {
-            for (BatchDeadLetterStore letters : open) {
-                letters.erase(erased);
+            for (BatchDeadLetterStore deadLetters : open) {
+                deadLetters.erase(erased);
             }
             for (Path directory : unused) {
                 BatchDeadLetterStore.erase(disk, directory, erased);
             }
             afterUnused.run();
             return open.stream()
-                    .flatMap(letters -> letters.damaged().keySet().stream())
+                    .flatMap(deadLetters -> deadLetters.damaged().keySet().stream())
                     .filter(erasure::covers)
                     .findFirst()
                     .map(batch -> "the dead letter " + batch + " may have rows of any tenant, because its note is"

@@ -22,54 +22,54 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Sends dead letters to the endpoint again, each under its own batch id, so that the endpoint stores it once. A letter
-/// that is taken is removed, and one that is refused stays. An OTLP backend would store a repeat, so a letter of which
-/// it takes some rows shrinks to the others.
+/// Sends dead letters to the endpoint again, each under its own batch id, so that the endpoint stores it once. A dead
+/// letter that is taken is removed, and one that is rejected stays. An OTLP backend would store a duplicate, so a dead
+/// letter of which it takes some rows shrinks to the others.
 public final class DeadLetterResender implements Resend.Listener {
-    private final BatchDeadLetterStore letters;
+    private final BatchDeadLetterStore deadLetters;
     private final Map<BatchId, BatchDeadLetter> sent = new HashMap<>();
     private final Result result = new Result(new ArrayList<>(), new ArrayList<>());
 
-    /// The result for each letter.
+    /// The result for each dead letter.
     ///
     /// @param refused a line for each that was not taken
     public record Result(List<BatchId> stored, List<String> refused) {}
 
-    /// Sends letters and returns when all are answered. The connection cannot be used afterwards.
+    /// Sends dead letters and returns when all are answered. The connection cannot be used afterwards.
     ///
-    /// @throws IOException the endpoint failed or is silent, or a disk failed; letters without an answer stay
-    public static Result of(Resender delivery, BatchDeadLetterStore letters, List<BatchDeadLetter> chosen)
+    /// @throws IOException the endpoint failed or is silent, or a disk failed; dead letters without an answer stay
+    public static Result of(Resender delivery, BatchDeadLetterStore deadLetters, List<BatchDeadLetter> chosen)
             throws IOException, InterruptedException {
-        DeadLetterResender redrive = new DeadLetterResender(letters);
-        // A letter has only selected rows, so none is left out when it is sent again.
+        DeadLetterResender redrive = new DeadLetterResender(deadLetters);
+        // A dead letter has only selected rows, so none is left out when it is sent again.
         ResendTarget to = new ResendTarget(Selection.ALL, () -> delivery);
         new Resend(Optional.empty(), redrive).run(resend -> {
-            for (BatchDeadLetter letter : chosen) {
-                redrive.offer(letter.batch(), to, resend);
+            for (BatchDeadLetter deadLetter : chosen) {
+                redrive.offer(deadLetter.batch(), to, resend);
             }
         });
         return redrive.result;
     }
 
-    private DeadLetterResender(BatchDeadLetterStore letters) {
-        this.letters = letters;
+    private DeadLetterResender(BatchDeadLetterStore deadLetters) {
+        this.deadLetters = deadLetters;
     }
 
     private void offer(BatchId id, ResendTarget to, Resend resend) throws IOException, InterruptedException {
-        // Another redrive may have removed or shrunk the letter since it was chosen.
-        BatchDeadLetter letter = letters.find(id).orElse(null);
-        if (letter == null || !resend.wants(id)) {
+        // Another redrive may have removed or shrunk the dead letter since it was chosen.
+        BatchDeadLetter deadLetter = deadLetters.find(id).orElse(null);
+        if (deadLetter == null || !resend.wants(id)) {
             result.stored.add(id);
             return;
         }
         BatchToResend batch;
         try {
-            batch = new BatchToResend(id, letter.origin(), letter.tenant(), letter.signal(), letter.rows(), rows(letter));
+            batch = new BatchToResend(id, deadLetter.origin(), deadLetter.tenant(), deadLetter.signal(), deadLetter.rows(), rows(deadLetter));
         } catch (IOException | MalformedBatchException e) {
             resend.damaged("batch " + id + " is not sent: " + e.getMessage());
             return;
         }
-        sent.put(id, letter);
+        sent.put(id, deadLetter);
         try {
             resend.send(to, batch, batch.sealed().remaining());
         } catch (MalformedBatchException e) {
@@ -77,11 +77,11 @@ public final class DeadLetterResender implements Resend.Listener {
         }
     }
 
-    private ByteBuffer rows(BatchDeadLetter letter) throws IOException, MalformedBatchException {
-        if (letter.stage().equals(BatchDeadLetter.READ)) {
-            throw new MalformedBatchException(letter.reason());
+    private ByteBuffer rows(BatchDeadLetter deadLetter) throws IOException, MalformedBatchException {
+        if (deadLetter.stage().equals(BatchDeadLetter.READ)) {
+            throw new MalformedBatchException(deadLetter.reason());
         }
-        return DeadLetterCodec.messages(letters.rows(letter));
+        return DeadLetterCodec.messages(deadLetters.rows(deadLetter));
     }
 
     @Override
@@ -89,12 +89,12 @@ public final class DeadLetterResender implements Resend.Listener {
         BatchId id = answer.batch().id();
         switch (answer) {
             case Answer.Taken _ -> {
-                letters.remove(id);
+                deadLetters.remove(id);
                 result.stored.add(id);
             }
-            // The answer does not name the rejected rows, so a letter that stayed would repeat the others.
+            // The answer does not name the rejected rows, so a dead letter that stayed would repeat the others.
             case Answer.TakenInPart _ -> {
-                letters.remove(id);
+                deadLetters.remove(id);
                 undelivered("batch " + id + " was taken only in part, and its dead letter is removed");
             }
             case Answer.Refused refusal -> {
@@ -121,7 +121,7 @@ public final class DeadLetterResender implements Resend.Listener {
         }
         try {
             BatchToResend rest = batch.without(taken);
-            letters.shrink(
+            deadLetters.shrink(
                     requireNonNull(sent.get(batch.id())), rest.rows(), DeadLetterCodec.of(rest.signal(), rest.sealed()));
         } catch (IOException e) {
             throw new IOException("the dead letter of batch " + batch.id() + " may still hold " + taken.cardinality()

@@ -7,13 +7,13 @@ import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/// The way on which refused batches are sent again.
+/// The way on which rejected batches are sent again.
 public sealed interface DeadLetterRoute {
-    /// To Flight endpoints, which drop repeats. So the letters are also sent without an operator.
+    /// To Flight endpoints, which drop duplicates. So the dead letters are also sent without an operator.
     ///
-    /// @param connectionOf gives the connection to the endpoint that a letter is sent to
-    /// @param giveUpAfter how long after its first refusal [TimedRedrive] sends a letter; 0 sends nothing
-    /// @param onTaken is told of each letter that an endpoint has taken
+    /// @param connectionOf gives the connection to the endpoint that a dead letter is sent to
+    /// @param giveUpAfter how long after its first rejection [TimedRedrive] sends a dead letter; 0 sends nothing
+    /// @param onTaken is told of each dead letter that an endpoint has taken
     record Flight(
             Function<BatchDeadLetter, HandoffConfig> connectionOf, Duration giveUpAfter, Consumer<BatchDeadLetter> onTaken)
             implements
@@ -24,7 +24,7 @@ public sealed interface DeadLetterRoute {
     /// @param resenders opens a connection that waits for a failing backend as long as it is told
     record Otlp(Function<Duration, OtlpResender> resenders) implements DeadLetterRoute {}
 
-    /// The letters are kept, but cannot be sent.
+    /// The dead letters are kept, but cannot be sent.
     ///
     /// @param why says what the operator can do
     record Closed(String why) implements DeadLetterRoute {}

@@ -32,19 +32,19 @@ public final class DeadLetterService implements FollowerService {
     private final ErasedTenants erased;
     private final StepperThreads.Group threads;
 
-    /// Writes the letters, so that the threads of the handoffs do not wait for the disk.
+    /// Writes the dead letters, so that the threads of the handoffs do not wait for the disk.
     private final TaskThread writer = new TaskThread("dead-letter-writer");
 
     /// Storage comes first.
     private final List<RecipientDeadLetters> kinds = new ArrayList<>();
 
-    /// The directories of letters by output, for the outputs that are not configured any more.
+    /// The directories of dead letters by output, for the outputs that are not configured any more.
     private final Map<String, Path> removedOutputs = new LinkedHashMap<>();
 
-    /// Their letters, as they were at the start or after the last erasure.
+    /// Their dead letters, as they were at the start or after the last erasure.
     private volatile List<FailedBatch> ofRemovedOutputs = List.of();
 
-    /// The room for the letters of the handoff, and for those of each output.
+    /// The room for the dead letters of the handoff, and for those of each output.
     private final long maxBytes;
 
     public DeadLetterService(Wiring wiring, Disk disk, int outputs, ErasedTenants erased) {
@@ -57,12 +57,12 @@ public final class DeadLetterService implements FollowerService {
     }
 
     public RecipientDeadLetters openForStorage(DeadLetterRoute route) throws IOException {
-        BatchDeadLetterStore letters = new BatchDeadLetterStore(disk, wiring.deadLetters(), maxBytes, wiring.telemetry());
-        kinds.addFirst(new RecipientDeadLetters(Optional.empty(), letters, route, wiring.clocks()));
+        BatchDeadLetterStore deadLetters = new BatchDeadLetterStore(disk, wiring.deadLetters(), maxBytes, wiring.telemetry());
+        kinds.addFirst(new RecipientDeadLetters(Optional.empty(), deadLetters, route, wiring.clocks()));
         return kinds.getFirst();
     }
 
-    /// Keeps the letters that storage has refused visible while the handoff is switched off.
+    /// Keeps the dead letters that storage has rejected visible while the handoff is switched off.
     public void openWithoutStorage() throws IOException {
         openForStorage(new DeadLetterRoute.Closed("the batches that storage has rejected are not sent, because"
                 + " handoff.enabled is false: enable it for the redrive, or stop the node and delete their files in "
@@ -71,8 +71,8 @@ public final class DeadLetterService implements FollowerService {
 
     public RecipientDeadLetters open(String output, FollowerCursor cursor, Path directory, DeadLetterRoute route)
             throws IOException {
-        BatchDeadLetterStore letters = new BatchDeadLetterStore(disk, directory, maxBytes, cursor.name(), wiring.telemetry());
-        kinds.add(new RecipientDeadLetters(Optional.of(output), letters, route, wiring.clocks()));
+        BatchDeadLetterStore deadLetters = new BatchDeadLetterStore(disk, directory, maxBytes, cursor.name(), wiring.telemetry());
+        kinds.add(new RecipientDeadLetters(Optional.of(output), deadLetters, route, wiring.clocks()));
         return kinds.getLast();
     }
 
@@ -111,7 +111,7 @@ public final class DeadLetterService implements FollowerService {
         return List.copyOf(kinds);
     }
 
-    /// The batches that have letters. Thread-safe once all letters are open.
+    /// The batches that have dead letters. Thread-safe once all dead letters are open.
     public List<FailedBatch> failed() {
         return Stream.concat(kinds.stream().flatMap(kind -> kind.failed().stream()), ofRemovedOutputs.stream())
                 .toList();

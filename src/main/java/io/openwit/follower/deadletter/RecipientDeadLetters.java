@@ -27,9 +27,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// The batches that storage or one output has refused. They are sent again by one redrive at a time. Thread-safe.
+/// The batches that storage or one output has rejected. They are sent again by one redrive at a time. Thread-safe.
 public final class RecipientDeadLetters {
-    /// An operator's redrive waits this long for a letter that is being sent without an operator.
+    /// An operator's redrive waits this long for a dead letter that is being sent without an operator.
     private static final Duration SENDING_LIMIT = HandoffConfig.DEFAULT_ANSWER_TIMEOUT.plusSeconds(5);
 
     /// A redrive ends if an OTLP backend fails for this long.
@@ -38,25 +38,25 @@ public final class RecipientDeadLetters {
     private final Optional<String> output;
     private final Instant openedAt;
     private final List<Handoff> handoffs = new CopyOnWriteArrayList<>();
-    private final BatchDeadLetterStore letters;
+    private final BatchDeadLetterStore deadLetters;
     private final DeadLetterRoute route;
     private final Clocks clocks;
     private final Optional<TimedRedrive> timed;
 
-    /// Held while letters are sent, by an operator or without one.
+    /// Held while dead letters are sent, by an operator or without one.
     private final Semaphore sending = new Semaphore(1, true);
 
     private volatile @Nullable OtlpResender running;
     private volatile boolean isStopped;
 
-    public RecipientDeadLetters(Optional<String> output, BatchDeadLetterStore letters, DeadLetterRoute route, Clocks clocks) {
-        this.letters = letters;
+    public RecipientDeadLetters(Optional<String> output, BatchDeadLetterStore deadLetters, DeadLetterRoute route, Clocks clocks) {
+        this.deadLetters = deadLetters;
         this.route = route;
         this.clocks = clocks;
         this.output = output;
         openedAt = Instant.ofEpochSecond(0, clocks.wallNanos());
         timed = route instanceof DeadLetterRoute.Flight flight
-                ? Optional.of(new TimedRedrive(letters, flight, sending, clocks))
+                ? Optional.of(new TimedRedrive(deadLetters, flight, sending, clocks))
                 : Optional.empty();
     }
 
@@ -65,7 +65,7 @@ public final class RecipientDeadLetters {
         return output;
     }
 
-    /// Follows the batch in the id of a letter, and the names of the threads; empty for storage.
+    /// Follows the batch in the id of a dead letter, and the names of the threads; empty for storage.
     public String suffix() {
         return output.map(name -> "@" + name).orElse("");
     }
@@ -74,38 +74,38 @@ public final class RecipientDeadLetters {
         return handoffs;
     }
 
-    /// Adds a handoff that writes to these letters, and can therefore set batches aside.
+    /// Adds a handoff that writes to these dead letters, and can therefore set batches aside.
     public void takeFrom(Handoff handoff) {
         handoffs.add(handoff);
     }
 
     public BatchDeadLetterStore letters() {
-        return letters;
+        return deadLetters;
     }
 
     /// The batches that the metastore shows as FAILED.
     public List<FailedBatch> failed() {
-        List<FailedBatch> failed = new ArrayList<>(failed(letters.all(), output));
-        letters.damaged().forEach(
+        List<FailedBatch> failed = new ArrayList<>(failed(deadLetters.all(), output));
+        deadLetters.damaged().forEach(
                 (batch, what) -> failed.add(new FailedBatch(batch, output, "unknown", what, openedAt)));
         return failed;
     }
 
     /// @param output empty for storage
-    public static List<FailedBatch> failed(List<BatchDeadLetter> letters, Optional<String> output) {
-        return letters.stream()
-                .map(letter -> new FailedBatch(letter.batch(), output, letter.stage(), letter.reason(), letter.at()))
+    public static List<FailedBatch> failed(List<BatchDeadLetter> deadLetters, Optional<String> output) {
+        return deadLetters.stream()
+                .map(deadLetter -> new FailedBatch(deadLetter.batch(), output, deadLetter.stage(), deadLetter.reason(), deadLetter.at()))
                 .toList();
     }
 
-    /// Begins to check the files, and to send letters again without an operator if their route allows that.
+    /// Begins to check the files, and to send dead letters again without an operator if their route allows that.
     void start(StepperThreads.Group threads, Metrics metrics) {
         threads.start(
-                "dead-letter-scrub" + suffix(), new PacedScrub(letters, clocks, metrics.deadLetterBytesScrubbed::inc));
+                "dead-letter-scrub" + suffix(), new PacedScrub(deadLetters, clocks, metrics.deadLetterBytesScrubbed::inc));
         timed.ifPresent(redrive -> threads.start("dead-letter-sender" + suffix(), redrive));
     }
 
-    /// Sends letters and waits for the answers. A letter counts as refused if any of its rows stays.
+    /// Sends dead letters and waits for the answers. A dead letter counts as `refused` if any of its rows stays.
     ///
     /// @throws IOException another redrive is running
     public RedriveResult send(List<BatchDeadLetter> chosen) throws IOException, InterruptedException {
@@ -128,11 +128,11 @@ public final class RecipientDeadLetters {
         }
     }
 
-    private boolean isKept(BatchDeadLetter letter) {
-        return letters.find(letter.batch()).isPresent();
+    private boolean isKept(BatchDeadLetter deadLetter) {
+        return deadLetters.find(deadLetter.batch()).isPresent();
     }
 
-    /// @return the reasons for the letters that stay
+    /// @return the reasons for the dead letters that stay
     private List<String> send(DeadLetterRoute.Flight flight, List<BatchDeadLetter> chosen) throws InterruptedException {
         Map<HandoffConfig, List<BatchDeadLetter>> byEndpoint = chosen.stream()
                 .filter(this::isKept)
@@ -140,11 +140,11 @@ public final class RecipientDeadLetters {
         List<String> reasons = new ArrayList<>();
         for (Map.Entry<HandoffConfig, List<BatchDeadLetter>> of : byEndpoint.entrySet()) {
             try (Resender delivery = new FlightResender(of.getKey(), clocks)) {
-                reasons.addAll(DeadLetterResender.of(delivery, letters, of.getValue()).refused());
+                reasons.addAll(DeadLetterResender.of(delivery, deadLetters, of.getValue()).refused());
             } catch (IOException e) {
                 reasons.addFirst(String.valueOf(e.getMessage()));
             }
-            of.getValue().stream().filter(letter -> !isKept(letter)).forEach(flight.onTaken());
+            of.getValue().stream().filter(deadLetter -> !isKept(deadLetter)).forEach(flight.onTaken());
         }
         return reasons;
     }
@@ -157,7 +157,7 @@ public final class RecipientDeadLetters {
                 delivery.abort();
             }
             try {
-                reasons.addAll(DeadLetterResender.of(delivery, letters, chosen).refused());
+                reasons.addAll(DeadLetterResender.of(delivery, deadLetters, chosen).refused());
             } catch (IOException e) {
                 reasons.add(e.getMessage() + "; the rows that were not taken stay in the dead letters");
             }
@@ -168,7 +168,8 @@ public final class RecipientDeadLetters {
         return reasons;
     }
 
-    /// Ends the sending. Waits for a redrive to an OTLP backend, so that its letters lose the rows that were taken.
+    /// Ends the sending. Waits for a redrive to an OTLP backend, so that its dead letters lose the rows that were
+    /// taken.
     public void stop(Duration limit) {
         isStopped = true;
         timed.ifPresent(TimedRedrive::stop);

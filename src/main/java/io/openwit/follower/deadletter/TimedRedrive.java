@@ -15,16 +15,16 @@ import java.util.concurrent.Semaphore;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// Sends refused batches to their endpoint again, without an operator, until they are too old.
+/// Sends rejected batches to their endpoint again, without an operator, until they are too old.
 ///
-/// A letter is sent when its age is 1, 2, 4, 8, 16, 32 and 64 minutes, and then every hour. The age counts from the
-/// first refusal, which stands in the letter, so a restart changes nothing. After `giveUpAfter` the letter waits for an
-/// operator's redrive. A letter whose rows cannot be opened, or that an operator has set aside, waits for one from the
-/// beginning.
+/// A dead letter is sent when its age is 1, 2, 4, 8, 16, 32 and 64 minutes, and then every hour. The age counts from
+/// the first rejection, which stands in the dead letter, so a restart changes nothing. After `giveUpAfter` the dead
+/// letter waits for an operator's redrive. A dead letter whose rows cannot be opened, or that an operator has set
+/// aside, waits for one from the beginning.
 ///
-/// Letters are sent one by one, and the sender rests for four fifths of the time, so the endpoint and the network keep
-/// most of their capacity for new batches. The endpoint knows a batch by its id, so a letter that is sent twice is
-/// stored once.
+/// Dead letters are sent one by one, and the sender rests for four fifths of the time, so the endpoint and the network
+/// keep most of their capacity for new batches. The endpoint knows a batch by its id, so a dead letter that is sent
+/// twice is stored once.
 ///
 /// Owned by the thread that steps it, except for [#stop].
 public final class TimedRedrive implements IdleStepper {
@@ -34,7 +34,7 @@ public final class TimedRedrive implements IdleStepper {
     private static final long HOUR_MINUTES = 60;
     private static final long LAST_DOUBLED_MINUTES = 64;
 
-    /// After each letter, the pause is this many times as long as the sending took.
+    /// After each dead letter, the pause is this many times as long as the sending took.
     private static final int PAUSES_PER_SENDING = 4;
 
     private static final long SHORTEST_PAUSE_NANOS = 50_000_000L;
@@ -42,27 +42,27 @@ public final class TimedRedrive implements IdleStepper {
     /// The pause after the endpoint could not be reached.
     private static final long AWAY_PAUSE_NANOS = 10_000_000_000L;
 
-    /// How often the sender looks for a first letter, which is due only after a minute.
+    /// How often the sender looks for a first dead letter, which is due only after a minute.
     private static final long LOOK_NANOS = 5_000_000_000L;
 
-    private final BatchDeadLetterStore letters;
+    private final BatchDeadLetterStore deadLetters;
     private final DeadLetterRoute.Flight route;
     private final Semaphore sending;
     private final Clocks clocks;
 
-    /// When each letter is sent next, by the wall clock.
+    /// When each dead letter is sent next, by the wall clock.
     private final Map<BatchId, Long> dueNanos = new HashMap<>();
 
-    /// The letters that [#dueNanos] was made of.
+    /// The dead letters that [#dueNanos] was made of.
     private List<BatchDeadLetter> known = List.of();
 
     private long restUntilNanos;
     private volatile boolean stopped;
     private volatile @Nullable FlightResender current;
 
-    /// @param sending one permit, held while letters are sent, also by an operator's redrive
-    public TimedRedrive(BatchDeadLetterStore letters, DeadLetterRoute.Flight route, Semaphore sending, Clocks clocks) {
-        this.letters = letters;
+    /// @param sending one permit, held while dead letters are sent, also by an operator's redrive
+    public TimedRedrive(BatchDeadLetterStore deadLetters, DeadLetterRoute.Flight route, Semaphore sending, Clocks clocks) {
+        this.deadLetters = deadLetters;
         this.route = route;
         this.sending = sending;
         this.clocks = clocks;
@@ -111,29 +111,29 @@ public final class TimedRedrive implements IdleStepper {
         return known.isEmpty() ? new Rest(LOOK_NANOS) : Rest.POLL;
     }
 
-    private void send(BatchDeadLetter letter) throws IOException, InterruptedException {
-        HandoffConfig config = route.connectionOf().apply(letter);
+    private void send(BatchDeadLetter deadLetter) throws IOException, InterruptedException {
+        HandoffConfig config = route.connectionOf().apply(deadLetter);
         try (FlightResender delivery = new FlightResender(config, clocks)) {
             current = delivery;
             if (stopped) {
                 return;
             }
-            if (!DeadLetterResender.of(delivery, letters, List.of(letter)).stored().isEmpty()) {
-                route.onTaken().accept(letter);
-                LOG.info("dead letter was taken: batch=" + letter.batch() + " endpoint=" + config.endpoint());
+            if (!DeadLetterResender.of(delivery, deadLetters, List.of(deadLetter)).stored().isEmpty()) {
+                route.onTaken().accept(deadLetter);
+                LOG.info("dead letter was taken: batch=" + deadLetter.batch() + " endpoint=" + config.endpoint());
             }
         }
     }
 
-    /// The letter that should have been sent first; null if none is due.
+    /// The dead letter that should have been sent first; null if none is due.
     private @Nullable BatchDeadLetter firstDue(long wallNanos) {
         learn(wallNanos);
         BatchDeadLetter first = null;
         long firstNanos = wallNanos;
-        for (BatchDeadLetter letter : known) {
-            long due = dueNanos.getOrDefault(letter.batch(), Long.MAX_VALUE);
+        for (BatchDeadLetter deadLetter : known) {
+            long due = dueNanos.getOrDefault(deadLetter.batch(), Long.MAX_VALUE);
             if (due <= firstNanos) {
-                first = letter;
+                first = deadLetter;
                 firstNanos = due;
             }
         }
@@ -141,28 +141,28 @@ public final class TimedRedrive implements IdleStepper {
     }
 
     private void learn(long wallNanos) {
-        List<BatchDeadLetter> present = letters.all();
+        List<BatchDeadLetter> present = deadLetters.all();
         if (present == known) {
             return;
         }
         known = present;
         Map<BatchId, Long> before = Map.copyOf(dueNanos);
         dueNanos.clear();
-        for (BatchDeadLetter letter : present) {
-            Long due = before.get(letter.batch());
-            dueNanos.put(letter.batch(), due == null ? dueAfter(letter, wallNanos) : due);
+        for (BatchDeadLetter deadLetter : present) {
+            Long due = before.get(deadLetter.batch());
+            dueNanos.put(deadLetter.batch(), due == null ? dueAfter(deadLetter, wallNanos) : due);
         }
     }
 
-    /// When a letter is sent next, after a time of the wall clock; `Long.MAX_VALUE` if it waits for an operator.
-    private long dueAfter(BatchDeadLetter letter, long wallNanos) {
-        long first = letter.at().getEpochSecond() * 1_000_000_000L + letter.at().getNano();
+    /// When a dead letter is sent next, after a time of the wall clock; `Long.MAX_VALUE` if it waits for an operator.
+    private long dueAfter(BatchDeadLetter deadLetter, long wallNanos) {
+        long first = deadLetter.at().getEpochSecond() * 1_000_000_000L + deadLetter.at().getNano();
         long due = first + nextAgeMinutes(Math.max(0, wallNanos - first) / MINUTE_NANOS) * MINUTE_NANOS;
         long giveUpAfterNanos = route.giveUpAfter().toNanos();
-        return letter.stage().equals(BatchDeadLetter.TRANSFER) && due - first <= giveUpAfterNanos ? due : Long.MAX_VALUE;
+        return deadLetter.stage().equals(BatchDeadLetter.TRANSFER) && due - first <= giveUpAfterNanos ? due : Long.MAX_VALUE;
     }
 
-    /// The next age at which a letter is sent.
+    /// The next age at which a dead letter is sent.
     static long nextAgeMinutes(long ageMinutes) {
         return ageMinutes < LAST_DOUBLED_MINUTES
                 ? Math.max(1, Long.highestOneBit(ageMinutes) * 2)

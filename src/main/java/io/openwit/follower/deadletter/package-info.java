@@ -1,4 +1,4 @@
-/// Keeps the batches that storage or an output has refused, and sends them again.
+/// Keeps the batches that storage or an output has rejected, and sends them again.
 @NullMarked
 package io.openwit.follower.deadletter;
 

@@ -47,8 +47,8 @@ public final class BacklogSkipper {
     /// Leaves a gap if one is due.
     ///
     /// @return whether the position has moved
-    boolean skipIfDue(HandoffProtocol wire, long now) {
-        if (now - retryAtNanos < 0 || !policy.isGapDue() || !backlog.letters.isIdle()) {
+    boolean skipIfDue(HandoffProtocol protocol, long now) {
+        if (now - retryAtNanos < 0 || !policy.isGapDue() || !backlog.deadLetters.isIdle()) {
             return false;
         }
         long first = backlog.follower.doneBytes();
@@ -63,7 +63,7 @@ public final class BacklogSkipper {
         if (end <= first || !ranges.isEmpty() && !record(ranges, now)) {
             return false;
         }
-        dropped.forEach(delivery -> wire.drop(delivery.id));
+        dropped.forEach(delivery -> protocol.drop(delivery.id));
         backlog.window.slide();
         if (end > readTo) {
             backlog.reader.skipTo(new WalPosition(end));

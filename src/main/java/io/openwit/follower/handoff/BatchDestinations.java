@@ -34,7 +34,7 @@ import java.util.logging.Logger;
 /// A list is removed when each of its endpoints has answered all batches of that list. Batches before the first list go
 /// nowhere. [EndpointHistory] keeps the lists for the archive. Immutable.
 public final class BatchDestinations {
-    /// The largest number of endpoints, with those that have left the list and are still owed batches.
+    /// The largest number of endpoints, with those that have left the list and still have undelivered batches.
     public static final int MAX_ENDPOINTS = 64;
 
     private static final Logger LOG = Logger.getLogger(BatchDestinations.class.getName());
@@ -170,7 +170,7 @@ public final class BatchDestinations {
         while (eras.size() > 1) {
             WalPosition end = new WalPosition(eras.higherKey(eras.firstKey()));
             for (Destination endpoint : eras.firstEntry().getValue().endpoints()) {
-                if (wal.followers().isOwed(endpoint.follower(), end)) {
+                if (wal.followers().hasUndelivered(endpoint.follower(), end)) {
                     return;
                 }
             }
@@ -182,7 +182,7 @@ public final class BatchDestinations {
         Set<String> others = new HashSet<>(followers.positions().keySet());
         for (Destination endpoint : endpoints()) {
             // The position is written before the first answer. If this file is lost, only the followers show which
-            // endpoints are owed batches.
+            // endpoints have undelivered batches.
             followers.begin(endpoint.follower(), firstOf(endpoint));
             others.remove(endpoint.follower());
         }
@@ -193,7 +193,7 @@ public final class BatchDestinations {
         }
     }
 
-    /// The configured endpoints, and those that have left the list and are still owed batches.
+    /// The configured endpoints, and those that have left the list and still have undelivered batches.
     public List<Destination> endpoints() {
         Map<String, Destination> all = new LinkedHashMap<>();
         for (EndpointList era : eras.descendingMap().values()) {

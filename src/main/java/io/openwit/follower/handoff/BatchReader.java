@@ -167,12 +167,12 @@ public final class BatchReader {
     /// The rows of the last frame for a dead letter, valid until this reader is used again. If the rows cannot be
     /// opened, these are the bytes that are in the WAL.
     ///
-    /// @param owed the rows that the recipient lacks, before the selection
+    /// @param undelivered the rows that the recipient lacks, before the selection
     /// @throws IOException the WAL cannot be read; the call may be repeated
-    public SelectedRows forLetter(Frame frame, BitSet owed, Selection selection) throws IOException {
-        int count = owed.cardinality();
+    public SelectedRows forDeadLetter(Frame frame, BitSet undelivered, Selection selection) throws IOException {
+        int count = undelivered.cardinality();
         try {
-            return uniqueRows.of(frame.header().signal(), frame.lentRows(), owed, selection);
+            return uniqueRows.of(frame.header().signal(), frame.lentRows(), undelivered, selection);
         } catch (MalformedBatchException _) {
             return new SelectedRows(frame.lentRows(), count); // opening them shows an operator the same error
         }

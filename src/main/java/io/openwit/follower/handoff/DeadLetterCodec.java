@@ -19,8 +19,8 @@ public final class DeadLetterCodec {
         return stream.put(schema).put(sealed.duplicate()).put(end).flip();
     }
 
-    /// Finds the dictionaries and the record batch in a letter's Arrow stream: they stand between the schema and the
-    /// end mark.
+    /// Finds the dictionaries and the record batch in a dead letter's Arrow stream: they stand between the schema and
+    /// the end mark.
     ///
     /// @throws MalformedBatchException this is no such stream
     public static ByteBuffer messages(ByteBuffer stream) throws MalformedBatchException {

@@ -11,8 +11,8 @@ import java.util.concurrent.Executor;
 import java.util.function.LongConsumer;
 import java.util.logging.Logger;
 
-/// Moves batches to the dead letters. A letter is written on another thread, because that waits for the disk several
-/// times.
+/// Moves batches to the dead letters. A dead letter is written on another thread, because that waits for the disk
+/// several times.
 ///
 /// Owned by the handoff's thread.
 public final class DeadLetterWriter {
@@ -21,27 +21,27 @@ public final class DeadLetterWriter {
     /// More batches than this are not written at the same time, as each has its rows in memory.
     private static final int MAX_WRITING = 8;
 
-    private final BatchDeadLetterStore letters;
+    private final BatchDeadLetterStore deadLetters;
     private final Executor executor;
     private final Runnable news;
     private final Queue<LongConsumer> written = new ConcurrentLinkedQueue<>();
     private int writing;
 
-    /// Is told the result of writing a letter, on the handoff's thread.
+    /// Is told the result of writing a dead letter, on the handoff's thread.
     public interface Listener {
-        /// @param whyNot empty if the letter is durable; otherwise words that follow "batch ID stays in the WAL"
+        /// @param whyNot empty if the dead letter is durable; otherwise words that follow "batch ID stays in the WAL"
         void written(String whyNot, long now);
     }
 
     /// @param executor runs the writing
-    /// @param news called by the executor's threads when a letter was written, or could not be
-    DeadLetterWriter(BatchDeadLetterStore letters, Executor executor, Runnable news) {
-        this.letters = letters;
+    /// @param news called by the executor's threads when a dead letter was written, or could not be
+    DeadLetterWriter(BatchDeadLetterStore deadLetters, Executor executor, Runnable news) {
+        this.deadLetters = deadLetters;
         this.executor = executor;
         this.news = news;
     }
 
-    /// Whether another letter may be written now.
+    /// Whether another dead letter may be written now.
     public boolean hasRoom() {
         return writing < MAX_WRITING;
     }
@@ -50,16 +50,16 @@ public final class DeadLetterWriter {
         return writing == 0;
     }
 
-    /// Begins to write a letter.
+    /// Begins to write a dead letter.
     ///
     /// @param rows dictionaries and a record batch; copied before this returns
-    void write(BatchDeadLetter letter, ByteBuffer rows, Listener listener) {
-        ByteBuffer stream = DeadLetterCodec.of(letter.signal(), rows);
+    void write(BatchDeadLetter deadLetter, ByteBuffer rows, Listener listener) {
+        ByteBuffer stream = DeadLetterCodec.of(deadLetter.signal(), rows);
         writing++;
         executor.execute(() -> {
             String whyNot = "as its dead letter could not be written";
             try {
-                whyNot = keep(letter, stream);
+                whyNot = keep(deadLetter, stream);
             } finally {
                 String result = whyNot;
                 written.add(now -> listener.written(result, now));
@@ -68,25 +68,25 @@ public final class DeadLetterWriter {
         });
     }
 
-    /// @return why the letter cannot be kept; empty if it is durable
-    private String keep(BatchDeadLetter letter, ByteBuffer stream) {
+    /// @return why the dead letter cannot be kept; empty if it is durable
+    private String keep(BatchDeadLetter deadLetter, ByteBuffer stream) {
         try {
-            if (!letters.keep(letter, stream)) {
+            if (!deadLetters.keep(deadLetter, stream)) {
                 return "as the dead letters are full: see deadletter.max_bytes";
             }
         } catch (IOException e) {
             return "as the dead letters cannot be written: " + e.getMessage();
         }
-        LOG.warning("batch failed: batch=" + letter.batch() + " endpoint=" + letter.endpoint() + " reason="
-                + letter.reason());
+        LOG.warning("batch failed: batch=" + deadLetter.batch() + " endpoint=" + deadLetter.endpoint() + " reason="
+                + deadLetter.reason());
         return "";
     }
 
-    /// Deletes the letter of a batch that the recipient has taken. Such a letter exists if the node stopped after it
-    /// had written the letter, and before the WAL was done with the batch.
+    /// Deletes the dead letter of a batch that the recipient has taken. Such a dead letter exists if the node stopped
+    /// after it had written the dead letter, and before the WAL was done with the batch.
     public void withdraw(BatchId batch) {
         try {
-            if (letters.remove(batch)) {
+            if (deadLetters.remove(batch)) {
                 LOG.info("dead letter was taken after all: batch=" + batch);
             }
         } catch (IOException e) {
@@ -99,7 +99,7 @@ public final class DeadLetterWriter {
         return !written.isEmpty();
     }
 
-    /// Tells the listeners of the letters that were written, or could not be.
+    /// Tells the listeners of the dead letters that were written, or could not be.
     ///
     /// @return whether there were any
     boolean hear(long now) {

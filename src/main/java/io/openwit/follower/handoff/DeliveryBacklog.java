@@ -15,18 +15,18 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// What a [Handoff] shares with its wire: the batches of the WAL that one recipient has not answered, the
-/// dead letters for those that it refuses, and the clocks, random numbers and telemetry of its thread.
+/// What a [Handoff] shares with its [HandoffProtocol]: the batches of the WAL that one recipient has not answered, the
+/// dead letters for those that it rejects, and the clocks, random numbers and telemetry of its thread.
 ///
 /// Owned by the handoff's thread, except for [#news].
 ///
-/// @param <D> what the wire keeps of a batch
+/// @param <D> what the protocol keeps of a batch
 public final class DeliveryBacklog<D extends Delivery> {
     public final FollowerCursor follower;
     public final Recipient recipient;
     public final BatchReader reader;
     public final DeliveryWindow<D> window;
-    public final DeadLetterWriter letters;
+    public final DeadLetterWriter deadLetters;
     public final Clocks clocks;
     public final RandomGenerator random;
     public final Telemetry telemetry;
@@ -35,9 +35,9 @@ public final class DeliveryBacklog<D extends Delivery> {
 
     /// @param follower of the WAL, with rows; owned by this from now on
     /// @param maxBatches the size of the window
-    /// @param letterThreads write the letters, which waits for the disk several times
+    /// @param deadLetterThreads write the dead letters, which waits for the disk several times
     public DeliveryBacklog(
-            FollowerCursor follower, Recipient recipient, int maxBatches, BatchDeadLetterStore letters, Executor letterThreads,
+            FollowerCursor follower, Recipient recipient, int maxBatches, BatchDeadLetterStore deadLetters, Executor deadLetterThreads,
             Clocks clocks, RandomGenerator random, Telemetry telemetry) {
         this.follower = follower;
         this.recipient = recipient;
@@ -46,7 +46,7 @@ public final class DeliveryBacklog<D extends Delivery> {
         this.telemetry = telemetry;
         reader = new BatchReader(follower);
         window = new DeliveryWindow<>(maxBatches, follower);
-        this.letters = new DeadLetterWriter(letters, letterThreads, this::news);
+        this.deadLetters = new DeadLetterWriter(deadLetters, deadLetterThreads, this::news);
     }
 
     /// Reads the next new batch. The caller passes it to [#enter].
@@ -76,19 +76,19 @@ public final class DeliveryBacklog<D extends Delivery> {
         return delivery;
     }
 
-    /// Begins to write a dead letter, and counts its rows as refused when it is durable.
+    /// Begins to write a dead letter, and counts its rows as `refused` when it is durable.
     ///
     /// @param rows of the frame; copied before this returns
     /// @param stage as in [BatchDeadLetter]
-    /// @param ageNanos the time since the first refusal
-    public void writeLetter(
+    /// @param ageNanos the time since the first rejection
+    public void writeDeadLetter(
             Frame frame, SelectedRows rows, String stage, String why, long ageNanos, DeadLetterWriter.Listener listener) {
-        BatchDeadLetter letter = new BatchDeadLetter(
+        BatchDeadLetter deadLetter = new BatchDeadLetter(
                 frame.id(), frame.origin(), frame.header().tenant(), frame.header().signal(), rows.count(),
                 Instant.ofEpochSecond(0, clocks.wallNanos() - ageNanos), stage, recipient.endpoint(), why, 0, 0);
-        letters.write(letter, rows.sealed(), (whyNot, now) -> {
+        deadLetters.write(deadLetter, rows.sealed(), (whyNot, now) -> {
             if (whyNot.isEmpty()) {
-                recipient.count(letter.signal(), Recipient.Result.REFUSED, letter.rows());
+                recipient.count(deadLetter.signal(), Recipient.Result.REFUSED, deadLetter.rows());
             }
             listener.written(whyNot, now);
         });

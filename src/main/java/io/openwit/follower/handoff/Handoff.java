@@ -54,7 +54,7 @@ public final class Handoff implements Stepper, AutoCloseable {
     private final FollowerCursor follower;
     private final BatchReader reader;
     private final DeliveryWindow<?> window;
-    private final HandoffProtocol wire;
+    private final HandoffProtocol protocol;
     private final Telemetry telemetry;
     private final FollowerPacer pace;
     private final Queue<Request> requests = new ConcurrentLinkedQueue<>();
@@ -78,10 +78,10 @@ public final class Handoff implements Stepper, AutoCloseable {
     /// @param maySetAside whether the tenant's batches may be moved
     private record Request(BatchId batch, Predicate<TenantId> maySetAside, CompletableFuture<SetAsideResult> result) {}
 
-    /// @param wire over the same backlog; owned by this from now on
-    public Handoff(DeliveryBacklog<?> backlog, HandoffProtocol wire) {
+    /// @param protocol over the same backlog; owned by this from now on
+    public Handoff(DeliveryBacklog<?> backlog, HandoffProtocol protocol) {
         this.backlog = backlog;
-        this.wire = wire;
+        this.protocol = protocol;
         telemetry = backlog.telemetry;
         follower = backlog.follower;
         reader = backlog.reader;
@@ -134,10 +134,10 @@ public final class Handoff implements Stepper, AutoCloseable {
     @Override
     public boolean step() {
         long now = backlog.clocks.monotonicNanos();
-        boolean worked = wire.hear(now);
-        worked |= backlog.letters.hear(now);
+        boolean worked = protocol.hear(now);
+        worked |= backlog.deadLetters.hear(now);
         dropErased();
-        if (skipping.isPresent() && skipping.get().skipIfDue(wire, now)) {
+        if (skipping.isPresent() && skipping.get().skipIfDue(protocol, now)) {
             worked = true;
             nextCommitNanos = now;
         }
@@ -145,7 +145,7 @@ public final class Handoff implements Stepper, AutoCloseable {
         try {
             worked |= serveRequests();
             long readBefore = reader.readTo().bytes();
-            if (mayRead && !isGathering(now) && wire.send(now)) {
+            if (mayRead && !isGathering(now) && protocol.send(now)) {
                 worked = true;
                 pace.worked(now, reader.readTo().bytes() - readBefore);
             }
@@ -160,7 +160,7 @@ public final class Handoff implements Stepper, AutoCloseable {
                     + backlog.recipient + " cannot read the WAL, or sync its position: " + e.getMessage());
         }
         // A batch that was sent once counts as sent, even if it has to be sent again.
-        sentBytes = Math.max(sentBytes, Math.min(reader.readTo().bytes(), wire.firstWaitingBytes()));
+        sentBytes = Math.max(sentBytes, Math.min(reader.readTo().bytes(), protocol.firstWaitingBytes()));
         return worked && !isCaughtUp();
     }
 
@@ -179,7 +179,7 @@ public final class Handoff implements Stepper, AutoCloseable {
         if (isCaughtUp() && pace.rest(now, window.isEmpty() ? maxNanos : Math.min(maxNanos, LOOK_NANOS))) {
             return;
         }
-        if (wire.hasNews() || !requests.isEmpty() || backlog.letters.hasNews()) {
+        if (protocol.hasNews() || !requests.isEmpty() || backlog.deadLetters.hasNews()) {
             return;
         }
         long wait = maxNanos;
@@ -188,15 +188,15 @@ public final class Handoff implements Stepper, AutoCloseable {
         }
         if (now - readRetryAtNanos < 0) {
             backlog.awaitNews(Math.min(wait, readRetryAtNanos - now));
-        } else if (wire.isCongested() || !reader.caughtUp()) {
+        } else if (protocol.isCongested() || !reader.caughtUp()) {
             // There are more batches than may be sent now. The recipient will have news, or a pause will end.
             backlog.awaitNews(Math.min(wait, LOOK_NANOS));
         } else {
-            follower.awaitMore(Math.min(wait, wire.nanosUntilDue(now)));
+            follower.awaitMore(Math.min(wait, protocol.nanosUntilDue(now)));
         }
     }
 
-    /// Closes the wire. The next start sends the unanswered batches again.
+    /// Closes the protocol. The next start sends the unanswered batches again.
     ///
     /// Call this when no thread steps any more.
     @Override
@@ -204,7 +204,7 @@ public final class Handoff implements Stepper, AutoCloseable {
         for (Request request = requests.poll(); request != null; request = requests.poll()) {
             request.result.complete(new SetAsideResult.Refused("as the node is stopping"));
         }
-        wire.close();
+        protocol.close();
         reader.recordDamage(damageRecorders);
         if (window.done() > committed) {
             follower.commit();
@@ -213,25 +213,25 @@ public final class Handoff implements Stepper, AutoCloseable {
 
     /// Whether every batch of the WAL was sent, and no operator waits.
     private boolean isCaughtUp() {
-        return reader.caughtUp() && !wire.isBusy() && requests.isEmpty();
+        return reader.caughtUp() && !protocol.isBusy() && requests.isEmpty();
     }
 
     /// Whether new batches wait for the next round. A retry that is due does not wait for it.
     private boolean isGathering(long now) {
-        return pace.isResting(now) && isCaughtUp() && wire.nanosUntilDue(now) > 0;
+        return pace.isResting(now) && isCaughtUp() && protocol.nanosUntilDue(now) > 0;
     }
 
     /// Ends the delivery of the batches whose tenant was erased after they had entered the window.
     private void dropErased() {
         ErasedTenants erased = follower.erased();
         long changes = erased.changes();
-        if (changes == erasuresSeen || !backlog.letters.isIdle()) {
+        if (changes == erasuresSeen || !backlog.deadLetters.isIdle()) {
             return;
         }
         erasuresSeen = changes;
         for (Delivery delivery : window.unansweredBefore(Long.MAX_VALUE)) {
             if (!delivery.isDone() && erased.covers(delivery.tenant, delivery.id)) {
-                wire.drop(delivery.id);
+                protocol.drop(delivery.id);
             }
         }
         window.slide();
@@ -256,7 +256,7 @@ public final class Handoff implements Stepper, AutoCloseable {
             if (frame == null || !request.maySetAside.test(frame.header().tenant())) {
                 request.result.complete(new SetAsideResult.NotWaiting());
             } else {
-                wire.setAside(frame, request.result);
+                protocol.setAside(frame, request.result);
             }
         } catch (IOException e) {
             request.result.complete(new SetAsideResult.Refused("as the WAL cannot be read"));
@@ -275,7 +275,7 @@ public final class Handoff implements Stepper, AutoCloseable {
         nextCommitNanos = now + COMMIT_NANOS;
         follower.commit();
         committed = window.done();
-        wire.committed();
+        protocol.committed();
         storedBytes = follower.durable().bytes();
     }
 }

@@ -44,7 +44,7 @@ public interface HandoffProtocol extends AutoCloseable {
     /// @throws IOException the WAL cannot be read
     void setAside(Frame frame, CompletableFuture<SetAsideResult> result) throws IOException;
 
-    /// Ends the delivery of a batch without an answer, for a gap or an erasure. No letter is being written then.
+    /// Ends the delivery of a batch without an answer, for a gap or an erasure. No dead letter is being written then.
     void drop(BatchId batch);
 
     /// Ends the connection. The next start sends the unanswered batches again.

@@ -12,7 +12,7 @@ public interface Resender extends AutoCloseable {
     /// What has become of a batch.
     ///
     /// An OTLP backend can take some of the rows. `taken` has the indexes of the rows in the requests that it has
-    /// accepted, and `owed` those that it may lack. A `partial_success` names no row, so its request is in both.
+    /// accepted, and `undelivered` those that it may lack. A `partial_success` names no row, so its request is in both.
     sealed interface Answer {
         BatchToResend batch();
 
@@ -20,17 +20,17 @@ public interface Resender extends AutoCloseable {
         record Taken(BatchToResend batch) implements Answer {}
 
         /// A `partial_success` has rejected rows that may belong to the batch.
-        record TakenInPart(BatchToResend batch, BitSet owed) implements Answer {}
+        record TakenInPart(BatchToResend batch, BitSet undelivered) implements Answer {}
 
         /// The recipient does not take the rows that are not in `taken`.
         ///
         /// @param isRejection whether it has said so only in a `partial_success` for all rows of a request
-        record Refused(BatchToResend batch, String endpoint, String why, boolean isRejection, BitSet taken, BitSet owed)
+        record Refused(BatchToResend batch, String endpoint, String why, boolean isRejection, BitSet taken, BitSet undelivered)
                 implements
                     Answer {}
 
         /// The work has ended when the recipient had taken only some rows.
-        record Unfinished(BatchToResend batch, BitSet taken, BitSet owed) implements Answer {}
+        record Unfinished(BatchToResend batch, BitSet taken, BitSet undelivered) implements Answer {}
     }
 
     /// Gets at most one answer for each batch.
@@ -41,6 +41,7 @@ public interface Resender extends AutoCloseable {
 
     /// What has become of the rows.
     ///
+    /// @param refused rows of requests that the backend has answered with an error; the metric has this label
     /// @param rejected rows that a `partial_success` has counted, without naming them
     /// @param rejection the backend's words about the last of these; empty if there are none
     record RowResults(long taken, long refused, long rejected, String rejection) {
@@ -71,7 +72,7 @@ public interface Resender extends AutoCloseable {
     /// @throws IOException as [#send]
     void awaitAnswers() throws IOException, InterruptedException;
 
-    /// Closes the connection after a failure, and reports what a recipient that stores repeats has taken until then.
+    /// Closes the connection after a failure, and reports what a recipient that stores duplicates has taken until then.
     ///
     /// @throws IOException a listener has failed
     void giveUp() throws IOException;

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface SetAsideResult {
     SetAsideResult LEAVING = new Refused("as it is being written to the dead letters already");
 
-    /// The reason in the letter of a batch that is set aside.
+    /// The reason in the dead letter of a batch that is set aside.
     ///
     /// @param refusal the endpoint's last words about the batch, if there are any
     static String reason(@Nullable String refusal) {

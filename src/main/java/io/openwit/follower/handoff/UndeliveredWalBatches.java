@@ -14,10 +14,11 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/// The batches that the handoffs of a WAL still owe to storage, according to the files of a node that does not run.
+/// The batches that the handoffs of a WAL have not delivered to storage, according to the files of a node that does not
+/// run.
 ///
-/// A batch is owed if it stands behind the durable position of its handoff. The endpoint may have it already, because
-/// answers come in any order. Immutable.
+/// A batch is undelivered if it stands behind the durable position of its handoff. The endpoint may have it already,
+/// because answers come in any order. Immutable.
 public final class UndeliveredWalBatches {
     private final BatchDestinations lists;
 
@@ -79,21 +80,21 @@ public final class UndeliveredWalBatches {
                 && lists.endpoints().stream().anyMatch(endpoint::standsFor);
     }
 
-    /// The position before which nothing is owed.
+    /// The position before which all batches are delivered.
     public WalPosition first() {
         WalPosition least = least(positions.values()).orElse(WalPosition.BEGINNING);
         return least.compareTo(lists.first()) < 0 ? lists.first() : least;
     }
 
-    /// The endpoint that is owed the batch; empty if it has the batch, or if there is nothing to send.
-    public Optional<Destination> owedTo(StoredBatch batch) {
+    /// The endpoint that lacks the batch; empty if it has the batch, or if there is nothing to send.
+    public Optional<Destination> undeliveredTo(StoredBatch batch) {
         WalPosition original = new WalPosition(batch.original());
         TenantId tenant = batch.header().tenant();
         Destination to = lists.of(original, tenant);
         WalPosition done = positions.getOrDefault(to.name(), WalPosition.BEGINNING);
-        boolean isOwed = batch.duplicates() < batch.header().rows()
+        boolean isUndelivered = batch.duplicates() < batch.header().rows()
                 && original.compareTo(lists.first()) >= 0
                 && original.compareTo(done) >= 0;
-        return isOwed ? Optional.of(to) : Optional.empty();
+        return isUndelivered ? Optional.of(to) : Optional.empty();
     }
 }

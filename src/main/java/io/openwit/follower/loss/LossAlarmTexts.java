@@ -13,15 +13,15 @@ import java.util.stream.Collectors;
 record LossAlarmTexts(WatchedNode node, Optional<String> lostArchive, boolean isArchiving) {
     private static final String FORGOTTEN = "Postgres has forgotten batches of this loss";
 
-    String of(LostBatchRange loss, LostBatchCounter tally) {
-        return (loss.subject().equals(LostBatchRange.WAL) ? neverStored(tally) : lostByStorage(loss, tally))
+    String of(LostBatchRange loss, LostBatchCounter counter) {
+        return (loss.subject().equals(LostBatchRange.WAL) ? neverStored(counter) : lostByStorage(loss, counter))
                 + (loss.isPartial() ? "; " + FORGOTTEN + ", so more rows may be missing" : "");
     }
 
     /// For a count that is not finished.
-    String early(LostBatchCounter tally) {
-        return "storage " + (tally.isCertain() ? "lacks" : "may lack") + " " + tally.rows()
-                + " or more acknowledged rows of this node (" + tally.details() + "); the node is still counting, and"
+    String early(LostBatchCounter counter) {
+        return "storage " + (counter.isCertain() ? "lacks" : "may lack") + " " + counter.rows()
+                + " or more acknowledged rows of this node (" + counter.details() + "); the node is still counting, and"
                 + " then names the command that brings them back";
     }
 
@@ -31,18 +31,18 @@ record LossAlarmTexts(WatchedNode node, Optional<String> lostArchive, boolean is
                 + " storage; " + FORGOTTEN + ", so the node cannot tell whether they are back";
     }
 
-    private String neverStored(LostBatchCounter tally) {
+    private String neverStored(LostBatchCounter counter) {
         String options = destinations().stream().map(this::option).collect(Collectors.joining(" ")) + access();
-        return (tally.isCertain() ? "" : "up to ") + tally.rows() + " acknowledged rows never reached storage, because"
-                + " this node started with an empty or older disk (" + tally.details() + ")"
-                + (tally.isCertain() ? "" : "; storage has not confirmed the number")
+        return (counter.isCertain() ? "" : "up to ") + counter.rows() + " acknowledged rows never reached storage, because"
+                + " this node started with an empty or older disk (" + counter.details() + ")"
+                + (counter.isCertain() ? "" : "; storage has not confirmed the number")
                 + "; if the earlier disk can still be read, send them with `openwit wal replay OLD_DATA_DIR " + options
                 + "`; otherwise "
-                + node.archive().shipped().map(this::shippedOfWal).orElse(
+                + node.archive().shipped().map(this::uploadedOfWal).orElse(
                         "nothing can bring them back" + (isArchiving ? "; " + archiveOfEarlierDisk() : ""));
     }
 
-    private String shippedOfWal(String folder) {
+    private String uploadedOfWal(String folder) {
         return "send those that it has shipped to the bucket with " + destinations().stream()
                 .map(to -> restoreFrom(folder, to) + access() + "`")
                 .collect(Collectors.joining(" and "));
@@ -59,22 +59,22 @@ record LossAlarmTexts(WatchedNode node, Optional<String> lostArchive, boolean is
                 .orElse("the archive of all batches that this disk lacks went with that disk");
     }
 
-    private String lostByStorage(LostBatchRange loss, LostBatchCounter tally) {
+    private String lostByStorage(LostBatchRange loss, LostBatchCounter counter) {
         Destination to = destination(loss.subject());
-        StringBuilder text = new StringBuilder("storage at " + to.endpoint() + " lacks " + tally.rows()
+        StringBuilder text = new StringBuilder("storage at " + to.endpoint() + " lacks " + counter.rows()
                 + " rows that it had acknowledged to this node, probably because it started with an empty or older"
-                + " disk, or without its lake.warehouse (" + tally.details() + ")");
+                + " disk, or without its lake.warehouse (" + counter.details() + ")");
         if (!loss.hasBeginning()) {
             text.append("; Postgres lists no earlier batch, so older rows would be missing too");
         }
-        String rest = (loss.hasBeginning() ? " --from " + tally.from() : "") + access() + "`";
-        if (tally.rows(Copy.THIS_ARCHIVE) > 0) {
-            text.append("; send " + share(tally, Copy.THIS_ARCHIVE) + " again with `openwit archive restore "
+        String rest = (loss.hasBeginning() ? " --from " + counter.from() : "") + access() + "`";
+        if (counter.rows(Copy.THIS_ARCHIVE) > 0) {
+            text.append("; send " + share(counter, Copy.THIS_ARCHIVE) + " again with `openwit archive restore "
                     + quoted(node.directory()) + " --endpoint " + quoted(to.endpoint()) + rest);
         }
         Optional<String> fromBucket = node.archive().shipped().map(folder -> restoreFrom(folder, to) + rest);
-        if (tally.rows(Copy.EARLIER_DISK) > 0) {
-            String share = share(tally, Copy.EARLIER_DISK);
+        if (counter.rows(Copy.EARLIER_DISK) > 0) {
+            String share = share(counter, Copy.EARLIER_DISK);
             String fromDisk = "if it can still be read, use `openwit archive restore OLD_DATA_DIR " + option(to) + rest;
             text.append(fromBucket
                     .map(restore -> "; an earlier disk of this node has archived " + share + ": send those that it has"
@@ -82,8 +82,8 @@ record LossAlarmTexts(WatchedNode node, Optional<String> lostArchive, boolean is
                     .orElse("; only an earlier disk of this node has archived " + share + ": " + fromDisk
                             + "; otherwise nothing can bring these back; " + archiveOfEarlierDisk()));
         }
-        if (tally.rows(Copy.NOWHERE) > 0) {
-            String share = share(tally, Copy.NOWHERE);
+        if (counter.rows(Copy.NOWHERE) > 0) {
+            String share = share(counter, Copy.NOWHERE);
             text.append(fromBucket
                     .map(restore -> "; this disk has deleted the days of " + share + ": send those that the bucket"
                             + " still has with " + restore + "; only a backup of storage has the rest")
@@ -93,8 +93,8 @@ record LossAlarmTexts(WatchedNode node, Optional<String> lostArchive, boolean is
         return text.toString();
     }
 
-    private static String share(LostBatchCounter tally, Copy copy) {
-        return tally.rows(copy) == tally.rows() ? "them" : tally.rows(copy) + " of them";
+    private static String share(LostBatchCounter counter, Copy copy) {
+        return counter.rows(copy) == counter.rows() ? "them" : counter.rows(copy) + " of them";
     }
 
     /// Names one of several endpoints, because an earlier disk may know it by another address.

@@ -45,11 +45,11 @@ final class LossScan {
     private final long epoch;
     private final Optional<LocalDate> firstArchived;
     private final EndpointHistory history;
-    private final LossWatchState ledger;
+    private final LossWatchState watchState;
     private final ErasedTenants erased;
 
     /// By follower.
-    private final Map<String, EndpointSnapshot> sightings;
+    private final Map<String, EndpointSnapshot> snapshots;
 
     /// The endpoints that are still searched, each with the number of consecutive batches that it has.
     private final Map<String, Integer> present = new HashMap<>();
@@ -69,18 +69,18 @@ final class LossScan {
     private Optional<Cursor> cursor;
     private boolean hasReadAll;
 
-    LossScan(boolean isSearch, Logs logs, WatchedNode node, Map<String, EndpointSnapshot> sightings, LossWatchState ledger) {
+    LossScan(boolean isSearch, Logs logs, WatchedNode node, Map<String, EndpointSnapshot> snapshots, LossWatchState watchState) {
         this.isSearch = isSearch;
         this.logs = logs;
         epoch = node.start().epoch();
         firstArchived = node.archive().firstDay();
         history = node.history();
         erased = node.erased();
-        this.sightings = sightings;
-        this.ledger = ledger;
+        this.snapshots = snapshots;
+        this.watchState = watchState;
         if (isSearch) {
-            sightings.keySet().stream().filter(this::canCount).forEach(follower -> present.put(follower, 0));
-            lostLog = logs.handoffs().headMap(logs.current(), false).ceilingKey(ledger.searchedLog);
+            snapshots.keySet().stream().filter(this::canCount).forEach(follower -> present.put(follower, 0));
+            lostLog = logs.handoffs().headMap(logs.current(), false).ceilingKey(watchState.searchedLog);
             cursor = Optional.of(Cursor.END);
         } else {
             cursor = countedLosses().stream().map(LostBatchRange::to).max(Comparator.naturalOrder()).map(Cursor::after);
@@ -94,21 +94,21 @@ final class LossScan {
 
     /// Asks storage for the batches of a page, and counts those that it lacks.
     ///
-    /// @param letters the batches in the dead letters
+    /// @param deadLetters the batches in the dead letters
     /// @throws IOException an endpoint does not answer, or has started again; the scan cannot be continued
-    void take(Page page, Set<BatchId> letters) throws IOException {
+    void take(Page page, Set<BatchId> deadLetters) throws IOException {
         Map<Listed, String> subjects = new LinkedHashMap<>();
         for (Listed batch : page.batches()) {
             pass(batch);
             subjectOf(batch)
                     .filter(_ -> !erased.covers(batch.tenant(), batch.id()))
-                    .filter(subject -> !letters.contains(batch.id()) && !ledger.isGivenUp(subject, batch))
+                    .filter(subject -> !deadLetters.contains(batch.id()) && !watchState.isGivenUp(subject, batch))
                     .ifPresent(subject -> subjects.put(batch, subject));
         }
         Set<BatchId> stored = new HashSet<>();
-        for (EndpointSnapshot sighting : sightings.values()) {
-            if (sighting.answers()) {
-                stored.addAll(askFor(subjects, sighting));
+        for (EndpointSnapshot snapshot : snapshots.values()) {
+            if (snapshot.answers()) {
+                stored.addAll(askFor(subjects, snapshot));
             }
         }
         subjects.forEach((batch, subject) -> count(batch, subject, stored.contains(batch.id())));
@@ -127,7 +127,7 @@ final class LossScan {
         if (lostLog != null && batch.logEpoch() <= lostLog && logs.isStoredUpTo(batch)) {
             lostLog = null;
         }
-        ledger.open.values().stream()
+        watchState.open.values().stream()
                 .filter(loss -> loss.oldest().equals(batch.id()))
                 .forEach(loss -> complete.add(loss.subject()));
     }
@@ -138,13 +138,13 @@ final class LossScan {
         Optional<Destination> owner = batch.logEpoch() == logs.current()
                 ? history.ownerOf(batch.id(), batch.endPosition() - 1, batch.tenant())
                 : Optional.empty();
-        EndpointSnapshot named = sightings.get(batch.follower());
+        EndpointSnapshot named = snapshots.get(batch.follower());
         if (named != null && (owner.isEmpty() || named.isAt(owner.get()))) {
             return named;
         }
-        return sightings.values().stream()
+        return snapshots.values().stream()
                 .filter(each -> owner.map(each::isAt)
-                        .orElseGet(() -> ledger.wasAt(batch.follower(), each.endpoint().to())))
+                        .orElseGet(() -> watchState.wasAt(batch.follower(), each.endpoint().to())))
                 .findFirst()
                 .orElse(null);
     }
@@ -163,8 +163,8 @@ final class LossScan {
 
     /// The batches that the endpoint has. It is asked for all batches of lost WALs, because the list of endpoints may
     /// have changed since.
-    private static List<BatchId> askFor(Map<Listed, String> subjects, EndpointSnapshot sighting) throws IOException {
-        WatchedEndpoint endpoint = sighting.endpoint();
+    private static List<BatchId> askFor(Map<Listed, String> subjects, EndpointSnapshot snapshot) throws IOException {
+        WatchedEndpoint endpoint = snapshot.endpoint();
         List<Wanted> wanted = subjects.entrySet().stream()
                 .filter(each -> each.getValue().equals(LostBatchRange.WAL) || each.getValue().equals(endpoint.follower()))
                 .map(each -> new Wanted(each.getKey().id(), each.getKey().day(), each.getKey().tenant()))
@@ -174,22 +174,22 @@ final class LossScan {
         }
         Answer answer = endpoint.lookup()
                 .ask(wanted)
-                .filter(its -> sighting.start().equals(Optional.of(its.start())))
+                .filter(its -> snapshot.start().equals(Optional.of(its.start())))
                 .orElseThrow(() -> new IOException("storage at " + endpoint.to().endpoint() + " has started again"));
         return wanted.stream().map(Wanted::id).filter(id -> !answer.missing().contains(id)).toList();
     }
 
     private void count(Listed batch, String subject, boolean isStored) {
-        LostBatchRange open = ledger.open.get(subject);
+        LostBatchRange open = watchState.open.get(subject);
         boolean isOpen = open != null && open.spans(batch.arrival());
         boolean isCertain = !subject.equals(LostBatchRange.WAL) || isConclusive(batch);
         boolean isNew = subject.equals(LostBatchRange.WAL)
-                ? isSearch && (isCertain || batch.logEpoch() >= ledger.searchedLog)
+                ? isSearch && (isCertain || batch.logEpoch() >= watchState.searchedLog)
                 : present.containsKey(subject);
         if (!isStored && (isOpen || isNew)) {
             tallies.computeIfAbsent(subject, _ -> new LostBatchCounter(batch)).add(batch, copyOf(batch), isCertain);
         }
-        AcknowledgedCheckpoint checkpoint = ledger.checkpoints.get(subject);
+        AcknowledgedCheckpoint checkpoint = watchState.checkpoints.get(subject);
         boolean counts = isStored && checkpoint != null && checkpoint.isAfter(batch, logs.current());
         present.computeIfPresent(subject, (_, before) -> counts ? before + 1 : 0);
         present.remove(subject, ENOUGH_PRESENT);
@@ -197,7 +197,7 @@ final class LossScan {
 
     private boolean isConclusive(Listed batch) {
         EndpointSnapshot own = endpointOf(batch);
-        return own != null ? own.isConclusive() : sightings.values().stream().allMatch(EndpointSnapshot::isConclusive);
+        return own != null ? own.isConclusive() : snapshots.values().stream().allMatch(EndpointSnapshot::isConclusive);
     }
 
     private Copy copyOf(Listed batch) {
@@ -205,7 +205,7 @@ final class LossScan {
         if (firstArchived.isEmpty()) {
             return Copy.NOWHERE;
         }
-        if (batch.logEpoch() != logs.current() && batch.endPosition() > ledger.keptEnd) {
+        if (batch.logEpoch() != logs.current() && batch.endPosition() > watchState.keptEnd) {
             return Copy.EARLIER_DISK;
         }
         return day.isBefore(firstArchived.get()) ? Copy.NOWHERE : Copy.THIS_ARCHIVE;
@@ -218,16 +218,16 @@ final class LossScan {
     }
 
     private List<LostBatchRange> countedLosses() {
-        return ledger.open.values().stream().filter(loss -> canCount(loss.subject())).toList();
+        return watchState.open.values().stream().filter(loss -> canCount(loss.subject())).toList();
     }
 
     /// Whether the result of this scan says anything about the subject.
     boolean canCount(String subject) {
         if (subject.equals(LostBatchRange.WAL)) {
-            return isSearch || sightings.values().stream().anyMatch(EndpointSnapshot::answers);
+            return isSearch || snapshots.values().stream().anyMatch(EndpointSnapshot::answers);
         }
-        EndpointSnapshot sighting = sightings.get(subject);
-        return sighting != null && sighting.answers();
+        EndpointSnapshot snapshot = snapshots.get(subject);
+        return snapshot != null && snapshot.answers();
     }
 
     /// See [AcknowledgedCheckpoint#noneBefore]. It spares later searches the whole table for an endpoint that gets few
@@ -236,7 +236,7 @@ final class LossScan {
         if (isSearch && hasReadAll && newest != null) {
             return oldest.getOrDefault(follower, newest);
         }
-        AcknowledgedCheckpoint checkpoint = ledger.checkpoints.get(follower);
+        AcknowledgedCheckpoint checkpoint = watchState.checkpoints.get(follower);
         return checkpoint == null ? Instant.EPOCH : checkpoint.noneBefore();
     }
 
@@ -246,9 +246,9 @@ final class LossScan {
     }
 
     /// See [LostBatchRange#hasBeginning]. Valid when the scan is finished.
-    boolean hasBeginning(String subject, LostBatchCounter tally) {
-        LostBatchRange open = ledger.open.get(subject);
-        Instant first = tally.oldestArrival();
+    boolean hasBeginning(String subject, LostBatchCounter counter) {
+        LostBatchRange open = watchState.open.get(subject);
+        Instant first = counter.oldestArrival();
         // A restore brings back old batches first, so a recount finds earlier ones in any case.
         return open != null && !first.isBefore(open.from())
                 ? open.hasBeginning() && !isPartial(open)
@@ -260,8 +260,8 @@ final class LossScan {
         return tallies;
     }
 
-    Map<String, EndpointSnapshot> sightings() {
-        return sightings;
+    Map<String, EndpointSnapshot> snapshots() {
+        return snapshots;
     }
 
     boolean isSearch() {

@@ -37,7 +37,7 @@ public final class LossWatch extends PagedBatchScan {
 
     private final WatchedNode node;
     private final BatchHistory history;
-    private final LossWatchState ledger;
+    private final LossWatchState watchState;
     private final LossAlarms alarms;
     private final List<StorageRestartProbe> probes;
 
@@ -60,19 +60,19 @@ public final class LossWatch extends PagedBatchScan {
         this.node = node;
         this.history = history;
         Path directory = node.directory().resolve("losses");
-        ledger = LossWatchState.read(disk, directory.resolve("ledger"));
+        watchState = LossWatchState.read(disk, directory.resolve("ledger"));
         this.alarms = new LossAlarms(
                 disk, directory, alarms,
                 subject -> subject.equals(LostBatchRange.WAL) ? Alarm.WAL_ROWS_LOST : Alarm.STORAGE_ROWS_LOST);
         probes = node.endpoints().stream().map(endpoint -> new StorageRestartProbe(endpoint, node.walEnd())).toList();
-        ledger.noteEndpoints(node.endpoints().stream().map(WatchedEndpoint::to).toList());
-        ledger.checkpoints.keySet().retainAll(node.endpoints().stream().map(WatchedEndpoint::follower).toList());
+        watchState.noteEndpoints(node.endpoints().stream().map(WatchedEndpoint::to).toList());
+        watchState.checkpoints.keySet().retainAll(node.endpoints().stream().map(WatchedEndpoint::follower).toList());
         for (WatchedEndpoint endpoint : node.endpoints()) {
             AcknowledgedCheckpoint first = new AcknowledgedCheckpoint(node.start().epoch(), endpoint.acknowledged().getAsLong(), Instant.EPOCH);
-            ledger.checkpoints.putIfAbsent(endpoint.follower(), first);
+            watchState.checkpoints.putIfAbsent(endpoint.follower(), first);
         }
         node.start().lostArchive().ifPresent(held -> {
-            ledger.lostArchive = Optional.of(held);
+            watchState.lostArchive = Optional.of(held);
             LOG.warning("the node starts with an empty disk; storage has the only copy of what its earlier archive"
                     + " held, unless archive.url or the earlier disk has it: " + held);
         });
@@ -99,7 +99,7 @@ public final class LossWatch extends PagedBatchScan {
             followRenames();
             hasFollowedRenames = true;
         }
-        ledger.noteRefused(node.letters().get());
+        watchState.noteRefused(node.deadLetters().get());
         if (scan == null) {
             scan = nextScan(now).orElse(null);
             scanBeganNanos = clocks.monotonicNanos();
@@ -109,19 +109,19 @@ public final class LossWatch extends PagedBatchScan {
         }
         if (now - nextSaveNanos >= 0) {
             nextSaveNanos = now + SAVE_NANOS;
-            ledger.save();
+            watchState.save();
         }
     }
 
     private void noteAccepted() throws IOException {
         alarms.clearDeleted();
-        for (LostBatchRange loss : List.copyOf(ledger.open.values())) {
+        for (LostBatchRange loss : List.copyOf(watchState.open.values())) {
             if (!alarms.hasNote(loss.subject())) {
                 LOG.info("the operator has accepted a loss: subject=" + loss.subject() + " from=" + loss.from() + " to="
                         + loss.to());
-                ledger.accept(loss);
+                watchState.accept(loss);
                 scan = null; // its counts include the accepted batches
-                ledger.save();
+                watchState.save();
             }
         }
     }
@@ -130,12 +130,12 @@ public final class LossWatch extends PagedBatchScan {
     private void followRenames() throws IOException {
         List<String> present = node.endpoints().stream().map(WatchedEndpoint::follower).toList();
         for (WatchedEndpoint endpoint : node.endpoints()) {
-            for (String former : ledger.followersAt(endpoint.to())) {
+            for (String former : watchState.followersAt(endpoint.to())) {
                 if (!present.contains(former)) {
                     // In this order, because an open loss without a note counts as accepted after a crash.
                     alarms.copy(former, endpoint.follower());
-                    ledger.rename(former, endpoint.follower());
-                    ledger.save();
+                    watchState.rename(former, endpoint.follower());
+                    watchState.save();
                     alarms.clear(former);
                 }
             }
@@ -143,21 +143,21 @@ public final class LossWatch extends PagedBatchScan {
     }
 
     private Optional<LossScan> nextScan(long now) throws IOException {
-        Map<String, EndpointSnapshot> sightings = new LinkedHashMap<>();
+        Map<String, EndpointSnapshot> snapshots = new LinkedHashMap<>();
         boolean isSearch = searched.isEmpty();
         for (StorageRestartProbe probe : probes) {
-            EndpointSnapshot sighting = probe.look(now);
-            String follower = sighting.endpoint().follower();
-            sightings.put(follower, sighting);
+            EndpointSnapshot snapshot = probe.look(now);
+            String follower = snapshot.endpoint().follower();
+            snapshots.put(follower, snapshot);
             EndpointSnapshot before = searched.get(follower);
-            boolean isCovered = before != null && sighting.isCoveredBy(before);
-            isSearch |= sighting.answers() && !isCovered;
-            if (probe.isForeign() || isCovered && sighting.isConclusive()) {
-                ledger.checkpoints.computeIfPresent(follower,
-                        (_, last) -> new AcknowledgedCheckpoint(node.start().epoch(), sighting.acknowledged(), last.noneBefore()));
+            boolean isCovered = before != null && snapshot.isCoveredBy(before);
+            isSearch |= snapshot.answers() && !isCovered;
+            if (probe.isForeign() || isCovered && snapshot.isConclusive()) {
+                watchState.checkpoints.computeIfPresent(follower,
+                        (_, last) -> new AcknowledgedCheckpoint(node.start().epoch(), snapshot.acknowledged(), last.noneBefore()));
             }
         }
-        boolean isRecount = !ledger.open.isEmpty() && now - nextRecountNanos >= 0;
+        boolean isRecount = !watchState.open.isEmpty() && now - nextRecountNanos >= 0;
         long needed = probes.stream().mapToLong(StorageRestartProbe::walEndAtLastStart).max().orElse(0);
         if (isSearch ? node.inPostgres().getAsLong() < needed : !isRecount) {
             return Optional.empty();
@@ -167,23 +167,23 @@ public final class LossWatch extends PagedBatchScan {
             return Optional.empty();
         }
         if (logs.get().current() == node.start().epoch()) {
-            ledger.keptEnd = node.start().keptEnd();
-            ledger.lostArchive = node.start().lostArchive();
+            watchState.keptEnd = node.start().keptEnd();
+            watchState.lostArchive = node.start().lostArchive();
         }
-        return Optional.of(new LossScan(isSearch, logs.get(), node, sightings, ledger));
+        return Optional.of(new LossScan(isSearch, logs.get(), node, snapshots, watchState));
     }
 
     /// Takes one page.
     private void advance(LossScan current) throws IOException {
         Optional<Cursor> cursor = current.cursor();
         if (cursor.isPresent()) {
-            current.take(history.before(cursor.get()), new HashSet<>(node.letters().get()));
+            current.take(history.before(cursor.get()), new HashSet<>(node.deadLetters().get()));
         }
         long now = clocks.monotonicNanos();
-        LossAlarmTexts texts = new LossAlarmTexts(node, ledger.lostArchive, current.isArchiving());
+        LossAlarmTexts texts = new LossAlarmTexts(node, watchState.lostArchive, current.isArchiving());
         if (current.cursor().isPresent()) {
             if (now - scanBeganNanos > ROUND_NANOS) {
-                current.tallies().forEach((subject, tally) -> alarms.raiseEarly(subject, texts.early(tally)));
+                current.tallies().forEach((subject, counter) -> alarms.raiseEarly(subject, texts.early(counter)));
             }
             return;
         }
@@ -199,39 +199,40 @@ public final class LossWatch extends PagedBatchScan {
 
     private void finish(LossScan done, LossAlarmTexts texts) throws IOException {
         report(LostBatchRange.WAL, done, texts);
-        for (String follower : done.sightings().keySet()) {
+        for (String follower : done.snapshots().keySet()) {
             report(follower, done, texts);
         }
         if (done.isSearch()) {
-            ledger.searchedLog = done.currentLog();
-            ledger.checkpoints.replaceAll(
+            watchState.searchedLog = done.currentLog();
+            watchState.checkpoints.replaceAll(
                     (follower, last) -> new AcknowledgedCheckpoint(last.epoch(), last.position(), done.noneBefore(follower)));
-            searched = done.sightings();
+            searched = done.snapshots();
         }
-        ledger.save();
+        watchState.save();
     }
 
     private void report(String subject, LossScan done, LossAlarmTexts texts) throws IOException {
         if (!done.canCount(subject)) {
             return;
         }
-        LostBatchRange before = ledger.open.get(subject);
-        LostBatchCounter tally = done.tallies().get(subject);
+        LostBatchRange before = watchState.open.get(subject);
+        LostBatchCounter counter = done.tallies().get(subject);
         boolean isPartial = before != null && done.isPartial(before);
-        if (tally != null) {
+        if (counter != null) {
             // An upper bound says less than an earlier count of the same loss.
-            if (tally.isCertain() || before == null || ledger.searchedLog != done.currentLog()) {
-                LostBatchRange loss = tally.loss(subject, isPartial, done.hasBeginning(subject, tally));
-                alarms.raise(subject, texts.of(loss, tally));
-                ledger.open.put(subject, loss);
+            if (counter.isCertain() || before == null || watchState.searchedLog != done.currentLog()) {
+                LostBatchRange loss = counter.loss(subject, isPartial, done.hasBeginning(subject, counter));
+                alarms.raise(subject, texts.of(loss, counter));
+                watchState.open.put(subject, loss);
             }
         } else if (before != null && isPartial) {
             alarms.raise(subject, LossAlarmTexts.forgotten(before));
-            ledger.open.put(subject, before.asPartial());
+            watchState.open.put(subject, before.asPartial());
         } else if (before != null || !alarms.hasNote(subject)) {
-            // A note without an entry in the ledger stays, because this scan may not have covered its batches.
+            // A note without an entry in the [LossWatchState] stays, because this scan may not have covered its
+            // batches.
             alarms.clear(subject);
-            ledger.open.remove(subject);
+            watchState.open.remove(subject);
         }
     }
 }

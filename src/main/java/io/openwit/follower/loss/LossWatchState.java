@@ -24,7 +24,7 @@ import java.util.SequencedSet;
 import java.util.TreeMap;
 import java.util.logging.Logger;
 
-/// What the [LossWatch] remembers across restarts. A ledger that is lost or outdated costs a longer search, and
+/// What the [LossWatch] remembers across restarts. A state that is lost or outdated costs a longer search, and
 /// accepted losses are reported again. Owned by the thread of the watch.
 ///
 /// ```
@@ -144,9 +144,9 @@ final class LossWatchState {
         accepted.add(loss);
     }
 
-    /// @param letters the oldest first
-    void noteRefused(Collection<BatchId> letters) {
-        letters.stream().skip(Math.max(0, letters.size() - MAX_REFUSED)).forEach(refused::addLast);
+    /// @param deadLetters the oldest first
+    void noteRefused(Collection<BatchId> deadLetters) {
+        deadLetters.stream().skip(Math.max(0, deadLetters.size() - MAX_REFUSED)).forEach(refused::addLast);
         while (refused.size() > MAX_REFUSED) {
             refused.removeFirst();
         }

@@ -12,7 +12,7 @@ import java.util.logging.Logger;
 final class StorageRestartProbe {
     private static final Logger LOG = Logger.getLogger(StorageRestartProbe.class.getName());
 
-    /// An endpoint that does not know the question is asked again after this time, because it may have been upgraded.
+    /// An endpoint that does not support the lookup is asked again after this time, because it may have been upgraded.
     private static final long FOREIGN_NANOS = 60_000_000_000L;
 
     private final WatchedEndpoint endpoint;
@@ -52,7 +52,7 @@ final class StorageRestartProbe {
         }
     }
 
-    /// Whether the endpoint has said that it does not know the question.
+    /// Whether the endpoint has said that it does not support the lookup.
     boolean isForeign() {
         return isForeign;
     }

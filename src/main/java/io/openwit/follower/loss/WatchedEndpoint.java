@@ -15,7 +15,7 @@ public record WatchedEndpoint(Destination to, LongSupplier acknowledged, Lookup 
     /// Asks the endpoint which batches it lacks.
     @FunctionalInterface
     public interface Lookup {
-        /// @return empty if the endpoint does not know the question
+        /// @return empty if the endpoint does not support the lookup
         /// @throws IOException the endpoint does not answer at the moment
         Optional<Answer> ask(List<Wanted> batches) throws IOException;
     }

@@ -21,7 +21,7 @@ import java.util.logging.Logger;
 /// @param options the words that a command needs to reach the endpoints, such as `--token-file` and its file
 /// @param walEnd the position up to which the WAL is forced
 /// @param inPostgres the position up to which Postgres has all batches
-/// @param letters the batches in the dead letters
+/// @param deadLetters the batches in the dead letters
 /// @param erased storage need not have these batches, which Postgres lists until their erasure is complete
 public record WatchedNode(
         Path directory,
@@ -31,7 +31,7 @@ public record WatchedNode(
         List<String> options,
         LongSupplier walEnd,
         LongSupplier inPostgres,
-        Supplier<Collection<BatchId>> letters,
+        Supplier<Collection<BatchId>> deadLetters,
         LocalArchive archive,
         ErasedTenants erased) {
     /// What the node found on its disk when it started.

@@ -55,7 +55,7 @@ public record BatchInfo(
         HANDED_OFF,
         /// Acknowledged by the storage endpoint.
         STORED,
-        /// Refused by the storage endpoint, and not sent again automatically.
+        /// Rejected by the storage endpoint, and not sent again automatically.
         FAILED
     }
 

@@ -46,7 +46,7 @@ public final class NodeBatches implements BatchHistory {
             where is_listed or is_last
             order by arrival desc, id desc""";
 
-    /// Storage is not owed the batches that arrived while the handoff was switched off.
+    /// Storage never gets the batches that arrived while the handoff was switched off.
     private static final String FOR_STORAGE = PAGE.formatted(PAGE_BATCHES, "follower <> '" + ReportedPosition.ALL_OUTPUTS
             + "' and (select true from openwit_batch_failures f where f.id = b.id) is null");
 

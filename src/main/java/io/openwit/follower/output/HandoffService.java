@@ -26,8 +26,8 @@ public abstract sealed class HandoffService implements FollowerService permits S
         threads = wiring.threads();
     }
 
-    void add(Handoff handoff, RecipientDeadLetters letters, FollowerDescription description) {
-        letters.takeFrom(handoff);
+    void add(Handoff handoff, RecipientDeadLetters deadLetters, FollowerDescription description) {
+        deadLetters.takeFrom(handoff);
         handoffs.add(handoff);
         descriptions.add(description);
     }
@@ -37,8 +37,8 @@ public abstract sealed class HandoffService implements FollowerService permits S
         return handoffs.stream().map(Handoff::follower).toList();
     }
 
-    /// A handoff stores no rows but its dead letters, which `DeadLetterService` erases. Storage erases its own rows, and
-    /// an erasure does not reach the backend of an output.
+    /// A handoff stores no rows but its dead letters, which `DeadLetterService` erases. Storage erases its own rows,
+    /// and an erasure does not reach the backend of an output.
     @Override
     public Optional<Eraser> eraser() {
         return Optional.empty();

@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// Storage and the outputs of a node that does not run, according to its files: how far each has come, and which are
-/// still owed batches. The files are only read.
+/// Storage and the outputs of a node that does not run, according to its files: how far each has come, and which
+/// still have undelivered batches. The files are only read.
 public final class OfflineRecipients {
     private final Disk disk;
     private final WalVerifier wal;
@@ -64,13 +64,13 @@ public final class OfflineRecipients {
 
     /// The outputs with batches behind their position.
     public List<String> owedOutputs() throws IOException {
-        List<String> owed = new ArrayList<>();
+        List<String> undelivered = new ArrayList<>();
         for (String output : outputs()) {
             if (wal.firstBatch(position(output)).isPresent()) {
-                owed.add(output);
+                undelivered.add(output);
             }
         }
-        return owed;
+        return undelivered;
     }
 
     /// Whether batches stand behind the position of a storage endpoint.

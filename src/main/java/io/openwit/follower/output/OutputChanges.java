@@ -6,6 +6,7 @@ import io.openwit.base.process.CommandException;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.handoff.otlp.ProgressFile;
+import io.openwit.follower.metastore.SkippedBatches;
 import io.openwit.wal.FollowerCursors;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalPosition;
@@ -19,14 +20,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.logging.Logger;
+import java.util.stream.LongStream;
 
 /// Compares the configured outputs with those of the last start, before their followers are opened.
 ///
 /// | an output | then |
 /// |---|---|
 /// | is new | it begins at the end of the WAL |
-/// | has a new name, and the [OutputConfig#identity] of one that is gone | it takes over position, gaps and letters |
-/// | is gone, and is owed batches | these become a gap; without the archive, the node does not start |
+/// | has a new name, and the [OutputConfig#identity] of one that is gone | it takes over position, gaps and dead letters |
+/// | is gone, and has undelivered batches | these become a gap; without the archive, the node does not start |
 ///
 /// A crash between two steps may leave a gap of batches that were delivered, but never loses a batch.
 public final class OutputChanges {
@@ -79,11 +81,11 @@ public final class OutputChanges {
 
     /// Lets the WAL keep nothing for storage, for `handoff.enabled: false`.
     ///
-    /// @throws CommandException storage is owed batches
+    /// @throws CommandException storage has undelivered batches
     public void releaseHandoff() throws IOException, CommandException {
         List<String> handoffs = followers.positions().keySet().stream().filter(Destination::isFollower).toList();
         for (String handoff : handoffs) {
-            if (followers.isOwed(handoff, wal.durable())) {
+            if (followers.hasUndelivered(handoff, wal.durable())) {
                 throw CommandException.usage("handoff.enabled is false, but the WAL has batches that storage has not"
                         + " answered: run the node with it enabled until `openwit drain` ends, or use another"
                         + " node.data_dir; to give these batches up, delete " + followers.path(handoff));
@@ -120,7 +122,7 @@ public final class OutputChanges {
 
     private void remove(OutputDirectory output, boolean hasArchive) throws IOException, CommandException {
         WalPosition position = followers.positions().get(output.follower());
-        if (position != null && followers.isOwed(output.follower(), wal.durable())) {
+        if (position != null && followers.hasUndelivered(output.follower(), wal.durable())) {
             if (!hasArchive) {
                 throw CommandException.usage("output " + output.name()
                         + " is not configured any more, but has not sent "
@@ -129,8 +131,8 @@ public final class OutputChanges {
                         + followers.path(output.follower()));
             }
             removeUnusedGaps(output, position);
-            List<WalRange> owed = List.of(new WalRange(position.bytes(), wal.durable().bytes()));
-            WalRange backlog = OutputGap.fromFirstBatch(new WalVerifier(disk, data), owed).getFirst();
+            List<WalRange> undelivered = List.of(new WalRange(position.bytes(), wal.durable().bytes()));
+            WalRange backlog = OutputGap.fromFirstBatch(new WalVerifier(disk, data), undelivered).getFirst();
             try (ProgressFile progress = new ProgressFile(disk, output.progress())) {
                 OutputGap.leave(output, wal.start(), progress.withoutDone(backlog));
             }
@@ -152,7 +154,7 @@ public final class OutputChanges {
         WalPosition position = followers.positions().get(output.follower());
         if (position != null) {
             removeUnusedGaps(output, position);
-            if (hasChanged(config) && followers.isOwed(output.follower(), wal.durable())) {
+            if (hasChanged(config) && followers.hasUndelivered(output.follower(), wal.durable())) {
                 LOG.warning("output has a new address, account or selection, which apply to its backlog too: name="
                         + output.name() + " lag_bytes=" + (wal.durable().bytes() - position.bytes()));
             }
@@ -177,7 +179,7 @@ public final class OutputChanges {
     }
 
     /// The gaps of these outputs that lie in the present WAL, for the metastore.
-    public GapFiles gapsOf(List<OutputDirectory> outputs) throws IOException {
+    public SkippedBatches gapsOf(List<OutputDirectory> outputs) throws IOException {
         Set<OutputGap> ofLostWal = new HashSet<>();
         for (OutputDirectory output : outputs) {
             for (OutputGap gap : OutputGap.list(output)) {
@@ -192,5 +194,31 @@ public final class OutputChanges {
     private boolean isOfLostWal(OutputGap gap) throws IOException {
         Optional<WalStart> start = gap.start(disk);
         return start.isPresent() && new WalVerifier(disk, data).isReplaced(start.get(), gap.span().end());
+    }
+
+    /// Shows the metastore the gaps that outputs have on the disk.
+    ///
+    /// @param ofLostWal are left out, because other batches have their positions
+    private record GapFiles(List<OutputDirectory> outputs, Set<OutputGap> ofLostWal) implements SkippedBatches {
+        @Override
+        public List<Gap> list() throws IOException {
+            List<Gap> gaps = new ArrayList<>();
+            for (OutputDirectory output : outputs) {
+                for (OutputGap gap : OutputGap.list(output)) {
+                    if (!ofLostWal.contains(gap)) {
+                        gaps.add(new Gap(output.name(), gap.span().first(), gap.span().end(), () -> bounds(output, gap)));
+                    }
+                }
+            }
+            return gaps;
+        }
+
+        /// A file that was deleted since it was listed stands for its whole span.
+        private static long[] bounds(OutputDirectory output, OutputGap gap) throws IOException {
+            List<WalRange> ranges = gap.ranges(output.disk());
+            return (ranges.isEmpty() ? List.of(gap.span()) : ranges).stream()
+                    .flatMapToLong(range -> LongStream.of(range.first(), range.end()))
+                    .toArray();
+        }
     }
 }

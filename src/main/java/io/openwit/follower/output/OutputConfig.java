@@ -60,7 +60,7 @@ public record OutputConfig(
         return address() + " " + keyOf(selection, "") + " ";
     }
 
-    /// Whether the backend knows no batch ids, and so stores a repeat.
+    /// Whether the backend knows no batch ids, and so stores duplicates.
     public boolean isOtlp() {
         return backend instanceof Backend.Otlp;
     }

@@ -19,7 +19,7 @@ import java.util.Optional;
 ///   former.txt     the identity of a removed output that has gaps
 ///   progress.txt   see [ProgressFile]
 ///   gaps/          see [OutputGap]
-///   deadletter/    the rows that its backend has refused
+///   deadletter/    the rows that its backend has rejected
 /// ```
 public record OutputDirectory(Disk disk, Path path) {
     /// The names of the WAL's followers for outputs begin like this.
@@ -41,7 +41,7 @@ public record OutputDirectory(Disk disk, Path path) {
         return names.stream().map(name -> of(disk, data, name)).filter(each -> disk.isDirectory(each.path)).toList();
     }
 
-    /// The names of the outputs that are owed rows from the archive.
+    /// The names of the outputs that need rows from the archive.
     public static List<String> withGaps(Disk disk, Path data) throws IOException {
         List<String> names = new ArrayList<>();
         for (OutputDirectory output : all(disk, data)) {
@@ -83,7 +83,7 @@ public record OutputDirectory(Disk disk, Path path) {
         return read(IDENTITY);
     }
 
-    /// The identity of the output to which the gaps are owed, also if it was removed. Empty if it is not known.
+    /// The identity of the output to which the gaps belong, also if it was removed. Empty if it is not known.
     Optional<String> ownerOfGaps() throws IOException {
         return read(isInUse() ? IDENTITY : FORMER);
     }

@@ -17,8 +17,8 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Batches that an output has skipped. The file `gaps/FIRST-END.txt` is forced before the output's position passes them,
-/// and stays until `archive restore` has sent them or an operator deletes it.
+/// Batches that an output has skipped. The file `gaps/FIRST-END.txt` is forced before the output's position passes
+/// them, and stays until `archive restore` has sent them or an operator deletes it.
 ///
 /// ```
 /// openwit output-gap 2

@@ -22,9 +22,9 @@ import java.util.function.Predicate;
 
 /// Sends archived batches to an output, and deletes the files of the gaps that this fills. The node may be running.
 ///
-/// An OTLP backend stores a repeat. So the answers stay in a state file until everything has arrived, and the next run
-/// sends only the rest. The answers to the batches of gaps stay in a state of their own, whichever part of the archive
-/// a run selects, so that several runs fill a gap together.
+/// An OTLP backend stores a duplicate. So the answers stay in a state file until everything has arrived, and the next
+/// run sends only the rest. The answers to the batches of gaps stay in a state of their own, whichever part of the
+/// archive a run selects, so that several runs fill a gap together.
 ///
 /// Owned by one thread.
 public final class OutputRestore {
@@ -153,7 +153,7 @@ public final class OutputRestore {
         return new Result(counts, gaps.size() - staying.size(), lines, counts.complete() && !lacksGaps);
     }
 
-    /// The gaps are owed to another backend, or have other rows, so they all stay.
+    /// The gaps belong to another backend, or have other rows, so they all stay.
     private Result resultForOtherOutput(ResendProgress counts) {
         Map<OutputGap, Set<Obstacle>> staying = new LinkedHashMap<>();
         gaps.forEach(gap -> staying.put(gap, Set.of(Obstacle.OTHER_OUTPUT)));

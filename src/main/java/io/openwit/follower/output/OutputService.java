@@ -63,7 +63,7 @@ public final class OutputService extends HandoffService {
     private final IngestNode node;
     private final long walBytes;
     private final List<OutputConfig> configs;
-    private final DeadLetterService letters;
+    private final DeadLetterService deadLetters;
     private final List<Running> outputs = new ArrayList<>();
     private final List<OutputDirectory> directories;
     private final SkippedBatches gapFiles;
@@ -85,13 +85,13 @@ public final class OutputService extends HandoffService {
     /// @param walBytes `processing.wal.max_bytes`
     public OutputService(
             Wiring wiring, Disk disk, IngestNode node, long walBytes, List<OutputConfig> configs, HeadersFiles headers,
-            DeadLetterService letters)
+            DeadLetterService deadLetters)
             throws IOException, CommandException {
         super(wiring);
         this.disk = disk;
         this.node = node;
         this.walBytes = walBytes;
-        this.letters = letters;
+        this.deadLetters = deadLetters;
         this.configs = configs;
         this.headers = headers;
         OutputChanges changes = new OutputChanges(disk, wiring.directory().path(), node.wal());
@@ -114,7 +114,7 @@ public final class OutputService extends HandoffService {
         directories = OutputDirectory.all(disk, wiring.directory().path());
         for (OutputDirectory directory : directories) {
             if (configs.stream().noneMatch(config -> config.name().equals(directory.name()))) {
-                letters.noteRemoved(directory.name(), directory.letters());
+                deadLetters.noteRemoved(directory.name(), directory.letters());
             }
         }
     }
@@ -132,7 +132,7 @@ public final class OutputService extends HandoffService {
             case OutputConfig.Backend.Otlp(OtlpEndpoint endpoint) -> {
                 Supplier<OtlpEndpoint> current = withCurrentHeaders(config.name(), endpoint);
                 DeadLetterRoute.Otlp route = route(current, tls, recipient);
-                refused = letters.open(config.name(), follower, directory.letters(), route);
+                refused = deadLetters.open(config.name(), follower, directory.letters(), route);
                 connector = () -> route.resenders().apply(OtlpResender.PATIENCE).countingRejectedAsRefused();
                 DeliveryBacklog<OtlpDelivery> backlog = backlog(follower, recipient, refused);
                 OtlpClient client = BackendClient.following(current, tls, wiring.clocks());
@@ -141,7 +141,7 @@ public final class OutputService extends HandoffService {
             }
             case OutputConfig.Backend.Flight(HandoffConfig configured) -> {
                 HandoffConfig flight = configured.forOutput(tls);
-                refused = letters.open(config.name(), follower, directory.letters(), route(flight, recipient));
+                refused = deadLetters.open(config.name(), follower, directory.letters(), route(flight, recipient));
                 connector = () -> new FlightResender(flight, wiring.clocks());
                 DeliveryBacklog<FlightDelivery> backlog = backlog(follower, recipient, refused);
                 yield new Handoff(backlog, new FlightHandoff(flight, backlog, new SenderEpoch(node.node(), node.epoch())));
@@ -169,12 +169,12 @@ public final class OutputService extends HandoffService {
     private DeadLetterRoute route(HandoffConfig flight, Recipient.Output recipient) {
         return new DeadLetterRoute.Flight(
                 _ -> flight, wiring.get(HandoffSettings.FLIGHT_GIVE_UP_AFTER),
-                letter -> recipient.count(letter.signal(), Recipient.Result.SENT, letter.rows()));
+                deadLetter -> recipient.count(deadLetter.signal(), Recipient.Result.SENT, deadLetter.rows()));
     }
 
     private <D extends Delivery> DeliveryBacklog<D> backlog(FollowerCursor follower, Recipient recipient, RecipientDeadLetters refused) {
         return new DeliveryBacklog<>(
-                follower, recipient, Handoff.MAX_WINDOW / configs.size(), refused.letters(), letters.writer(),
+                follower, recipient, Handoff.MAX_WINDOW / configs.size(), refused.letters(), deadLetters.writer(),
                 wiring.clocks(), wiring.randomOfOneThread(), wiring.telemetry());
     }
 

@@ -53,10 +53,10 @@ public final class StorageHandoffService extends HandoffService {
     private final Target target;
     private final BatchDestinations destinations;
     private final EndpointHistory history;
-    private final RecipientDeadLetters letters;
+    private final RecipientDeadLetters deadLetters;
 
     /// The batches before this position left the WAL while the handoff was switched off, so storage never gets them.
-    private final WalPosition firstOwed;
+    private final WalPosition firstForStorage;
 
     private final List<Sender> senders = new ArrayList<>();
 
@@ -89,14 +89,14 @@ public final class StorageHandoffService extends HandoffService {
         Path archive = wiring.directory().resolve("archive");
         Optional<EndpointHistory> earlier = readHistory(disk, archive, directory);
         boolean wasOn = node.wal().followers().positions().keySet().stream().anyMatch(Destination::isFollower);
-        firstOwed = wasOn ? WalPosition.BEGINNING : node.wal().oldest();
+        firstForStorage = wasOn ? WalPosition.BEGINNING : node.wal().oldest();
         destinations = BatchDestinations.open(disk, directory, node.wal(), target.endpoints());
         history = earlier.orElse(EndpointHistory.NONE).with(node.node(), node.epoch(), destinations);
         if (earlier.isPresent() && (wiring.get(ArchiveSettings.ARCHIVE_ENABLED) || disk.exists(archive))) {
             writeHistory(disk, archive);
         }
-        letters = dead.openForStorage(new DeadLetterRoute.Flight(
-                letter -> config(endpointOf(letter)), wiring.get(HandoffSettings.FLIGHT_GIVE_UP_AFTER), _ -> {}));
+        deadLetters = dead.openForStorage(new DeadLetterRoute.Flight(
+                deadLetter -> config(endpointOf(deadLetter)), wiring.get(HandoffSettings.FLIGHT_GIVE_UP_AFTER), _ -> {}));
         for (Destination to : destinations.endpoints()) {
             if (!destinations.isPresent(to)) {
                 if (wiring.config().isIsolated()) {
@@ -112,14 +112,14 @@ public final class StorageHandoffService extends HandoffService {
                     config(to),
                     follower,
                     frame -> destinations.goesTo(to, frame),
-                    letters.letters(),
+                    deadLetters.letters(),
                     dead.writer(),
                     node.node(),
                     node.epoch(),
                     wiring.clocks(),
                     wiring.randomOfOneThread(),
                     wiring.telemetry());
-            add(handoff, letters, part(follower.name(), to.endpoint().toString()));
+            add(handoff, deadLetters, part(follower.name(), to.endpoint().toString()));
             senders.add(new Sender(to, config(to), handoff));
         }
     }
@@ -142,8 +142,8 @@ public final class StorageHandoffService extends HandoffService {
         }
     }
 
-    /// The highest epoch of a node that each endpoint knows; empty for one that does not answer, or does not know the
-    /// question. All are asked at the same time, so this takes as long as the slowest one, and at most
+    /// The highest epoch of a node that each endpoint knows; empty for one that does not answer, or does not support
+    /// the call. All are asked at the same time, so this takes as long as the slowest one, and at most
     /// [#EPOCH_TIMEOUT].
     public static List<OptionalLong> epochs(Wiring wiring, Target target, NodeId node) throws InterruptedException {
         List<FutureTask<OptionalLong>> asked = new ArrayList<>();
@@ -170,19 +170,19 @@ public final class StorageHandoffService extends HandoffService {
     }
 
     private static HandoffConfig config(Wiring wiring, Target target, Destination to, int endpoints) {
-        // An endpoint of an earlier configuration may still be owed batches. It is not in this process.
+        // An endpoint of an earlier configuration may still have undelivered batches. It is not in this process.
         Optional<LocalStorageConnection> inside = target.inside().filter(_ -> target.endpoints().contains(to));
         return HandoffSettings.toStorage(wiring, to, endpoints, inside);
     }
 
-    /// The endpoint that has refused the letter, also if it has moved, or the tenant's present endpoint if that one is
-    /// gone.
-    private Destination endpointOf(BatchDeadLetter letter) {
-        Optional<FlightEndpoint> address = history.lastAddressOf(letter.endpoint());
+    /// The endpoint that has rejected the dead letter, also if it has moved, or the tenant's present endpoint if that
+    /// one is gone.
+    private Destination endpointOf(BatchDeadLetter deadLetter) {
+        Optional<FlightEndpoint> address = history.lastAddressOf(deadLetter.endpoint());
         return destinations.endpoints().stream()
                 .filter(to -> address.filter(to.endpoint()::isAt).isPresent())
                 .findFirst()
-                .orElseGet(() -> destinations.of(letter.tenant()));
+                .orElseGet(() -> destinations.of(deadLetter.tenant()));
     }
 
     public static FollowerDescription part(String follower, String address) {
@@ -200,7 +200,7 @@ public final class StorageHandoffService extends HandoffService {
         super.takeOver();
     }
 
-    /// The configured endpoints, and those that are still owed batches.
+    /// The configured endpoints, and those that still have undelivered batches.
     public List<Destination> endpoints() {
         return destinations.endpoints();
     }
@@ -213,7 +213,7 @@ public final class StorageHandoffService extends HandoffService {
     /// The way to an endpoint of a lost start. As in the WAL, batches keep an endpoint that has left the configuration.
     public WalCopyTarget replayTo(Destination earlier) {
         Destination to = earlier.among(endpoints()).orElse(earlier);
-        return WalCopyTarget.of(Selection.ALL, () -> new FlightResender(config(to), wiring.clocks()), letters.letters());
+        return WalCopyTarget.of(Selection.ALL, () -> new FlightResender(config(to), wiring.clocks()), deadLetters.letters());
     }
 
     public EndpointHistory history() {
@@ -221,7 +221,7 @@ public final class StorageHandoffService extends HandoffService {
     }
 
     public RecipientDeadLetters letters() {
-        return letters;
+        return deadLetters;
     }
 
     public List<Sender> senders() {
@@ -230,7 +230,7 @@ public final class StorageHandoffService extends HandoffService {
 
     /// The name of the follower that brings the batch to storage, or that of all outputs if there is none.
     public String followerOf(Frame frame) {
-        return frame.position().compareTo(firstOwed) < 0
+        return frame.position().compareTo(firstForStorage) < 0
                 ? ReportedPosition.ALL_OUTPUTS
                 : destinations.of(frame).follower();
     }

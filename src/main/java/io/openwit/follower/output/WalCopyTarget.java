@@ -13,11 +13,11 @@ import java.util.Optional;
 /// A storage endpoint or an output of a node that recovers from the copy of its WAL.
 ///
 /// @param answered the batches that it has taken in earlier replays, for a recipient that would store them again
-public record WalCopyTarget(ResendTarget way, Optional<AnsweredBatches> answered, RefusedRows refusals) {
-    static WalCopyTarget of(Selection selection, ResendTarget.Connector connector, BatchDeadLetterStore letters) {
-        return new WalCopyTarget(new ResendTarget(selection, connector), Optional.empty(), (letter, sealed) -> {
-            if (!letters.keep(letter, DeadLetterCodec.of(letter.signal(), sealed))) {
-                throw new IOException(letter.reason() + "; the dead letters are full: see deadletter.max_bytes");
+public record WalCopyTarget(ResendTarget way, Optional<AnsweredBatches> answered, RejectedRows rejections) {
+    static WalCopyTarget of(Selection selection, ResendTarget.Connector connector, BatchDeadLetterStore deadLetters) {
+        return new WalCopyTarget(new ResendTarget(selection, connector), Optional.empty(), (deadLetter, sealed) -> {
+            if (!deadLetters.keep(deadLetter, DeadLetterCodec.of(deadLetter.signal(), sealed))) {
+                throw new IOException(deadLetter.reason() + "; the dead letters are full: see deadletter.max_bytes");
             }
         });
     }
@@ -28,13 +28,13 @@ public record WalCopyTarget(ResendTarget way, Optional<AnsweredBatches> answered
     }
 
     public WalCopyTarget remembering(AnsweredBatches state) {
-        return new WalCopyTarget(way, Optional.of(state), refusals);
+        return new WalCopyTarget(way, Optional.of(state), rejections);
     }
 
-    /// Keeps the rows that the recipient has refused, so that no later replay owes them.
-    public interface RefusedRows {
+    /// Keeps the rows that the recipient has rejected, so that no later replay sends them.
+    public interface RejectedRows {
         /// @param sealed dictionaries and a record batch
         /// @throws IOException the replay ends
-        void keep(BatchDeadLetter letter, ByteBuffer sealed) throws IOException;
+        void keep(BatchDeadLetter deadLetter, ByteBuffer sealed) throws IOException;
     }
 }

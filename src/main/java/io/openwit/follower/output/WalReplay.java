@@ -27,19 +27,20 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// The batches that a lost node still owes to storage or to an output, in its WAL or in a copy of that directory. The
-/// files are only read. If one of several endpoints fails, the others still get theirs. The progress counts bytes.
+/// The batches that a lost node has not delivered to storage or to an output, in its WAL or in a copy of that
+/// directory. The files are only read. If one of several endpoints fails, the others still get theirs. The progress
+/// counts bytes.
 public final class WalReplay implements BatchSource {
     private final WalVerifier wal;
 
-    /// The position before which nothing is owed.
+    /// The position before which all batches are delivered.
     private final WalPosition first;
 
     private final Collection<ResendTarget> targets;
-    private final Debt debt;
+    private final Routing routing;
 
-    private interface Debt {
-        /// Announces the batch if it is owed; empty if it is not to be sent.
+    private interface Routing {
+        /// Announces the batch if it is undelivered; empty if it is not to be sent.
         Optional<Way> wayOf(StoredBatch batch, Resend resend);
     }
 
@@ -49,14 +50,14 @@ public final class WalReplay implements BatchSource {
     /// The [UndeliveredWalBatches], divided among the endpoints that an operator names as [Destination#among] says.
     public static WalReplay toStorage(Disk disk, WalVerifier wal, Map<Destination, ResendTarget> endpoints)
             throws IOException {
-        UndeliveredWalBatches owed = UndeliveredWalBatches.read(disk, wal, List.copyOf(endpoints.keySet()));
+        UndeliveredWalBatches undelivered = UndeliveredWalBatches.read(disk, wal, List.copyOf(endpoints.keySet()));
         Set<Destination> unnamed = new HashSet<>();
-        return new WalReplay(wal, owed.first(), endpoints.values(), (batch, resend) -> {
-            Destination owner = owed.owedTo(batch).orElse(null);
+        return new WalReplay(wal, undelivered.first(), endpoints.values(), (batch, resend) -> {
+            Destination owner = undelivered.undeliveredTo(batch).orElse(null);
             if (owner == null || !resend.wants(batch.id())) {
                 return Optional.empty();
             }
-            Optional<Destination> named = owner.among(endpoints.keySet(), owed::isOneOfSeveral);
+            Optional<Destination> named = owner.among(endpoints.keySet(), undelivered::isOneOfSeveral);
             if (named.isEmpty() && unnamed.add(owner)) {
                 resend.undelivered("the batches of the node's Flight server " + owner + " are not sent: add --endpoint "
                         + owner.name() + "=grpc://HOST:PORT");
@@ -79,11 +80,11 @@ public final class WalReplay implements BatchSource {
         });
     }
 
-    private WalReplay(WalVerifier wal, WalPosition first, Collection<ResendTarget> targets, Debt debt) {
+    private WalReplay(WalVerifier wal, WalPosition first, Collection<ResendTarget> targets, Routing routing) {
         this.wal = wal;
         this.first = first;
         this.targets = targets;
-        this.debt = debt;
+        this.routing = routing;
     }
 
     /// The bytes of the WAL that [#read] passes. This reads the heads of all batches.
@@ -131,7 +132,7 @@ public final class WalReplay implements BatchSource {
             if (batch.position() != position) {
                 resend.passed(position < 0 ? 0 : batch.position() - position);
                 position = batch.position();
-                way = debt.wayOf(batch, resend).filter(found -> working.contains(found.to));
+                way = routing.wayOf(batch, resend).filter(found -> working.contains(found.to));
             }
             return way.isPresent();
         }

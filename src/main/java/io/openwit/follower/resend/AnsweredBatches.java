@@ -32,10 +32,10 @@ public final class AnsweredBatches implements Closeable {
 
     private static final int BLOCK_BYTES = 1 << 20;
 
-    /// A batch whose owed rows take more text is sent again as a whole.
-    private static final int MAX_OWED_CHARS = 64 << 10;
+    /// A batch whose undelivered rows take more text is sent again as a whole.
+    private static final int MAX_UNDELIVERED_CHARS = 64 << 10;
 
-    private static final String OWED = " owed=";
+    private static final String UNDELIVERED = " owed=";
     private static final String CHECKSUM = " crc32c=";
 
     private final Disk disk;
@@ -44,8 +44,8 @@ public final class AnsweredBatches implements Closeable {
     private final Closeable lock;
     private final BatchIds known = new BatchIds();
 
-    /// The ranges of rows that are owed of the batches that were taken in part, as in the file.
-    private final Map<BatchId, String> owedRanges = new HashMap<>();
+    /// The ranges of undelivered rows in the batches that were taken in part, as in the file.
+    private final Map<BatchId, String> undeliveredRanges = new HashMap<>();
 
     private long length;
     private int unforcedAnswers;
@@ -105,7 +105,7 @@ public final class AnsweredBatches implements Closeable {
 
     private void learnLine(String line) {
         String text = line.split(CHECKSUM, 2)[0];
-        String[] parts = text.split(OWED, 2);
+        String[] parts = text.split(UNDELIVERED, 2);
         // Lines of earlier releases have only the id.
         if (!line.equals(parts[0]) && !line.equals(withChecksum(text))) {
             return;
@@ -115,7 +115,7 @@ public final class AnsweredBatches implements Closeable {
             if (parts.length == 1) {
                 know(id);
             } else {
-                owedRanges.put(id, parts[1]);
+                undeliveredRanges.put(id, parts[1]);
             }
         } catch (IllegalArgumentException _) {
             // The batch is sent again, and the endpoint drops it by its id.
@@ -124,7 +124,7 @@ public final class AnsweredBatches implements Closeable {
 
     private void know(BatchId id) {
         known.add(id);
-        owedRanges.remove(id);
+        undeliveredRanges.remove(id);
     }
 
     private static String withChecksum(String text) {
@@ -150,9 +150,9 @@ public final class AnsweredBatches implements Closeable {
         append(id.toString());
     }
 
-    /// The rows that are still owed of a batch that was taken in part; empty for any other batch.
-    public Optional<BitSet> owedRows(BatchId id) {
-        return Optional.ofNullable(owedRanges.get(id)).map(ranges -> {
+    /// The undelivered rows of a batch that was taken in part; empty for any other batch.
+    public Optional<BitSet> undeliveredRows(BatchId id) {
+        return Optional.ofNullable(undeliveredRanges.get(id)).map(ranges -> {
             BitSet rows = new BitSet();
             for (String range : ranges.split(",", -1)) {
                 String[] bounds = range.split("-", 2);
@@ -165,14 +165,14 @@ public final class AnsweredBatches implements Closeable {
     /// Records that the backend has all rows of a batch but these.
     ///
     /// @param rows at least one
-    public void owe(BatchId id, BitSet rows) throws IOException {
+    public void recordUndelivered(BatchId id, BitSet rows) throws IOException {
         StringJoiner ranges = new StringJoiner(",");
         for (int from = rows.nextSetBit(0); from >= 0; from = rows.nextSetBit(rows.nextClearBit(from))) {
             ranges.add(from + "-" + rows.nextClearBit(from));
         }
-        if (ranges.length() <= MAX_OWED_CHARS) {
-            owedRanges.put(id, ranges.toString());
-            append(id + OWED + ranges);
+        if (ranges.length() <= MAX_UNDELIVERED_CHARS) {
+            undeliveredRanges.put(id, ranges.toString());
+            append(id + UNDELIVERED + ranges);
         }
     }
 

@@ -18,8 +18,8 @@ import java.util.function.UnaryOperator;
 
 /// Sends the batches of a [BatchSource] again, each under its own id, and counts what becomes of them.
 ///
-/// A Flight endpoint drops the batches that it has, so a run to it may be repeated. An OTLP backend stores a repeat.
-/// So the state records each batch that is taken, and the rows that are still owed of any other batch, also after a
+/// A Flight endpoint drops the batches that it has, so a run to it may be repeated. An OTLP backend stores a duplicate.
+/// So the state records each batch that is taken, and the undelivered rows of any other batch, also after a
 /// failure or an interruption. The next run sends only the rest.
 ///
 /// Besides the batches in flight, one batch is in memory at a time. Owned by one thread, and used for one run.
@@ -50,7 +50,7 @@ public final class Resend {
         /// Called if a recipient does not get its batches, while the others go on.
         void undelivered(String why);
 
-        /// Called when the source has passed a batch, which may not be owed.
+        /// Called when the source has passed a batch, which may be delivered already.
         ///
         /// @param amount since the last call, in the unit of the source
         default void passed(long amount, ResendProgress counts) {}
@@ -95,7 +95,7 @@ public final class Resend {
         return state.isPresent() && state.get().contains(id);
     }
 
-    /// Counts a batch as owed. Call this once for each.
+    /// Counts a batch as undelivered. Call this once for each.
     ///
     /// @return false if an earlier run has delivered it
     public boolean wants(BatchId id) {
@@ -118,7 +118,7 @@ public final class Resend {
     public void send(ResendTarget to, BatchToResend batch, long size)
             throws IOException, MalformedBatchException, InterruptedException {
         BitSet wanted = batch.allRows();
-        state.flatMap(known -> known.owedRows(batch.id())).ifPresent(wanted::and);
+        state.flatMap(known -> known.undeliveredRows(batch.id())).ifPresent(wanted::and);
         boolean isWhole = wanted.cardinality() == batch.rows() && !to.selection().looksAtRows(batch.signal());
         BatchToResend chosen =
                 isWhole ? batch : batch.with(filter.of(batch.signal(), batch.sealed(), wanted, to.selection()));
@@ -230,25 +230,25 @@ public final class Resend {
             }
             case Answer.TakenInPart part -> {
                 refused++;
-                owe(id, part.owed(), sentRows);
+                recordUndelivered(id, part.undelivered(), sentRows);
             }
             case Answer.Refused refusal -> {
                 refused++;
                 if (!refusal.taken().isEmpty()) {
-                    owe(id, refusal.owed(), sentRows);
+                    recordUndelivered(id, refusal.undelivered(), sentRows);
                 }
             }
-            case Answer.Unfinished rest -> owe(id, rest.owed(), sentRows);
+            case Answer.Unfinished rest -> recordUndelivered(id, rest.undelivered(), sentRows);
         }
         listener.answered(answer);
     }
 
-    private void owe(BatchId id, BitSet owed, BitSet sentRows) throws IOException {
-        if (state.isPresent() && !owed.isEmpty()) {
+    private void recordUndelivered(BatchId id, BitSet undelivered, BitSet sentRows) throws IOException {
+        if (state.isPresent() && !undelivered.isEmpty()) {
             int[] indexes = sentRows.stream().toArray();
             BitSet ofSource = new BitSet();
-            owed.stream().forEach(row -> ofSource.set(indexes[row]));
-            state.get().owe(id, ofSource);
+            undelivered.stream().forEach(row -> ofSource.set(indexes[row]));
+            state.get().recordUndelivered(id, ofSource);
         }
     }
 }

@@ -2,10 +2,10 @@ package io.openwit.follower.resend;
 
 /// The progress of a [Resend].
 ///
-/// @param batches batches that are owed, up to the present place
+/// @param batches batches that the recipients lacked, up to the present place
 /// @param answered batches that were taken in this run
 /// @param answeredBefore batches that were taken in an earlier run, and are not sent again
-/// @param refused batches of which the recipient has refused or rejected rows
+/// @param refused batches of which the recipient has rejected rows
 /// @param sent batches that could be read, and were sent in this run
 /// @param damaged places that are damaged or missing
 /// @param failures of recipients or of the store, after which another run may deliver more
@@ -19,12 +19,12 @@ public record ResendProgress(
         return answered + answeredBefore == batches;
     }
 
-    /// Whether the recipients have everything that they are owed.
+    /// Whether the recipients have all their batches.
     public boolean complete() {
         return allAnswered() && damaged == 0 && failures == 0;
     }
 
-    /// The batches that are owed, but could not be sent.
+    /// The undelivered batches that could not be sent.
     public long unsent() {
         return batches - answeredBefore - sent;
     }

@@ -20,7 +20,7 @@ public record ResendTarget(Selection selection, Connector connector) {
         return new ResendTarget(Selection.ALL, () -> new FlightResender(endpoint, clocks));
     }
 
-    /// A recipient to which no way leads. It fails if it is owed a batch.
+    /// A recipient to which no way leads. It fails if a batch must go to it.
     public static ResendTarget closed(String why) {
         return new ResendTarget(Selection.ALL, () -> {
             throw new IOException(why);

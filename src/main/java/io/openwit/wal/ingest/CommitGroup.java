@@ -44,18 +44,18 @@ final class CommitGroup {
         bytes += batch.bytes();
     }
 
-    /// Judges all batches in the order in which they will stand in the WAL.
+    /// Deduplicates all batches in the order in which they will stand in the WAL.
     ///
     /// @param stamp the time of this group, which decides which fingerprints are too old to match
-    void judge(Deduplicator judge, WalClock.Stamp stamp) {
-        judge.moveTo(stamp.logAgeNanos());
+    void deduplicate(Deduplicator deduplicator, WalClock.Stamp stamp) {
+        deduplicator.moveTo(stamp.logAgeNanos());
         for (int from = 0; from < batches.size(); from += RUN) {
             int to = Math.min(from + RUN, batches.size());
             for (int i = from; i < to; i++) {
-                judge.touch(batches.get(i).batch().header());
+                deduplicator.touch(batches.get(i).batch().header());
             }
             for (int i = from; i < to; i++) {
-                entries.add(judge.judge(batches.get(i).batch()));
+                entries.add(deduplicator.deduplicate(batches.get(i).batch()));
             }
         }
     }
@@ -65,7 +65,7 @@ final class CommitGroup {
         return batches;
     }
 
-    /// One for each batch, after [#judge].
+    /// One for each batch, after [#deduplicate].
     List<Wal.Entry> entries() {
         return entries;
     }

@@ -151,7 +151,7 @@ public final class DedupWindow implements AutoCloseable {
         allocate(Integer.highestOneBit((int) wanted - 1) << 1);
     }
 
-    /// Sets the clock to the age of the group that is judged next, and removes entries that are too old. The clock
+    /// Sets the clock to the age of the group that is checked next, and removes entries that are too old. The clock
     /// never goes back.
     public void moveTo(long logAgeNanos) {
         long units = logAgeNanos >> UNIT_SHIFT;

@@ -20,7 +20,7 @@ import java.util.BitSet;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Decides for each row whether it repeats an earlier row in the WAL. Batches are judged in WAL order, by the thread
+/// Decides for each row whether it repeats an earlier row in the WAL. Batches are checked in WAL order, by the thread
 /// `wal-writer`.
 ///
 /// If the fingerprint of a part is in the window of parts, all rows of the part are duplicates. Otherwise each row that
@@ -51,14 +51,14 @@ final class Deduplicator implements AutoCloseable {
     /// Changes the fingerprints of each tenant that was erased since the start; see [#forget].
     private final Map<TenantId, Long> salts = new ConcurrentHashMap<>();
 
-    /// The salt of the batch that is being judged.
+    /// The salt of the batch that is being checked.
     private long salt;
 
     /// Keeps the compiler from removing the reads of [#touch].
     @SuppressWarnings("UnusedVariable")
     private int touched;
 
-    /// The mask of the batch that is being judged, reused for all batches. It is all zeros between them, and grows.
+    /// The mask of the batch that is being checked, reused for all batches. It is all zeros between them, and grows.
     private long[] drafted = new long[16];
 
     /// A state of both windows, for [#withdraw].
@@ -88,7 +88,7 @@ final class Deduplicator implements AutoCloseable {
         parts = new DedupWindow(config.maxParts(), config.partWindow().toNanos());
     }
 
-    /// Fills the windows from the WAL. This uses the stored verdicts and judges no row again.
+    /// Fills the windows from the WAL. This uses the stored verdicts and checks no row again.
     void learn(Wal wal) throws IOException {
         if (!config.dedupsAny()) {
             return;
@@ -146,14 +146,15 @@ final class Deduplicator implements AutoCloseable {
         }
     }
 
-    /// Sets the WAL's age, by which the next batches are judged.
+    /// Sets the WAL's age, by which the next batches are checked.
     void moveTo(long logAgeNanos) {
         rows.moveTo(logAgeNanos);
         parts.moveTo(logAgeNanos);
     }
 
-    /// Loads into the CPU cache what [#judge] will read for a small batch. Called for several batches before the first
-    /// of them is judged, so that their cache misses overlap. For a large batch, [#judge] does this itself.
+    /// Loads into the CPU cache what [#deduplicate] will read for a small batch. Called for several batches before the
+    /// first of them is checked, so that their cache misses overlap. For a large batch, [#deduplicate] does this
+    /// itself.
     void touch(BatchHeader header) {
         if (header.rows() > RUN || !config.dedups(header.tenant())) {
             return;
@@ -175,10 +176,10 @@ final class Deduplicator implements AutoCloseable {
         touched += rows.touch();
     }
 
-    /// Judges a batch and adds its new fingerprints to the windows. Call [#touch] before.
+    /// Finds the duplicates in a batch, and adds its new fingerprints to the windows. Call [#touch] before.
     ///
     /// @return the batch with its duplicates
-    Wal.Entry judge(Batch batch) {
+    Wal.Entry deduplicate(Batch batch) {
         BatchHeader header = batch.header();
         if (!config.dedups(header.tenant())) {
             return new Wal.Entry(header, NONE, 0, batch.rows());
@@ -200,7 +201,7 @@ final class Deduplicator implements AutoCloseable {
                 }
                 duplicates += to - from;
             } else {
-                duplicates += judgeRows(header, from, to, batch.storedElsewhere(), mask);
+                duplicates += markDuplicateRows(header, from, to, batch.storedElsewhere(), mask);
             }
             from = to;
         }
@@ -213,7 +214,7 @@ final class Deduplicator implements AutoCloseable {
         return new Wal.Entry(header, verdict, duplicates, batch.rows());
     }
 
-    private int judgeRows(BatchHeader header, int from, int to, RowMask elsewhere, long[] mask) {
+    private int markDuplicateRows(BatchHeader header, int from, int to, RowMask elsewhere, long[] mask) {
         int duplicates = 0;
         for (int run = from; run < to; run += RUN) {
             int end = Math.min(run + RUN, to);

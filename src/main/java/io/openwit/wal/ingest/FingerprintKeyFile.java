@@ -31,7 +31,7 @@ final class FingerprintKeyFile {
     private FingerprintKeyFile() {}
 
     /// Reads the key. If there is none, this draws and stores a new one. A damaged file is renamed and replaced, with
-    /// an alarm: the node starts, but it does not recognise repeats of older rows.
+    /// an alarm: the node starts, but it does not recognise duplicates of older rows.
     ///
     /// @param random must be unpredictable
     static FingerprintKey load(Disk disk, Path directory, RandomGenerator random, Alarms alarms) throws IOException {

@@ -42,7 +42,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
 
     private final IngestConfig config;
     private final Wal wal;
-    private final Deduplicator judge;
+    private final Deduplicator deduplicator;
     private final WriteQueue queue;
     private final TenantBacklog backlog;
     private final ThrottleWatch throttles;
@@ -99,14 +99,14 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
             Telemetry telemetry,
             Runnable onPoison)
             throws IOException {
-        Deduplicator judge = new Deduplicator(config, telemetry);
+        Deduplicator deduplicator = new Deduplicator(config, telemetry);
         try {
             FingerprintKey key = FingerprintKeyFile.load(disk, config.walDirectory(), random, telemetry.alarms());
-            judge.learn(wal);
-            judge.report();
-            return new IngestNode(config, wal, judge, key, clocks, telemetry, onPoison);
+            deduplicator.learn(wal);
+            deduplicator.report();
+            return new IngestNode(config, wal, deduplicator, key, clocks, telemetry, onPoison);
         } catch (IOException | RuntimeException e) {
-            judge.close();
+            deduplicator.close();
             throw e;
         }
     }
@@ -114,14 +114,14 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
     private IngestNode(
             IngestConfig config,
             Wal wal,
-            Deduplicator judge,
+            Deduplicator deduplicator,
             FingerprintKey fingerprintKey,
             Clocks clocks,
             Telemetry telemetry,
             Runnable onPoison) {
         this.config = config;
         this.wal = wal;
-        this.judge = judge;
+        this.deduplicator = deduplicator;
         this.fingerprintKey = fingerprintKey;
         this.telemetry = telemetry;
         fencing = new Fencing(clocks);
@@ -129,7 +129,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
         queue = new WriteQueue(clocks, telemetry);
         backlog = new TenantBacklog(wal, clocks);
         throttles = new ThrottleWatch(wal, backlog, clocks, telemetry.alarms());
-        writeLoop = new WriteLoop(wal, judge, queue, backlog, throttles, fencing, clocks, telemetry, onPoison);
+        writeLoop = new WriteLoop(wal, deduplicator, queue, backlog, throttles, fencing, clocks, telemetry, onPoison);
         String opened = "ingest node opened: node={0} epoch={1} sync_on_write={2} dedup_bytes_when_full={3}";
         LOG.log(Level.INFO, opened, new Object[] {
             config.node(),
@@ -214,7 +214,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
 
     /// Puts a batch into the queue.
     ///
-    /// @return the answer if the batch is refused at once; null if the writer will answer it
+    /// @return the answer if the batch is not admitted; null if the writer will answer it
     @Nullable
     Outcome offer(PendingBatch pending) {
         Batch batch = pending.batch();
@@ -278,7 +278,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
         return Wal.maxFrameBytes(header, batch.rows().remaining());
     }
 
-    // --- questions
+    // --- duplicate lookups
 
     /// A node also answers while it drains or is full. It does not answer with `sync_on_write: false`: another node
     /// would acknowledge rows that a power cut can still take from this one.
@@ -326,14 +326,14 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
         return Math.max(Math.min(1, (double) queue.bytes() / config.maxQueueBytes()), wal.room().usedShare());
     }
 
-    /// Refuses new batches while an operator empties the node. Their senders may try them again elsewhere.
+    /// Admits no new batches while an operator empties the node. Their senders may try them again elsewhere.
     public void drain(boolean wanted) {
         draining = wanted;
     }
 
     /// Keeps the tenant's later rows from counting as duplicates of its earlier ones.
     public void forget(TenantId tenant) {
-        judge.forget(tenant);
+        deduplicator.forget(tenant);
     }
 
     /// Whether the WAL has failed. No batch is acknowledged after that.
@@ -376,10 +376,10 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
 
     // --- shutdown
 
-    /// Refuses new batches. Batches in the queue are still written. This is the first step of an orderly shutdown.
+    /// Admits no new batches. Batches in the queue are still written. This is the first step of an orderly shutdown.
     public void stopAdmission() {
         closing = true;
-        writeLoop.endQuestions();
+        writeLoop.endLookups();
     }
 
     /// Writes the batches that wait, writes an end mark and releases the directory. Call it after all threads that step
@@ -387,12 +387,12 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
     @Override
     public void close() throws IOException {
         closing = true;
-        writeLoop.endQuestions();
+        writeLoop.endLookups();
         while (queue.bytes() > 0) {
             writeLoop.step();
         }
         copy.close();
-        judge.close();
+        deduplicator.close();
         wal.close();
     }
 }

@@ -11,51 +11,51 @@ import java.util.concurrent.Future;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/// The questions of gateways ([DuplicateLookup]) that wait for the thread `wal-writer`. Synchronised on itself.
+/// The duplicate lookups of gateways ([DuplicateLookup]) that wait for the thread `wal-writer`. Synchronised on itself.
 final class PendingDuplicateLookups {
-    /// The most questions that wait. A further one gets no answer.
+    /// The most lookups that wait. A further one gets no answer.
     static final int MAX_WAITING = 8192;
 
     /// The most bytes of headers that wait. A larger header may wait alone.
     static final long MAX_BYTES = 16 << 20;
 
-    private List<Question> waiting = new ArrayList<>();
+    private List<Lookup> waiting = new ArrayList<>();
     private long bytes;
     private boolean closed;
 
-    /// Lets the writer skip the lock, because most of its steps find no question.
+    /// Lets the writer skip the lock, because most of its steps find no lookup.
     private volatile boolean isEmpty = true;
 
-    private record Question(BatchHeader header, CompletableFuture<Optional<RowMask>> answer) {}
+    private record Lookup(BatchHeader header, CompletableFuture<Optional<RowMask>> answer) {}
 
     synchronized Future<Optional<RowMask>> add(BatchHeader header) {
         if (closed || waiting.size() == MAX_WAITING || (!isEmpty && bytes + header.encodedBytes() > MAX_BYTES)) {
             return DuplicateLookup.NO_ANSWER;
         }
-        Question question = new Question(header, new CompletableFuture<>());
-        waiting.add(question);
+        Lookup lookup = new Lookup(header, new CompletableFuture<>());
+        waiting.add(lookup);
         bytes += header.encodedBytes();
         isEmpty = false;
-        return question.answer();
+        return lookup.answer();
     }
 
     boolean isEmpty() {
         return isEmpty;
     }
 
-    /// Passes each question that waits to `answers`, with the place for its answer, which may come later. If `answers`
-    /// throws, the remaining questions get no answer.
+    /// Passes each lookup that waits to `answers`, with the place for its answer, which may come later. If `answers`
+    /// throws, the remaining lookups get no answer.
     void answer(BiConsumer<BatchHeader, Consumer<Optional<RowMask>>> answers) {
-        List<Question> taken = take();
+        List<Lookup> taken = take();
         try {
-            taken.forEach(question -> answers.accept(question.header(), question.answer()::complete));
+            taken.forEach(lookup -> answers.accept(lookup.header(), lookup.answer()::complete));
         } catch (RuntimeException | Error e) {
-            taken.forEach(question -> question.answer().complete(Optional.empty()));
+            taken.forEach(lookup -> lookup.answer().complete(Optional.empty()));
             throw e;
         }
     }
 
-    /// Leaves the questions that wait, and all later ones, without an answer.
+    /// Leaves the lookups that wait, and all later ones, without an answer.
     void close() {
         synchronized (this) {
             closed = true;
@@ -63,8 +63,8 @@ final class PendingDuplicateLookups {
         answer((_, answer) -> answer.accept(Optional.empty()));
     }
 
-    private synchronized List<Question> take() {
-        List<Question> taken = waiting;
+    private synchronized List<Lookup> take() {
+        List<Lookup> taken = waiting;
         waiting = new ArrayList<>();
         bytes = 0;
         isEmpty = true;

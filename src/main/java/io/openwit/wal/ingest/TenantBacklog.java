@@ -10,7 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Shares the WAL's room among tenants. If storage is slow, the WAL fills, and the tenant that fills it is refused
+/// Shares the WAL's room among tenants. If storage is slow, the WAL fills, and the tenant that fills it is throttled
 /// first.
 ///
 /// The backlog is counted in pieces of the WAL. A backlog from before the start of the node counts for no tenant,
@@ -52,7 +52,7 @@ final class TenantBacklog {
         return wal.durable().bytes() - wal.room().rowsHeldFrom() < free || shares.admits(tenant, 0, free);
     }
 
-    /// Whether [#admits] would refuse the tenant while it has company.
+    /// Whether [#admits] would throttle the tenant while it has company.
     boolean isOverShare(TenantId tenant) {
         forgetPassed();
         return shares.held(tenant) >= freeBytes();

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Any thread may report a throttled batch. The thread `wal-watch` calls [#look].
 final class ThrottleWatch {
-    /// A refused batch is expected again for this long, which is twice the longest delay that its client is told.
+    /// A throttled batch is expected again for this long, which is twice the longest delay that its client is told.
     private static final long RETRY_NANOS = 60_000_000_000L;
 
     private static final String SHARE = "the tenant with the largest backlog has used its share of the WAL";
@@ -64,7 +64,7 @@ final class ThrottleWatch {
         slow.look(wasSlow.getAndSet(false) ? "the disk of the WAL takes batches more slowly than they arrive" : null);
     }
 
-    /// A refusal counts for as long as the retry of its batch would be refused too.
+    /// A throttled batch counts for as long as its retry would be throttled too.
     private @Nullable String whyFull() {
         boolean isNew = wasFull.getAndSet(false);
         NoRoom refusal = last;

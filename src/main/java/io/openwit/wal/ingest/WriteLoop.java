@@ -28,7 +28,7 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// Takes all batches that wait, judges their rows, writes them as one group, forces once, and answers them.
+/// Takes all batches that wait, deduplicates their rows, writes them as one group, forces once, and answers them.
 ///
 /// There is no timer: batches that arrive during a force are the next group. Stepped by the thread `wal-writer`, a
 /// platform thread that is never interrupted.
@@ -39,7 +39,7 @@ final class WriteLoop implements Stepper {
     private static final long IDLE_NANOS = 1_000_000_000L;
 
     private final Wal wal;
-    private final Deduplicator judge;
+    private final Deduplicator deduplicator;
     private final WriteQueue queue;
     private final TenantBacklog backlog;
     private final ThrottleWatch throttles;
@@ -48,7 +48,7 @@ final class WriteLoop implements Stepper {
     private final Telemetry telemetry;
     private final Runnable onPoison;
     private final Wakeup wakeup = new Wakeup();
-    private final PendingDuplicateLookups questions = new PendingDuplicateLookups();
+    private final PendingDuplicateLookups lookups = new PendingDuplicateLookups();
     private final CommitGroup group;
     private long lastWriteNanos;
 
@@ -64,7 +64,7 @@ final class WriteLoop implements Stepper {
 
     WriteLoop(
             Wal wal,
-            Deduplicator judge,
+            Deduplicator deduplicator,
             WriteQueue queue,
             TenantBacklog backlog,
             ThrottleWatch throttles,
@@ -73,7 +73,7 @@ final class WriteLoop implements Stepper {
             Telemetry telemetry,
             Runnable onPoison) {
         this.wal = wal;
-        this.judge = judge;
+        this.deduplicator = deduplicator;
         this.queue = queue;
         this.backlog = backlog;
         this.throttles = throttles;
@@ -96,19 +96,19 @@ final class WriteLoop implements Stepper {
         wakeup.wake();
     }
 
-    /// Passes the question of a gateway to the writer. Thread-safe.
+    /// Passes the duplicate lookup of a gateway to the writer. Thread-safe.
     Future<Optional<RowMask>> ask(BatchHeader header) {
-        Future<Optional<RowMask>> answer = questions.add(header);
+        Future<Optional<RowMask>> answer = lookups.add(header);
         wakeup.wake();
         return answer;
     }
 
-    /// Leaves all open and later questions without an answer. Thread-safe.
-    void endQuestions() {
-        questions.close();
+    /// Leaves all open and later duplicate lookups without an answer. Thread-safe.
+    void endLookups() {
+        lookups.close();
     }
 
-    /// Notes that a batch was refused for lack of room. The loop counts as blocked until it would fit. Thread-safe.
+    /// Notes that a batch was throttled for lack of room. The loop counts as blocked until it would fit. Thread-safe.
     void lacksRoom(long frameBytes) {
         lackingBytes = frameBytes;
     }
@@ -124,12 +124,12 @@ final class WriteLoop implements Stepper {
             return false;
         }
         try {
-            answerQuestions();
+            answerLookups();
             queue.take(group, wal.erased());
             if (group.isEmpty()) {
                 // This takes no stamp, because a stamp can end the suspicion of the clock without any evidence.
-                judge.moveTo(wal.clock().ageAt(clocks.monotonicNanos()));
-                judge.report();
+                deduplicator.moveTo(wal.clock().ageAt(clocks.monotonicNanos()));
+                deduplicator.report();
                 return markEndIfIdle();
             }
             write();
@@ -158,18 +158,18 @@ final class WriteLoop implements Stepper {
     }
 
     /// Runs between two groups, when every fingerprint in the windows belongs to a forced frame.
-    private void answerQuestions() {
-        if (questions.isEmpty()) {
+    private void answerLookups() {
+        if (lookups.isEmpty()) {
             return;
         }
         // A node that drains writes no group, and its fingerprints must expire nevertheless.
-        judge.moveTo(wal.stamp().logAgeNanos());
-        questions.answer(this::answer);
+        deduplicator.moveTo(wal.stamp().logAgeNanos());
+        lookups.answer(this::answer);
     }
 
     private void answer(BatchHeader header, Consumer<Optional<RowMask>> answer) {
         // The WAL of a replaced process may never reach storage.
-        Optional<RowMask> known = fencing.whyNot() == null ? Optional.of(judge.recognise(header)) : Optional.empty();
+        Optional<RowMask> known = fencing.whyNot() == null ? Optional.of(deduplicator.recognise(header)) : Optional.empty();
         if (copy == null || known.map(RowMask::isEmpty).orElse(true)) {
             answer.accept(known);
         } else if (copy.whyNoMore() != null) {
@@ -193,13 +193,13 @@ final class WriteLoop implements Stepper {
             group.batches().forEach(pending -> wal.clock().witness(pending.batch().header().maxTime()));
         }
         WalClock.Stamp stamp = wal.stamp();
-        Deduplicator.Mark before = judge.mark();
-        group.judge(judge, stamp);
-        judge.report();
+        Deduplicator.Mark before = deduplicator.mark();
+        group.deduplicate(deduplicator, stamp);
+        deduplicator.report();
         try {
             writtenEnd = wal.append(stamp, group.entries()).bytes();
         } catch (WalFullException e) {
-            judge.withdraw(before);
+            deduplicator.withdraw(before);
             refuse(e);
             return;
         }
@@ -299,7 +299,7 @@ final class WriteLoop implements Stepper {
 
     private void poison(Throwable cause) {
         poisoned = true;
-        endQuestions();
+        endLookups();
         LOG.log(Level.SEVERE, "the WAL writer failed, and the node has to stop: " + FailureText.of(cause),
                 cause instanceof IOException ? null : cause);
         telemetry.alarms().raise(Alarm.WAL_POISONED, "the WAL could not be written: " + FailureText.of(cause));

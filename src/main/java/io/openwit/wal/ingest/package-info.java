@@ -1,4 +1,4 @@
-/// The ingest node: admits batches, judges duplicates, appends batches to the WAL and answers them.
+/// The ingest node: admits batches, finds duplicates, appends batches to the WAL and answers them.
 @NullMarked
 package io.openwit.wal.ingest;
 

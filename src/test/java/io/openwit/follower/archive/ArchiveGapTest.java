@@ -415,7 +415,7 @@ class ArchiveGapTest {
                 SmallArchives.lagging(dir, 1 << 30, maxLag, onLag), follower, disk, clocks, random, telemetry);
     }
 
-    /// Appends batches while the WAL's keeper and the archive are running.
+    /// Appends batches while the WAL's housekeeper and the archive are running.
     private void append(int count) throws IOException {
         for (int i = 0; i < count; i++) {
             appendOne();

@@ -120,8 +120,8 @@ class CopySimulationTest {
         private List<String> drawRows() {
             Set<String> drawn = new LinkedHashSet<>();
             for (int count = 1 + random.nextInt(3); count > 0; count--) {
-                boolean isRepeat = !sent.isEmpty() && random.nextInt(3) == 0;
-                drawn.add(isRepeat ? sent.get(sent.size() - 1 - random.nextInt(Math.min(6, sent.size())))
+                boolean isDuplicate = !sent.isEmpty() && random.nextInt(3) == 0;
+                drawn.add(isDuplicate ? sent.get(sent.size() - 1 - random.nextInt(Math.min(6, sent.size())))
                         : "row " + rows++);
             }
             return List.copyOf(drawn);

@@ -225,7 +225,7 @@ final class CopyWorld implements AutoCloseable {
 
     // --- ends of the process
 
-    /// Cuts the power, and starts the node again. The uploads that were under way may still arrive.
+    /// Cuts the power, and starts the node again. The uploads that were in flight may still arrive.
     void crash() throws IOException {
         startOn(disk.afterPowerCut(_ -> random.nextBoolean()));
     }

@@ -39,7 +39,7 @@ final class TestRecipient implements Resender {
         return taken.stream().flatMap(batch -> batch.rows.stream()).toList();
     }
 
-    WalCopyTarget target(WalCopyTarget.RefusedRows refused) {
+    WalCopyTarget target(WalCopyTarget.RejectedRows refused) {
         return new WalCopyTarget(way(), Optional.empty(), refused);
     }
 

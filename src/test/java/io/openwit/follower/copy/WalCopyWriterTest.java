@@ -6,6 +6,7 @@ import io.openwit.base.model.Outcome;
 import io.openwit.base.model.RowMask;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.copy.TestBucket.Fate;
+import io.openwit.follower.copy.WalCopyWriter.ObjectEndPositions;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.wal.ingest.SteppedNode.Call;
 import java.io.IOException;

@@ -89,7 +89,7 @@ class TimedRedriveTest {
     }
 
     @Test
-    void aLetterIsSentWithGrowingPausesAcrossRestartsUntilItIsTooOld() throws IOException {
+    void aDeadLetterIsSentWithGrowingPausesAcrossRestartsUntilItIsTooOld() throws IOException {
         storage.react((id, answers) -> {
             throw CallStatus.INTERNAL.withDescription("no such column").toRuntimeException();
         });
@@ -112,7 +112,7 @@ class TimedRedriveTest {
     }
 
     @Test
-    void aLetterThatIsTakenIsGoneAndTheOthersStay() throws IOException {
+    void aDeadLetterThatIsTakenIsGoneAndTheOthersStay() throws IOException {
         BatchId taken = keep(1, BatchDeadLetter.TRANSFER);
         BatchId refused = keep(2, BatchDeadLetter.TRANSFER);
         BatchId setAside = keep(3, BatchDeadLetter.SET_ASIDE);
@@ -130,7 +130,7 @@ class TimedRedriveTest {
     }
 
     @Test
-    void nothingIsSentWhileAnOperatorSendsLetters() throws IOException {
+    void nothingIsSentWhileAnOperatorSendsDeadLetters() throws IOException {
         keep(1, BatchDeadLetter.TRANSFER);
         sending.acquireUninterruptibly();
         passMinute();
@@ -144,7 +144,7 @@ class TimedRedriveTest {
 
     /// Letters are still there after an upgrade, so the fields of their notes stay.
     @Test
-    void aLetterOfAnOlderReleaseIsSentToo() throws IOException {
+    void aDeadLetterOfAnOlderReleaseIsSentToo() throws IOException {
         BatchId id = keep(1, BatchDeadLetter.TRANSFER);
         Path note = dir.resolve(id + ".txt");
         List<String> lines = Files.readAllLines(note);

@@ -802,7 +802,7 @@ class HandoffTest {
     }
 
     @Test
-    void aLetterThatIsTakenAfterAStartIsForgotten() throws Exception {
+    void aDeadLetterThatIsTakenAfterAStartIsForgotten() throws Exception {
         BatchId id = append(TestBatches.logs(ACME, "a"));
         letters.keep(
                 new BatchDeadLetter(

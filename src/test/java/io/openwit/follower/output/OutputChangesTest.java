@@ -62,7 +62,7 @@ class OutputChangesTest {
 
         startWith(true, output("a", 2));
 
-        assertThat(owedTo("a")).containsExactly(later);
+        assertThat(undeliveredTo("a")).containsExactly(later);
     }
 
     @Test
@@ -73,7 +73,7 @@ class OutputChangesTest {
 
         startWith(false, output("b", 1));
 
-        assertThat(owedTo("b")).containsExactly(owed);
+        assertThat(undeliveredTo("b")).containsExactly(owed);
         assertThat(directory("b").progress()).hasContent("progress");
         assertThat(directory("a").path()).doesNotExist();
         assertThat(wal.wal().followers().positions()).doesNotContainKey("output:a");
@@ -91,7 +91,7 @@ class OutputChangesTest {
         startWith(true, ofTenant, output("c", 1, Map.of("X-Key", "another")));
 
         assertThat(OutputGap.list(directory("a"))).hasSize(1);
-        assertThat(owedTo("c")).isEmpty();
+        assertThat(undeliveredTo("c")).isEmpty();
     }
 
     @Test
@@ -101,8 +101,8 @@ class OutputChangesTest {
 
         startWith(true, output("vendor", 2), output("vendor-old", 1));
 
-        assertThat(owedTo("vendor-old")).containsExactly(owed);
-        assertThat(owedTo("vendor")).isEmpty();
+        assertThat(undeliveredTo("vendor-old")).containsExactly(owed);
+        assertThat(undeliveredTo("vendor")).isEmpty();
     }
 
     @Test
@@ -117,7 +117,7 @@ class OutputChangesTest {
         startWith(true, output("a", 1));
 
         assertThat(OutputGap.list(directory("a"))).singleElement().matches(gap -> gap.span().holds(position));
-        assertThat(owedTo("a")).isEmpty();
+        assertThat(undeliveredTo("a")).isEmpty();
         assertThat(directory("b").path()).as("it was owed nothing").doesNotExist();
     }
 
@@ -129,7 +129,7 @@ class OutputChangesTest {
         assertThatThrownBy(() -> startWith(false)).hasMessageContainingAll("output a", "output:a.position");
 
         startWith(false, output("a", 1));
-        assertThat(owedTo("a")).containsExactly(owed);
+        assertThat(undeliveredTo("a")).containsExactly(owed);
     }
 
     @Test
@@ -141,7 +141,7 @@ class OutputChangesTest {
 
         startWith(true, output("a", 1));
 
-        assertThat(owedTo("a")).containsExactly(owed);
+        assertThat(undeliveredTo("a")).containsExactly(owed);
     }
 
     @Test
@@ -204,7 +204,7 @@ class OutputChangesTest {
         return OutputDirectory.of(disk, data, name);
     }
 
-    private List<BatchId> owedTo(String name) throws IOException {
+    private List<BatchId> undeliveredTo(String name) throws IOException {
         FollowerCursor follower = wal.follower(directory(name).follower(), true);
         List<BatchId> ids = new ArrayList<>();
         for (Frame frame = follower.next(); frame != null; frame = follower.next()) {

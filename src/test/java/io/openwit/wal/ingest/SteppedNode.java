@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.random.RandomGenerator;
 
-/// An ingest node without threads. The caller offers a batch, steps the writer and the keeper, and then reads the
+/// An ingest node without threads. The caller offers a batch, steps the writer and the housekeeper, and then reads the
 /// answer.
 public final class SteppedNode implements AutoCloseable {
     private final IngestNode node;

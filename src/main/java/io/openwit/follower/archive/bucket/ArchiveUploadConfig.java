@@ -4,7 +4,7 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.objects.ObjectUrl;
 import java.nio.file.Path;
 
-/// What a [ArchiveUploader] ships, and where to.
+/// What an [ArchiveUploader] uploads, and where to.
 ///
 /// @param archive the node's directory `archive`
 /// @param scratch a directory for the one pack that an erasure is rewriting

@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 /// archive's files.
 ///
 /// Every [#ROUND] it reads the new entries of each catalogue, and puts their batches as [ArchivePack]s, the oldest day
-/// first. The mark of a day is forced after its pack is in the bucket, so a kill can only ship batches twice.
+/// first. The mark of a day is forced after its pack is in the bucket, so a kill can only upload batches twice.
 ///
 /// The packs of a day are numbered within a *series*, whose name is random. Each start, and each failed put of a pack,
 /// begins a new series. So no name gets other batches later: not by a successor with the same node id, and not by a
@@ -68,7 +68,7 @@ public final class ArchiveUploader implements Stepper {
     /// A greater lag raises the alarm, even if nothing fails.
     private static final Duration LATE = Duration.ofMinutes(5);
 
-    private static final String SHIPPING = "shipping";
+    private static final String UPLOADING = "shipping";
     private static final String LAG = "lag";
     private static final String CATALOGUE = "catalogue";
 
@@ -82,13 +82,13 @@ public final class ArchiveUploader implements Stepper {
     private final Metrics metrics;
     private final ArchiveReader archive;
     private final UploadedPositions marks;
-    private final MissedUploadRecord unshipped;
-    private final Job shipping;
+    private final MissedUploadRecord notUploaded;
+    private final Job uploading;
     private final BucketRetention retention;
     private final Map<TenantId, BucketErasure> erasures = new ConcurrentHashMap<>();
     private final Wakeup wakeup = new Wakeup();
 
-    /// The days that are open, or have entries to ship.
+    /// The days that are open, or have entries to upload.
     private final SortedMap<LocalDate, CatalogueTailReader> tails = new TreeMap<>();
 
     /// The length that the catalogue of each other day had when it was read last.
@@ -97,7 +97,7 @@ public final class ArchiveUploader implements Stepper {
     /// The last pack of the current series; null if the next pack begins a series.
     private @Nullable ArchiveObjectName last;
 
-    private boolean isSummaryOwed;
+    private boolean isSummaryDue;
     private EndpointHistory endpoints = EndpointHistory.NONE;
     private boolean isInRound;
     private long roundBeganNanos;
@@ -108,7 +108,7 @@ public final class ArchiveUploader implements Stepper {
     /// The position of the archive in the WAL when the current round began.
     private long roundTarget;
 
-    private volatile long shippedTo = -1;
+    private volatile long uploadedTo = -1;
     private volatile boolean isHurried;
     private final AtomicLong progress = new AtomicLong();
     private final AtomicLong failures = new AtomicLong();
@@ -140,28 +140,28 @@ public final class ArchiveUploader implements Stepper {
         metrics = telemetry.metrics();
         archive = new ArchiveReader(disk, config.archive());
         marks = new UploadedPositions(disk, config.archive(), config.folder());
-        unshipped = new MissedUploadRecord(disk, config.archive(), alarms);
+        notUploaded = new MissedUploadRecord(disk, config.archive(), alarms);
         retention = new BucketRetention(config, store, wal, clocks, alarms);
         // A file can vanish by a merge or an erasure while its batches are read, so one failure is no alarm.
-        shipping = Job.inRounds(ROUND, clocks, this::shipSome).retrying(new Backoff(SHORT_ROUND, ROUND)).alarm(
-                alarms, Alarm.ARCHIVE_BUCKET_FAILING, SHIPPING, 2, e -> failed > 1
+        uploading = Job.inRounds(ROUND, clocks, this::shipSome).retrying(new Backoff(SHORT_ROUND, ROUND)).alarm(
+                alarms, Alarm.ARCHIVE_BUCKET_FAILING, UPLOADING, 2, e -> failed > 1
                         ? "batches wait on this disk: " + FailureText.of(e)
                         : "the archive cannot be shipped, and the node tries again: " + FailureText.of(e));
     }
 
     /// Whether the bucket has all that the archive has forced. If not, the next round begins early. Thread-safe.
     public boolean flush() {
-        boolean isShipped = isShipped();
-        if (!isShipped) {
+        boolean isUploaded = isUploaded();
+        if (!isUploaded) {
             isHurried = true;
             wakeup.wake();
         }
-        return isShipped;
+        return isUploaded;
     }
 
     /// Whether the bucket has all that the archive has forced. Thread-safe.
-    public boolean isShipped() {
-        return shippedTo >= wal.archivedBytes().getAsLong();
+    public boolean isUploaded() {
+        return uploadedTo >= wal.archivedBytes().getAsLong();
     }
 
     /// Changes while a pack is on its way. Thread-safe.
@@ -190,7 +190,7 @@ public final class ArchiveUploader implements Stepper {
         try {
             tail.refresh();
         } catch (IOException e) {
-            unshipped.add(day, deleted + config.folder() + " may lack rows of it: " + FailureText.of(e));
+            notUploaded.add(day, deleted + config.folder() + " may lack rows of it: " + FailureText.of(e));
             return;
         }
         long now = wal.nowNanos().getAsLong();
@@ -198,7 +198,7 @@ public final class ArchiveUploader implements Stepper {
         boolean wasNotDue = day.isBefore(retention.firstKept(Instant.ofEpochSecond(0, now)))
                 && now - tail.oldestNanos() < LATE.toNanos();
         if (tail.rowsLeft() > 0 && !wasNotDue) {
-            unshipped.add(day, deleted + "up to " + tail.rowsLeft() + " of its rows never reached " + config.folder());
+            notUploaded.add(day, deleted + "up to " + tail.rowsLeft() + " of its rows never reached " + config.folder());
         }
     }
 
@@ -223,15 +223,15 @@ public final class ArchiveUploader implements Stepper {
 
     private boolean ship() {
         if (isHurried && (failed == 0 || clocks.monotonicNanos() - roundBeganNanos >= SHORT_ROUND.toNanos())) {
-            shipping.runSoon();
+            uploading.runSoon();
         }
-        if (!isInRound && !shipping.isDue()) {
+        if (!isInRound && !uploading.isDue()) {
             return false;
         }
         // A round goes on after an unchecked exception, for which the job would wait a whole period.
-        shipping.runSoon();
-        if (!shipping.step() && failed == 0) {
-            shipping.after(ROUND.minusNanos(clocks.monotonicNanos() - roundBeganNanos));
+        uploading.runSoon();
+        if (!uploading.step() && failed == 0) {
+            uploading.after(ROUND.minusNanos(clocks.monotonicNanos() - roundBeganNanos));
         }
         return isInRound;
     }
@@ -241,7 +241,7 @@ public final class ArchiveUploader implements Stepper {
             if (!isInRound) {
                 beginRound(clocks.monotonicNanos());
             }
-            putOwedSummary();
+            putDueSummary();
             Optional<LocalDate> day = tails.entrySet().stream()
                     .filter(tail -> tail.getValue().hasMore()).map(Map.Entry::getKey).findFirst();
             if (day.isPresent()) {
@@ -265,7 +265,7 @@ public final class ArchiveUploader implements Stepper {
         isHurried = false;
         roundBeganNanos = now;
         roundTarget = wal.archivedBytes().getAsLong();
-        unshipped.review();
+        notUploaded.review();
         List<LocalDate> days = archive.exists() ? archive.days() : List.of();
         tails.keySet().retainAll(days);
         settled.keySet().retainAll(days);
@@ -292,12 +292,12 @@ public final class ArchiveUploader implements Stepper {
             put(day, tail, slice.batches());
         }
         if (slice.missingRows() > 0) {
-            unshipped.add(day, "files of " + day + " are missing or too short on the node, so " + slice.missingRows()
+            notUploaded.add(day, "files of " + day + " are missing or too short on the node, so " + slice.missingRows()
                     + " or more rows never reached " + config.folder());
         }
         tail.pass(slice);
         marks.set(day, tail.mark());
-        putOwedSummary();
+        putDueSummary();
         try {
             marks.save();
         } catch (IOException e) {
@@ -321,7 +321,7 @@ public final class ArchiveUploader implements Stepper {
         store.put(name.pack(batches.getFirst().entry().arrivalNanos()), new ObjectContent(
                 bytes, () -> counted(new SequenceInputStream(new ByteArrayInputStream(head), tail.open(batches)))));
         last = name;
-        isSummaryOwed = true;
+        isSummaryDue = true;
         metrics.archiveShippedBytes.inc(bytes);
     }
 
@@ -335,11 +335,11 @@ public final class ArchiveUploader implements Stepper {
         };
     }
 
-    private void putOwedSummary() throws IOException {
+    private void putDueSummary() throws IOException {
         ArchiveObjectName name = last;
-        if (isSummaryOwed && name != null) {
+        if (isSummaryDue && name != null) {
             new PackSeriesSummary(name.number(), endpoints).put(store, name.summary());
-            isSummaryOwed = false;
+            isSummaryDue = false;
         }
     }
 
@@ -351,7 +351,7 @@ public final class ArchiveUploader implements Stepper {
             failures.incrementAndGet();
         } else {
             alarms.clear(Alarm.ARCHIVE_BUCKET_FAILING, CATALOGUE);
-            shippedTo = roundTarget;
+            uploadedTo = roundTarget;
         }
         marks.save();
         isInRound = false;

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 /// Removes the batches of one tenant from the packs, a pack in each step. A pack is replaced under its name, even if
 /// no batch is left, so that its series stays complete.
 ///
-/// Owned by the shipper's thread, except for [#waitsFor].
+/// Owned by the uploader's thread, except for [#waitsFor].
 public final class BucketErasure {
     private static final Duration RETRY = Duration.ofSeconds(5);
 
@@ -57,8 +57,8 @@ public final class BucketErasure {
 
     private volatile Optional<String> waitsFor;
 
-    /// What to erase: all of the tenant's batches that this node has shipped, except those behind its cut, and those of
-    /// absent nodes that arrived before the order.
+    /// What to erase: all of the tenant's batches that this node has uploaded, except those behind its cut, and those
+    /// of absent nodes that arrived before the order.
     ///
     /// @param takingPart the ingest nodes that erase their own objects; the first of them also takes the absent nodes
     /// @param cuts the bucket has batches behind them if it was turned off, or if the node was restored

@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /// `archive ls` and `archive verify` of a bucket: one line for each day, node, tenant and signal, and their sum. A
-/// batch that was shipped twice counts once. Owned by one thread.
+/// batch that was uploaded twice counts once. Owned by one thread.
 public final class BucketListing {
     private static final String FORM = "%-10s %-16s %-16s %-8s %9s %12s %14s %-20s %-20s%n";
 
@@ -66,11 +66,11 @@ public final class BucketListing {
         out.printf(
                 Locale.ROOT, FORM, "day", "node", "tenant", "signal", "batches", "rows", "bytes", "first_arrival",
                 "last_arrival");
-        reader.visit(selection, (batch, isRepeat) -> {
+        reader.visit(selection, (batch, isDuplicate) -> {
             if (verifies) {
                 verify(batch);
             }
-            if (!isRepeat) {
+            if (!isDuplicate) {
                 add(batch);
             }
             progress.accept(batch.entry().batch().length());

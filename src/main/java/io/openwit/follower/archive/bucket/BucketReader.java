@@ -29,7 +29,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
-/// Reads what one node, or all nodes below a URL, have shipped. It changes nothing, and the nodes may be running.
+/// Reads what one node, or all nodes below a URL, have uploaded. It changes nothing, and the nodes may be running.
 ///
 /// It holds the names of one day's objects, the index of one pack, and one batch. Owned by one thread.
 public final class BucketReader {
@@ -60,9 +60,9 @@ public final class BucketReader {
     }
 
     interface Visitor {
-        /// @param isRepeat whether an earlier copy of the batch was taken
+        /// @param isDuplicate whether an earlier copy of the batch was taken
         /// @return whether this copy is taken
-        boolean visit(Found batch, boolean isRepeat) throws IOException, InterruptedException;
+        boolean visit(Found batch, boolean isDuplicate) throws IOException, InterruptedException;
     }
 
     /// Lists the objects.
@@ -113,27 +113,27 @@ public final class BucketReader {
             throws IOException, InterruptedException {
         for (Map.Entry<LocalDate, Set<ObjectUrl>> day : days.entrySet()) {
             if (selection.day().map(day.getKey()::equals).orElse(true)) {
-                List<Shipped> packs = new ArrayList<>();
+                List<UploadedPack> packs = new ArrayList<>();
                 for (ObjectUrl folder : day.getValue()) {
                     packs.addAll(packsOf(folder, day.getKey(), damages));
                 }
-                packs.sort(Comparator.comparing(Shipped::time).thenComparingInt(pack -> pack.name.number()));
+                packs.sort(Comparator.comparing(UploadedPack::time).thenComparingInt(pack -> pack.name.number()));
                 BatchIds taken = new BatchIds();
-                for (Shipped pack : packs) {
+                for (UploadedPack pack : packs) {
                     visit(pack, selection, taken, visitor, damages);
                 }
             }
         }
     }
 
-    private record Shipped(ArchiveObjectName name, Listed object) {
+    private record UploadedPack(ArchiveObjectName name, Listed object) {
         String time() {
             return object.url().name().split("-", 2)[0];
         }
     }
 
     /// Lists the packs of a node's day, and reports those that its series lack.
-    private List<Shipped> packsOf(ObjectUrl folder, LocalDate day, Consumer<Damage> damages) throws IOException {
+    private List<UploadedPack> packsOf(ObjectUrl folder, LocalDate day, Consumer<Damage> damages) throws IOException {
         // The summaries are read before the packs are listed, because a running node puts a pack before it counts it.
         Map<ArchiveObjectName, Integer> counts = new HashMap<>();
         for (Listed object : summaries.getOrDefault(folder, List.of())) {
@@ -142,13 +142,13 @@ public final class BucketReader {
                 counts.put(name, summary(object.url(), damages).map(PackSeriesSummary::packs).orElse(0));
             }
         }
-        List<Shipped> packs = new ArrayList<>();
+        List<UploadedPack> packs = new ArrayList<>();
         Map<ArchiveObjectName, NavigableSet<Integer>> numbers = new HashMap<>();
         counts.keySet().forEach(series -> numbers.put(series, new TreeSet<>()));
         store.list(ArchiveObjectName.dayOf(folder, day), object -> ArchiveObjectName.parse(object.url())
                 .filter(name -> name.isPack() && name.folder().equals(folder))
                 .ifPresent(name -> {
-                    packs.add(new Shipped(name, object));
+                    packs.add(new UploadedPack(name, object));
                     numbers.computeIfAbsent(name.withNumber(0), _ -> new TreeSet<>()).add(name.number());
                 }));
         for (Map.Entry<ArchiveObjectName, NavigableSet<Integer>> series : numbers.entrySet()) {
@@ -191,10 +191,10 @@ public final class BucketReader {
     }
 
     private void visit(
-            Shipped shipped, ArchiveSelection selection, BatchIds taken, Visitor visitor, Consumer<Damage> damages)
+            UploadedPack uploaded, ArchiveSelection selection, BatchIds taken, Visitor visitor, Consumer<Damage> damages)
             throws IOException, InterruptedException {
-        ObjectUrl object = shipped.object.url();
-        try (ArchivePack pack = new ArchivePack(store, shipped.object)) {
+        ObjectUrl object = uploaded.object.url();
+        try (ArchivePack pack = new ArchivePack(store, uploaded.object)) {
             List<Entry> entries;
             try {
                 entries = pack.readIndex();
@@ -207,14 +207,14 @@ public final class BucketReader {
             }
             // An erasure may have shortened the object since the listing.
             long expected = pack.expectedBytes();
-            if (shipped.object.bytes() != expected && store.size(object).orElse(expected) != expected) {
-                damages.accept(new Damage(object, Math.min(expected, shipped.object.bytes()), -1,
-                        "the object has " + shipped.object.bytes() + " bytes, but its index says " + expected));
+            if (uploaded.object.bytes() != expected && store.size(object).orElse(expected) != expected) {
+                damages.accept(new Damage(object, Math.min(expected, uploaded.object.bytes()), -1,
+                        "the object has " + uploaded.object.bytes() + " bytes, but its index says " + expected));
             }
             for (Entry entry : entries) {
                 BatchId id = entry.batch().id();
                 if (selection.holds(entry.tenant(), entry.signal()) && selection.holds(entry.batch())
-                        && visitor.visit(new Found(shipped.name, object, pack, entry), taken.contains(id))) {
+                        && visitor.visit(new Found(uploaded.name, object, pack, entry), taken.contains(id))) {
                     taken.add(id);
                 }
             }

@@ -21,7 +21,7 @@ public record BucketRestore(
             BatchSource {
     @Override
     public void read(Resend resend) throws IOException, InterruptedException {
-        reader.visit(selection, (batch, isRepeat) -> isRepeat || offer(batch, resend),
+        reader.visit(selection, (batch, isDuplicate) -> isDuplicate || offer(batch, resend),
                 damage -> resend.damaged(lineOf(damage)));
     }
 

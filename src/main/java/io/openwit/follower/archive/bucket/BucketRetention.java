@@ -15,10 +15,10 @@ import java.time.ZoneOffset;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
-/// Deletes the expired days of one node in the bucket, once an hour. Owned by the shipper's thread.
+/// Deletes the expired days of one node in the bucket, once an hour. Owned by the uploader's thread.
 ///
 /// A day must have expired by the clock of the WAL and by the clock of the store. A node with an empty disk cannot
-/// tell that its clock is wrong, and must not delete what its predecessor has shipped.
+/// tell that its clock is wrong, and must not delete what its predecessor has uploaded.
 final class BucketRetention {
     private static final Backoff RETRY = new Backoff(Duration.ofMinutes(1), Duration.ofMinutes(1));
 

@@ -22,15 +22,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// How far each day of this disk is in the bucket: the file `archive/shipped`. A file that is missing, damaged or
-/// about another bucket makes the node ship all its days again.
+/// about another bucket makes the node upload all its days again.
 ///
 /// ```
 /// openwit archive shipped 1 s3://telemetry/archive/n1
-/// 2026-11-24 73511 5f3a9c0e12d4b678      day, and the length and the digest of the catalogue's shipped entries
+/// 2026-11-24 73511 5f3a9c0e12d4b678      day, and the length and the digest of the catalogue's uploaded entries
 /// crc32c 0fa1b2c3
 /// ```
 ///
-/// Owned by the shipper's thread, except for [#of].
+/// Owned by the uploader's thread, except for [#of].
 public final class UploadedPositions {
     private static final Logger LOG = Logger.getLogger(UploadedPositions.class.getName());
     private static final String FILE = "shipped";
@@ -52,7 +52,7 @@ public final class UploadedPositions {
         }
     }
 
-    /// The `archive.url` to which an archive was last shipped; empty if it never was.
+    /// The `archive.url` to which an archive was last uploaded; empty if it never was.
     public static Optional<String> lastUrl(Disk disk, Path archive, String ifUnreadable) {
         if (!disk.exists(archive.resolve(FILE))) {
             return Optional.empty();

@@ -52,8 +52,8 @@ public record ArchiveEraser(
         return thread.isPresent() ? thread.get().call(task) : task.run();
     }
 
-    private static BucketErasure eraseIn(ArchiveUploader shipper, Erasure erasure) {
-        return shipper.erase(
+    private static BucketErasure eraseIn(ArchiveUploader uploader, Erasure erasure) {
+        return uploader.erase(
                 new BucketErasure.Order(erasure.tenant(), erasure.ordered(), erasure.takingPart(), erasure.cuts()));
     }
 
@@ -77,7 +77,7 @@ public record ArchiveEraser(
                         }
                     }
                     // The bucket comes second, so that no later pack has batches of the tenant.
-                    shipped = bucket.map(shipper -> eraseIn(shipper, erasure));
+                    shipped = bucket.map(uploader -> eraseIn(uploader, erasure));
                 }
                 return shipped.flatMap(BucketErasure::waitsFor);
             }

@@ -48,11 +48,11 @@ public final class ArchiveService implements FollowerService {
     private final TaskMailbox archiving;
     private final ArchiveTables index;
     private final StepperThreads.Group writing;
-    private final StepperThreads.Group shipping;
+    private final StepperThreads.Group uploading;
     private final StepperThreads.Group upkeep;
 
     /// Empty without `archive.url`.
-    private final Optional<ArchiveUploader> shipper;
+    private final Optional<ArchiveUploader> uploader;
 
     /// With `archive.enabled: false` the WAL keeps nothing for the archive, and only erasures reach its files.
     private record SwitchedOff(Wiring wiring, Disk disk) implements FollowerService {
@@ -98,7 +98,7 @@ public final class ArchiveService implements FollowerService {
         this.disk = disk;
         this.index = index;
         writing = wiring.threads();
-        shipping = wiring.threads();
+        uploading = wiring.threads();
         upkeep = wiring.threads();
         directory = directory(wiring);
         try {
@@ -112,10 +112,10 @@ public final class ArchiveService implements FollowerService {
         ArchiveConfig config = ArchiveSettings.read(wiring.config(), directory, volume, walBytes);
         archive = new Archive(config, follower, disk, wiring.clocks(), wiring.randomOfOneThread(), wiring.telemetry());
         archiving = new TaskMailbox("the archive", archive);
-        shipper = bucket.map(this::shipper);
+        uploader = bucket.map(this::uploader);
     }
 
-    private ArchiveUploader shipper(ObjectStore store) {
+    private ArchiveUploader uploader(ObjectStore store) {
         ArchiveUploadConfig config = new ArchiveUploadConfig(
                 directory, wiring.directory().resolve("tmp"), wiring.get(ArchiveSettings.ARCHIVE_URL).orElseThrow(),
                 wiring.get(NodeSettings.NODE_ID_KEY), wiring.get(ArchiveSettings.ARCHIVE_DAYS),
@@ -147,22 +147,22 @@ public final class ArchiveService implements FollowerService {
 
     @Override
     public Optional<Eraser> eraser() {
-        return Optional.of(new ArchiveEraser(disk, directory, archive::erase, Optional.of(archiving), shipper));
+        return Optional.of(new ArchiveEraser(disk, directory, archive::erase, Optional.of(archiving), uploader));
     }
 
     @Override
     public boolean flush() {
-        return shipper.map(ArchiveUploader::flush).orElse(true);
+        return uploader.map(ArchiveUploader::flush).orElse(true);
     }
 
     @Override
     public List<String> laggards() {
-        return shipper.filter(own -> !own.isShipped()).map(_ -> "archive.url").stream().toList();
+        return uploader.filter(own -> !own.isUploaded()).map(_ -> "archive.url").stream().toList();
     }
 
     @Override
     public void start() {
-        shipper.ifPresent(own -> shipping.start("archive-shipper", own));
+        uploader.ifPresent(own -> uploading.start("archive-shipper", own));
         writing.start("archive", archiving);
         Telemetry telemetry = wiring.telemetry();
         ArchiveScrub scrub = new ArchiveScrub(directory, disk, wiring.randomOfOneThread(), telemetry.alarms());
@@ -193,14 +193,14 @@ public final class ArchiveService implements FollowerService {
 
     @Override
     public void finish() {
-        shipper.ifPresent(this::shipRest);
+        uploader.ifPresent(this::uploadRest);
         upkeep.stop();
     }
 
-    /// Ships the rest while the bucket makes progress.
-    private void shipRest(ArchiveUploader own) {
+    /// Uploads the rest while the bucket makes progress.
+    private void uploadRest(ArchiveUploader own) {
         ShutdownDeadline.Peer bucket =
-                wiring.stopWatch().watch("archive.url", () -> !own.isShipped(), own::progress, () -> {});
+                wiring.stopWatch().watch("archive.url", () -> !own.isUploaded(), own::progress, () -> {});
         // The first failure may be that of an attempt which began before the stop.
         long tooMany = own.failures() + 2;
         while (!own.flush() && own.failures() < tooMany && !bucket.isGivenUp()
@@ -208,10 +208,10 @@ public final class ArchiveService implements FollowerService {
             wiring.clocks().pause(LOOK_NANOS);
         }
         bucket.forget();
-        if (!own.isShipped()) {
+        if (!own.isUploaded()) {
             LOG.warning("archive.url lacks batches until the next start, so keep this disk: dir=" + directory);
         }
         // A request that hangs is not worth the time that the other components need to end.
-        shipping.stop(ShutdownDeadline.CLOSING);
+        uploading.stop(ShutdownDeadline.CLOSING);
     }
 }

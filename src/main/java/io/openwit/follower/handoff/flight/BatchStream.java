@@ -6,9 +6,9 @@ import java.util.Queue;
 /// One open [PutStream] of a [SignalSendQueue], with the times by which a silent endpoint is recognised. Owned by the
 /// handoff's thread.
 final class BatchStream extends PutStream<FlightDelivery> {
-    final SignalSendQueue lane;
+    final SignalSendQueue sendQueue;
 
-    /// When the endpoint last made progress, or when it began to owe some.
+    /// When the endpoint last made progress, or when the wait for it began.
     private long progressAtNanos;
 
     /// When the youngest batch was sent that this stream has answered.
@@ -16,10 +16,10 @@ final class BatchStream extends PutStream<FlightDelivery> {
 
     /// @param nowNanos the monotonic clock
     BatchStream(
-            FlightConnection connection, Metadata headers, SignalSendQueue lane, Queue<Event<FlightDelivery>> events,
+            FlightConnection connection, Metadata headers, SignalSendQueue sendQueue, Queue<Event<FlightDelivery>> events,
             Runnable news, long nowNanos) {
-        super(connection, headers, lane.signal, events, news);
-        this.lane = lane;
+        super(connection, headers, sendQueue.signal, events, news);
+        this.sendQueue = sendQueue;
         progressAtNanos = nowNanos;
         answeredSentAtNanos = nowNanos;
     }
@@ -31,7 +31,7 @@ final class BatchStream extends PutStream<FlightDelivery> {
 
     /// Whether a batch may be sent on this stream at once.
     boolean takes() {
-        return !isFinishing() && (!lane.isAlone || sent() == 0) && ready();
+        return !isFinishing() && (!sendQueue.isAlone || sent() == 0) && ready();
     }
 
     /// Sends a batch.
@@ -67,11 +67,11 @@ final class BatchStream extends PutStream<FlightDelivery> {
         return inFlight().isEmpty() ? 0 : answeredSentAtNanos - inFlight().getFirst().inFlight().sentAtNanos();
     }
 
-    /// For how long the endpoint has owed an answer, the end of the stream, or a connection.
+    /// For how long the stream has waited for an answer, the end of the stream, or a connection.
     ///
-    /// @return nanoseconds; 0 while the endpoint owes nothing
+    /// @return nanoseconds; 0 while the stream waits for nothing
     long silentNanos(long now) {
-        boolean owes = !inFlight().isEmpty() || isFinishing() || sent() == 0 && !ready();
-        return owes ? now - progressAtNanos : 0;
+        boolean isAwaited = !inFlight().isEmpty() || isFinishing() || sent() == 0 && !ready();
+        return isAwaited ? now - progressAtNanos : 0;
     }
 }

@@ -115,14 +115,14 @@ final class FlightConnection implements AutoCloseable {
         return channel.newCall(FlightPut.JOINED, PUT);
     }
 
-    /// How a question has ended.
+    /// How a lookup has ended.
     ///
     /// @param body empty if the endpoint has sent none
     record Response(Status status, byte[] body) {}
 
     /// Sends one message. The result completes within the limit, and never with an exception.
     <Q> CompletableFuture<Response> ask(
-            MethodDescriptor<Q, byte[]> method, Metadata headers, Q question, Duration limit) {
+            MethodDescriptor<Q, byte[]> method, Metadata headers, Q lookup, Duration limit) {
         CompletableFuture<Response> response = new CompletableFuture<>();
         ClientCall<Q, byte[]> call =
                 channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(limit.toNanos(), TimeUnit.NANOSECONDS));
@@ -140,7 +140,7 @@ final class FlightConnection implements AutoCloseable {
             }
         }, headers);
         call.request(2);
-        call.sendMessage(question);
+        call.sendMessage(lookup);
         call.halfClose();
         return response;
     }

@@ -3,6 +3,8 @@ package io.openwit.follower.handoff.flight;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.Delivery;
 import io.openwit.wal.Frame;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /// A batch on its way to a Flight endpoint. [#allows] has all transitions between its states. Owned by the handoff's
 /// thread.
@@ -13,16 +15,16 @@ public final class FlightDelivery extends Delivery {
     /// The header has just been read.
     record Read() implements State {}
 
-    /// The batch waits in a lane. It may have been sent before.
+    /// The batch waits in a send queue. It may have been sent before.
     sealed interface Waiting extends State {
-        SignalSendQueue lane();
+        SignalSendQueue sendQueue();
     }
 
     /// The batch goes as soon as a stream takes it.
-    record Ready(SignalSendQueue lane) implements Waiting {}
+    record Ready(SignalSendQueue sendQueue) implements Waiting {}
 
     /// The batch waits for a time of the monotonic clock.
-    record Postponed(SignalSendQueue lane, long retryAtNanos) implements Waiting {}
+    record Postponed(SignalSendQueue sendQueue, long retryAtNanos) implements Waiting {}
 
     /// The rows are read, and the [NextBatchChooser] holds them for the next stream that has room.
     record Held() implements State {}
@@ -76,9 +78,9 @@ public final class FlightDelivery extends Delivery {
     private static boolean allows(State from, State to) {
         return switch (to) {
             case Read _ -> false;
-            // After it was read, from another lane, for lack of a stream, or because its stream has ended.
+            // After it was read, from another send queue, for lack of a stream, or because its stream has ended.
             case Ready _ -> !(from instanceof Leaving || isFinal(from));
-            // After a refusal or a broken stream, or because the dead letters have no room.
+            // After a rejection or a broken stream, or because the dead letters have no room.
             case Postponed _ -> from instanceof Waiting || from instanceof InFlight || from instanceof Leaving;
             case Held _,Leaving _ -> from instanceof Waiting;
             case InFlight _ -> from instanceof Held;
@@ -109,5 +111,45 @@ public final class FlightDelivery extends Delivery {
     /// Whether the batch has been in flight at any time.
     boolean wasSent() {
         return wasSent;
+    }
+
+    /// What has gone wrong with one [FlightDelivery] so far. [RejectedBatchPolicy] decides from it. Times are those of
+    /// the monotonic clock. Owned by the handoff's thread.
+    static final class FailureHistory {
+        boolean wasSentAlone;
+
+        /// How often the endpoint has rejected the batch when it was sent alone.
+        int rejections;
+
+        /// The streams that broke, or were silent, with the batch alone on them.
+        int breaks;
+
+        /// The endpoint's words if the batch goes to the dead letters at its next turn; null while it goes to the
+        /// endpoint.
+        @Nullable
+        String finalRejection;
+
+        private @Nullable Long firstRejectionNanos;
+        private @Nullable Long firstBreakNanos;
+
+        /// Notes that the endpoint has rejected a stream with the batch in flight.
+        void rejected(long now) {
+            firstRejectionNanos = Objects.requireNonNullElse(firstRejectionNanos, now);
+        }
+
+        /// The time since the first rejection; 0 if there was none.
+        long nanosSinceRejection(long now) {
+            return firstRejectionNanos == null ? 0 : now - firstRejectionNanos;
+        }
+
+        /// Notes that a stream broke with the batch in flight, and that the batch may be the reason.
+        void broke(long now) {
+            firstBreakNanos = Objects.requireNonNullElse(firstBreakNanos, now);
+        }
+
+        /// The time since the first such break; 0 if there was none.
+        long nanosSinceBreak(long now) {
+            return firstBreakNanos == null ? 0 : now - firstBreakNanos;
+        }
     }
 }

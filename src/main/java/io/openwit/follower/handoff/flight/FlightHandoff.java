@@ -56,26 +56,26 @@ public final class FlightHandoff implements HandoffProtocol {
     private static final long MAX_HELD_NANOS = 1_000_000_000L;
 
     private final DeliveryBacklog<FlightDelivery> backlog;
-    private final RejectedBatchPolicy refusals;
-    private final SignalSendQueues lanes;
-    private final NextBatchChooser outbox;
+    private final RejectedBatchPolicy rejections;
+    private final SignalSendQueues sendQueues;
+    private final NextBatchChooser chooser;
 
     /// New batches to read ahead for those that were sent.
-    private int owedAhead;
+    private int undeliveredAhead;
 
     /// The handoff to a storage endpoint.
     ///
     /// @param follower of the WAL, with rows; owned by the handoff from now on
     /// @param share the batches that go to this endpoint; the others are passed over
-    /// @param letters take the batches that the endpoint refuses
+    /// @param deadLetters take the batches that the endpoint rejects
     /// @param sender this node
     /// @param senderEpoch the node's present epoch
     public static Handoff handoff(
             HandoffConfig config,
             FollowerCursor follower,
             Predicate<Frame> share,
-            BatchDeadLetterStore letters,
-            Executor letterThreads,
+            BatchDeadLetterStore deadLetters,
+            Executor deadLetterThreads,
             NodeId sender,
             long senderEpoch,
             Clocks clocks,
@@ -83,7 +83,7 @@ public final class FlightHandoff implements HandoffProtocol {
             Telemetry telemetry) {
         Recipient storage = new Recipient.Storage(config.endpoint().toString(), share);
         DeliveryBacklog<FlightDelivery> backlog = new DeliveryBacklog<>(
-                follower, storage, config.maxBatches(), letters, letterThreads, clocks, random, telemetry);
+                follower, storage, config.maxBatches(), deadLetters, deadLetterThreads, clocks, random, telemetry);
         return new Handoff(backlog, new FlightHandoff(config, backlog, new SenderEpoch(sender, senderEpoch)));
     }
 
@@ -95,15 +95,15 @@ public final class FlightHandoff implements HandoffProtocol {
     /// @param connection to the endpoint; owned by this from now on
     FlightHandoff(FlightConnection connection, DeliveryBacklog<FlightDelivery> backlog, SenderEpoch start) {
         this.backlog = backlog;
-        refusals = new RejectedBatchPolicy(backlog);
-        lanes = new SignalSendQueues(connection, backlog, refusals, start.sender());
-        outbox = new NextBatchChooser(backlog, new FlightMessageEncoder(connection.config), start, lanes, refusals);
+        rejections = new RejectedBatchPolicy(backlog);
+        sendQueues = new SignalSendQueues(connection, backlog, rejections, start.sender());
+        chooser = new NextBatchChooser(backlog, new FlightMessageEncoder(connection.config), start, sendQueues, rejections);
     }
 
     @Override
     public boolean hear(long now) {
-        boolean heard = lanes.hear(now);
-        lanes.checkSilence(now);
+        boolean heard = sendQueues.hear(now);
+        sendQueues.checkSilence(now);
         return heard;
     }
 
@@ -113,12 +113,12 @@ public final class FlightHandoff implements HandoffProtocol {
         try {
             worked = sendPrepared(now);
         } finally {
-            lanes.flush();
+            sendQueues.flush();
         }
         if (!backlog.window.full()) {
-            refusals.blockedBy(null);
-        } else if (outbox.prepared() == null && lanes.areIdle()) {
-            refusals.blockedBy(backlog.window.oldest());
+            rejections.blockedBy(null);
+        } else if (chooser.prepared() == null && sendQueues.areIdle()) {
+            rejections.blockedBy(backlog.window.oldest());
         }
         return worked;
     }
@@ -126,40 +126,40 @@ public final class FlightHandoff implements HandoffProtocol {
     private boolean sendPrepared(long now) throws IOException {
         boolean worked = false;
         for (int i = 0; i < MAX_STEP; i++) {
-            Prepared next = outbox.prepare(now);
+            Prepared next = chooser.prepare(now);
             if (next == null) {
                 break;
             }
-            SignalSendQueue lane = next.lane();
-            if (lane.taking() == null && lane.mayOpen(now)) {
-                lanes.open(lane, now);
+            SignalSendQueue sendQueue = next.sendQueue();
+            if (sendQueue.taking() == null && sendQueue.mayOpen(now)) {
+                sendQueues.open(sendQueue, now);
             }
-            boolean hasRoom = lanes.haveRoom(next.bytes());
-            BatchStream stream = hasRoom ? lane.taking() : null;
+            boolean hasRoom = sendQueues.haveRoom(next.bytes());
+            BatchStream stream = hasRoom ? sendQueue.taking() : null;
             if (stream != null) {
-                outbox.sent();
-                lanes.send(stream, next.delivery(), next.messages(), next.bytes(), now);
-                owedAhead = Math.min(MAX_AHEAD, owedAhead + AHEAD_PER_BATCH);
-                if (owedAhead >= MAX_AHEAD && isFlooded()) {
-                    owedAhead = 0;
-                    outbox.lookAhead(MAX_AHEAD, now);
+                chooser.sent();
+                sendQueues.send(stream, next.delivery(), next.messages(), next.bytes(), now);
+                undeliveredAhead = Math.min(MAX_AHEAD, undeliveredAhead + AHEAD_PER_BATCH);
+                if (undeliveredAhead >= MAX_AHEAD && isFlooded()) {
+                    undeliveredAhead = 0;
+                    chooser.lookAhead(MAX_AHEAD, now);
                 }
-            } else if (lane.backingOff(now) || now - next.sinceNanos() > MAX_HELD_NANOS) {
-                outbox.putBack();
+            } else if (sendQueue.backingOff(now) || now - next.sinceNanos() > MAX_HELD_NANOS) {
+                chooser.putBack();
             } else {
-                lanes.askForAnswers(lane, now);
+                sendQueues.askForAnswers(sendQueue, now);
                 // A stream is often not ready for a moment, while gRPC writes its buffer to the socket.
                 if (!hasRoom || isFlooded() || now - next.sinceNanos() >= Handoff.LOOK_NANOS) {
-                    outbox.lookAhead(MAX_AHEAD, now);
+                    chooser.lookAhead(MAX_AHEAD, now);
                 }
                 return worked;
             }
             worked = true;
         }
-        if (outbox.prepared() == null) {
-            lanes.forEach(lane -> lanes.askForAnswers(lane, now));
+        if (chooser.prepared() == null) {
+            sendQueues.forEach(sendQueue -> sendQueues.askForAnswers(sendQueue, now));
         }
-        boolean passedOver = outbox.takePassedOver();
+        boolean passedOver = chooser.takePassedOver();
         return worked || passedOver;
     }
 
@@ -169,27 +169,28 @@ public final class FlightHandoff implements HandoffProtocol {
 
     @Override
     public boolean hasNews() {
-        return lanes.hasNews();
+        return sendQueues.hasNews();
     }
 
     @Override
     public boolean isBusy() {
-        return isCongested() || lanes.haveWaiting();
+        return isCongested() || sendQueues.haveWaiting();
     }
 
     @Override
     public boolean isCongested() {
-        return outbox.prepared() != null;
+        return chooser.prepared() != null;
     }
 
     @Override
     public long nanosUntilDue(long now) {
         long wait = Long.MAX_VALUE;
-        for (SignalSendQueue lane : lanes) {
-            // A batch that waits for the writer of the letters holds up its lane, and that writer sends news.
-            FlightDelivery due = lane.firstDue(now);
-            if (due == null || due.history.finalRefusal == null || backlog.letters.hasRoom()) {
-                wait = Math.min(wait, lane.nanosUntilDue(now));
+        for (SignalSendQueue sendQueue : sendQueues) {
+            // A batch that waits for the writer of the dead letters holds up its send queue, and that writer sends
+            // news.
+            FlightDelivery due = sendQueue.firstDue(now);
+            if (due == null || due.history.finalRejection == null || backlog.deadLetters.hasRoom()) {
+                wait = Math.min(wait, sendQueue.nanosUntilDue(now));
             }
         }
         return wait;
@@ -197,17 +198,17 @@ public final class FlightHandoff implements HandoffProtocol {
 
     @Override
     public long firstWaitingBytes() {
-        Prepared next = outbox.prepared();
+        Prepared next = chooser.prepared();
         long first = next == null ? Long.MAX_VALUE : next.delivery().position.bytes();
-        for (SignalSendQueue lane : lanes) {
-            first = Math.min(first, lane.firstReadyBytes());
+        for (SignalSendQueue sendQueue : sendQueues) {
+            first = Math.min(first, sendQueue.firstReadyBytes());
         }
         return first;
     }
 
     @Override
     public void committed() {
-        outbox.committed();
+        chooser.committed();
     }
 
     @Override
@@ -217,29 +218,29 @@ public final class FlightHandoff implements HandoffProtocol {
             result.complete(SetAsideResult.LEAVING);
             return;
         }
-        String why = SetAsideResult.reason(delivery.history.finalRefusal);
-        outbox.giveUp(waiting.lane(), delivery, frame, BatchDeadLetter.SET_ASIDE, why, result);
+        String why = SetAsideResult.reason(delivery.history.finalRejection);
+        chooser.giveUp(waiting.sendQueue(), delivery, frame, BatchDeadLetter.SET_ASIDE, why, result);
     }
 
     @Override
     public void drop(BatchId batch) {
         FlightDelivery delivery = recall(batch);
-        refusals.settle(delivery);
-        ((FlightDelivery.Waiting) delivery.state()).lane().take(delivery, new FlightDelivery.Skipped());
+        rejections.settle(delivery);
+        ((FlightDelivery.Waiting) delivery.state()).sendQueue().take(delivery, new FlightDelivery.Skipped());
     }
 
-    /// Lets a batch wait in its lane again, unless it is being written to the dead letters.
+    /// Lets a batch wait in its send queue again, unless it is being written to the dead letters.
     private FlightDelivery recall(BatchId batch) {
         FlightDelivery delivery = requireNonNull(backlog.window.find(batch));
-        outbox.putBack();
+        chooser.putBack();
         if (delivery.state() instanceof FlightDelivery.InFlight) {
-            lanes.recall(delivery);
+            sendQueues.recall(delivery);
         }
         return delivery;
     }
 
     @Override
     public void close() {
-        lanes.close();
+        sendQueues.close();
     }
 }

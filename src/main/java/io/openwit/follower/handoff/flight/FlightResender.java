@@ -23,8 +23,8 @@ import java.util.function.BooleanSupplier;
 /// The [Resender] for an Arrow Flight endpoint.
 ///
 /// A batch is sent without `sender_epoch` and `settled`, so the endpoint looks its id up. A stream that breaks, or an
-/// endpoint that is silent for longer than `answerTimeout`, ends the work with an [IOException]. After a refusal, the
-/// batches of the stream are sent again, each alone. The listener is told of each batch that is refused alone, and the
+/// endpoint that is silent for longer than `answerTimeout`, ends the work with an [IOException]. After a rejection, the
+/// batches of the stream are sent again, each alone. The listener is told of each batch that is rejected alone, and the
 /// others go on.
 ///
 /// Owned by one thread, which waits in here, except for [#abort].
@@ -199,7 +199,7 @@ public final class FlightResender implements Resender {
         if (status.isOk() && unanswered.isEmpty()) {
             return;
         }
-        if (!RejectedBatchPolicy.isRefusal(status)) {
+        if (!RejectedBatchPolicy.isRejection(status)) {
             throw new IOException(endpoint + " ended the stream with " + (inFlight() + unanswered.size())
                     + " batches unanswered: " + FlightConnection.words(status));
         }
@@ -220,7 +220,7 @@ public final class FlightResender implements Resender {
         }
     }
 
-    /// Sends a batch on a stream of its own, so that a refusal names it.
+    /// Sends a batch on a stream of its own, so that a rejection names it.
     private void sendAlone(Sent batch) throws IOException, InterruptedException {
         put(batch).finish();
         await(() -> !streams.containsKey(batch.kept.signal()));

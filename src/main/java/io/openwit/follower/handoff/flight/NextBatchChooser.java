@@ -23,29 +23,29 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// Chooses the batch that is sent next, and makes messages of it. Batches that wait in a [SignalSendQueue] go before
-/// new ones from the WAL, and tenants take turns. A batch that cannot be opened, or that the endpoint has refused for
+/// new ones from the WAL, and tenants take turns. A batch that cannot be opened, or that the endpoint has rejected for
 /// good, goes to the dead letters.
 ///
 /// Owned by the handoff's thread.
 final class NextBatchChooser {
     private static final Logger LOG = Logger.getLogger(NextBatchChooser.class.getName());
 
-    /// New batches that are looked at for one that can be sent. The others wait in their lanes, or go elsewhere.
+    /// New batches that are looked at for one that can be sent. The others wait in their send queues, or go elsewhere.
     private static final int MAX_LOOKED_AT = 256;
 
     /// If more batches than this wait to be sent alone, a suspect tenant's batches are sent with the others.
     private static final int MAX_ALONE_WAITING = 64;
 
-    /// A batch that cannot be opened is read again after this time if too many letters are being written.
-    private static final long LETTER_PAUSE_NANOS = 1_000_000_000L;
+    /// A batch that cannot be opened is read again after this time if too many dead letters are being written.
+    private static final long DEAD_LETTER_PAUSE_NANOS = 1_000_000_000L;
 
     private final DeliveryBacklog<FlightDelivery> backlog;
     private final BatchReader reader;
     private final Recipient recipient;
     private final FlightMessageEncoder sentRows;
     private final SenderEpoch start;
-    private final SignalSendQueues lanes;
-    private final RejectedBatchPolicy refusals;
+    private final SignalSendQueues sendQueues;
+    private final RejectedBatchPolicy rejections;
 
     private final FairTurnCounter turns = new FairTurnCounter();
     private @Nullable Prepared prepared;
@@ -55,16 +55,16 @@ final class NextBatchChooser {
     private Optional<FlightDelivery> settled = Optional.empty();
 
     /// A batch that is read and ready to be sent.
-    record Prepared(FlightDelivery delivery, SignalSendQueue lane, OutgoingBatch messages, int bytes, long sinceNanos) {}
+    record Prepared(FlightDelivery delivery, SignalSendQueue sendQueue, OutgoingBatch messages, int bytes, long sinceNanos) {}
 
-    NextBatchChooser(DeliveryBacklog<FlightDelivery> backlog, FlightMessageEncoder sentRows, SenderEpoch start, SignalSendQueues lanes, RejectedBatchPolicy refusals) {
+    NextBatchChooser(DeliveryBacklog<FlightDelivery> backlog, FlightMessageEncoder sentRows, SenderEpoch start, SignalSendQueues sendQueues, RejectedBatchPolicy rejections) {
         this.backlog = backlog;
         reader = backlog.reader;
         recipient = backlog.recipient;
         this.sentRows = sentRows;
         this.start = start;
-        this.lanes = lanes;
-        this.refusals = refusals;
+        this.sendQueues = sendQueues;
+        this.rejections = rejections;
     }
 
     /// The batch that is ready to be sent; null if there is none.
@@ -86,7 +86,7 @@ final class NextBatchChooser {
         return prepared;
     }
 
-    /// Forgets the prepared batch. The caller sends it before it calls this outbox again.
+    /// Forgets the prepared batch. The caller sends it before it calls this chooser again.
     void sent() {
         if (prepared != null) {
             turns.began(prepared.delivery.turn);
@@ -95,13 +95,13 @@ final class NextBatchChooser {
         reader.release();
     }
 
-    /// Lets the prepared batch wait in its lane again.
+    /// Lets the prepared batch wait in its send queue again.
     void putBack() {
         Prepared before = prepared;
         if (before != null) {
             prepared = null;
             reader.release();
-            before.lane.await(before.delivery);
+            before.sendQueue.await(before.delivery);
         }
     }
 
@@ -118,27 +118,27 @@ final class NextBatchChooser {
     }
 
     private @Nullable Prepared prepareWaiting(long now) throws IOException {
-        for (SignalSendQueue lane : lanes.inTurn(now)) {
-            FlightDelivery due = lane.firstDue(now);
-            if (due == null || !(due.history.finalRefusal == null ? hasStream(lane, now) : backlog.letters.hasRoom())) {
+        for (SignalSendQueue sendQueue : sendQueues.inTurn(now)) {
+            FlightDelivery due = sendQueue.firstDue(now);
+            if (due == null || !(due.history.finalRejection == null ? hasStream(sendQueue, now) : backlog.deadLetters.hasRoom())) {
                 continue;
             }
             Frame frame = reader.again(due);
             if (frame == null) {
-                lose(lane, due);
+                lose(sendQueue, due);
                 continue;
             }
-            String refusal = due.history.finalRefusal;
-            if (refusal != null) {
-                giveUp(lane, due, frame, BatchDeadLetter.TRANSFER, refusal, new CompletableFuture<>());
+            String rejection = due.history.finalRejection;
+            if (rejection != null) {
+                giveUp(sendQueue, due, frame, BatchDeadLetter.TRANSFER, rejection, new CompletableFuture<>());
                 continue;
             }
-            SignalSendQueue better = lane.isAlone ? lane : laneFor(frame.header(), now);
-            if (better != lane) {
+            SignalSendQueue better = sendQueue.isAlone ? sendQueue : sendQueueFor(frame.header(), now);
+            if (better != sendQueue) {
                 better.await(due);
                 continue;
             }
-            Prepared again = prepare(lane, due, frame, now);
+            Prepared again = prepare(sendQueue, due, frame, now);
             if (again != null) {
                 return again;
             }
@@ -146,19 +146,19 @@ final class NextBatchChooser {
         return null;
     }
 
-    /// Whether a batch of the lane can be sent soon.
-    private boolean hasStream(SignalSendQueue lane, long now) {
-        if (lane.backingOff(now)) {
+    /// Whether a batch of the send queue can be sent soon.
+    private boolean hasStream(SignalSendQueue sendQueue, long now) {
+        if (sendQueue.backingOff(now)) {
             return false;
         }
-        if (lane.taking() != null) {
+        if (sendQueue.taking() != null) {
             return true;
         }
-        if (!lane.mayOpen(now)) {
+        if (!sendQueue.mayOpen(now)) {
             return false;
         }
-        if (lane.isAlone) {
-            lanes.open(lane, now); // the batch waits until this stream is ready, and does not hold up others
+        if (sendQueue.isAlone) {
+            sendQueues.open(sendQueue, now); // the batch waits until this stream is ready, and does not hold up others
             return false;
         }
         return true;
@@ -174,11 +174,11 @@ final class NextBatchChooser {
             if (delivery == null) {
                 continue;
             }
-            SignalSendQueue lane = laneFor(frame.header(), now);
-            boolean mustWait = lane.isAlone || lane.readyBatches() > 0 || lane.backingOff(now);
+            SignalSendQueue sendQueue = sendQueueFor(frame.header(), now);
+            boolean mustWait = sendQueue.isAlone || sendQueue.readyBatches() > 0 || sendQueue.backingOff(now);
             // The batch waits also while it is prepared, so that it is not forgotten if that fails.
-            lane.await(delivery);
-            Prepared next = mustWait ? null : prepare(lane, delivery, frame, now);
+            sendQueue.await(delivery);
+            Prepared next = mustWait ? null : prepare(sendQueue, delivery, frame, now);
             if (next != null) {
                 return next;
             }
@@ -197,7 +197,7 @@ final class NextBatchChooser {
             }
             FlightDelivery delivery = enter(frame);
             if (delivery != null) {
-                laneFor(frame.header(), now).await(delivery);
+                sendQueueFor(frame.header(), now).await(delivery);
             }
         }
     }
@@ -216,97 +216,98 @@ final class NextBatchChooser {
         return new FlightDelivery(frame, turns.next(frame.header().tenant(), bytes));
     }
 
-    /// The lane for a batch. A batch is sent alone if the endpoint has refused others of its tenant and signal lately,
-    /// because each refusal ends a stream with all that is in flight on it.
-    private SignalSendQueue laneFor(BatchHeader header, long now) {
-        SignalSendQueue usual = lanes.usual(header.signal());
-        if (!refusals.isSuspect(header, now) || refusals.refusesAll(now)) {
+    /// The send queue for a batch. A batch is sent alone if the endpoint has rejected others of its tenant and signal
+    /// lately, because each rejection ends a stream with all that is in flight on it.
+    private SignalSendQueue sendQueueFor(BatchHeader header, long now) {
+        SignalSendQueue usual = sendQueues.usual(header.signal());
+        if (!rejections.isSuspect(header, now) || rejections.rejectsAll(now)) {
             return usual;
         }
-        SignalSendQueue alone = lanes.alone(header.signal());
-        return alone.readyBatches() < MAX_ALONE_WAITING || refusals.refusesAllOf(header) ? alone : usual;
+        SignalSendQueue alone = sendQueues.alone(header.signal());
+        return alone.readyBatches() < MAX_ALONE_WAITING || rejections.rejectsAllOf(header) ? alone : usual;
     }
 
     /// Reads the rows and makes messages of them.
     ///
     /// @return null if no row is selected, or if the rows cannot be opened and move to the dead letters
-    private @Nullable Prepared prepare(SignalSendQueue lane, FlightDelivery delivery, Frame frame, long now) throws IOException {
+    private @Nullable Prepared prepare(SignalSendQueue sendQueue, FlightDelivery delivery, Frame frame, long now) throws IOException {
         try (Telemetry.Timing _ = backlog.telemetry
                 .begin(Stage.PLAN)
-                .in(backlog.telemetry.spans().batch(delivery.origin, delivery.id, lane.signal))
-                .with(SpanAttribute.SIGNAL, lane.signal.label())) {
+                .in(backlog.telemetry.spans().batch(delivery.origin, delivery.id, sendQueue.signal))
+                .with(SpanAttribute.SIGNAL, sendQueue.signal.label())) {
             SelectedRows rows = reader.lend(frame, recipient.selection());
             if (delivery.rows == 0) {
                 delivery.rows = rows.count();
-                recipient.count(lane.signal, Result.LEFT_OUT,
+                recipient.count(sendQueue.signal, Result.LEFT_OUT,
                         frame.header().rows() - frame.duplicates() - rows.count());
             }
             if (rows.count() == 0) {
                 reader.release();
                 passedOver = true;
-                lane.take(delivery, new FlightDelivery.Skipped());
+                sendQueue.take(delivery, new FlightDelivery.Skipped());
                 backlog.window.slide();
                 return null;
             }
             BatchMetadata metadata = new BatchMetadata(
-                    delivery.id, delivery.tenant, lane.signal, rows.count(), Optional.of(start.sender()), start.epoch(),
+                    delivery.id, delivery.tenant, sendQueue.signal, rows.count(), Optional.of(start.sender()), start.epoch(),
                     settled.map(batch -> batch.id), frame.origin(), settled.flatMap(batch -> batch.origin));
             OutgoingBatch outgoing = sentRows.messages(rows.sealed(), metadata);
-            lane.take(delivery, new FlightDelivery.Held());
-            delivery.history.wasSentAlone |= lane.isAlone;
-            return new Prepared(delivery, lane, outgoing, outgoing.bytes(), now);
+            sendQueue.take(delivery, new FlightDelivery.Held());
+            delivery.history.wasSentAlone |= sendQueue.isAlone;
+            return new Prepared(delivery, sendQueue, outgoing, outgoing.bytes(), now);
         } catch (MalformedBatchException e) {
-            if (backlog.letters.hasRoom()) {
+            if (backlog.deadLetters.hasRoom()) {
                 String why = "its rows cannot be opened, and were not sent: " + e.getMessage();
-                giveUp(lane, delivery, frame, BatchDeadLetter.READ, why, new CompletableFuture<>());
+                giveUp(sendQueue, delivery, frame, BatchDeadLetter.READ, why, new CompletableFuture<>());
             } else {
-                lanes.alone(lane.signal).awaitUntil(delivery, now + LETTER_PAUSE_NANOS);
+                sendQueues.alone(sendQueue.signal).awaitUntil(delivery, now + DEAD_LETTER_PAUSE_NANOS);
             }
             return null;
         }
     }
 
-    /// Begins to write a letter. The batch leaves its lane, and is sent again later if the dead letters cannot take it.
+    /// Begins to write a dead letter. The batch leaves its send queue, and is sent again later if the dead letters
+    /// cannot take it.
     void giveUp(
-            SignalSendQueue lane,
+            SignalSendQueue sendQueue,
             FlightDelivery delivery,
             Frame frame,
             String stage,
             String why,
             CompletableFuture<SetAsideResult> result)
             throws IOException {
-        SelectedRows rows = reader.forLetter(frame, frame.keep(), recipient.selection());
-        lane.take(delivery, new FlightDelivery.Leaving());
+        SelectedRows rows = reader.forDeadLetter(frame, frame.keep(), recipient.selection());
+        sendQueue.take(delivery, new FlightDelivery.Leaving());
         if (rows.count() == 0) {
             leave(delivery, result);
             return;
         }
-        long ageNanos = delivery.history.nanosSinceRefusal(backlog.clocks.monotonicNanos());
-        backlog.writeLetter(frame, rows, stage, why, ageNanos, (whyNot, now) -> {
+        long ageNanos = delivery.history.nanosSinceRejection(backlog.clocks.monotonicNanos());
+        backlog.writeDeadLetter(frame, rows, stage, why, ageNanos, (whyNot, now) -> {
             if (whyNot.isEmpty()) {
-                lanes.count("failed");
+                sendQueues.count("failed");
                 leave(delivery, result);
             } else {
-                delivery.history.refusals = Math.max(delivery.history.refusals, RejectedBatchPolicy.MAX_REFUSALS);
-                refusals.postpone(lanes.alone(lane.signal), delivery, why, whyNot, now);
+                delivery.history.rejections = Math.max(delivery.history.rejections, RejectedBatchPolicy.MAX_REJECTIONS);
+                rejections.postpone(sendQueues.alone(sendQueue.signal), delivery, why, whyNot, now);
                 result.complete(new SetAsideResult.Refused(whyNot));
             }
         });
     }
 
     private void leave(FlightDelivery delivery, CompletableFuture<SetAsideResult> result) {
-        refusals.settle(delivery);
+        rejections.settle(delivery);
         delivery.moveTo(new FlightDelivery.Skipped());
         backlog.window.slide();
         result.complete(new SetAsideResult.Done());
     }
 
     /// Passes over a batch that was damaged in the WAL after it was first read. The WAL has raised an alarm for it.
-    private void lose(SignalSendQueue lane, FlightDelivery delivery) {
+    private void lose(SignalSendQueue sendQueue, FlightDelivery delivery) {
         LOG.warning("batch was damaged in the WAL before it was stored: batch=" + delivery.id + " position="
                 + delivery.position + " endpoint=" + recipient.endpoint());
-        lanes.count("lost");
-        lane.take(delivery, new FlightDelivery.Skipped());
+        sendQueues.count("lost");
+        sendQueue.take(delivery, new FlightDelivery.Skipped());
         backlog.window.slide();
     }
 }

@@ -21,28 +21,28 @@ import org.jspecify.annotations.Nullable;
 ///
 /// | the endpoint | then the batch |
 /// |---|---|
-/// | refuses it [#MAX_REFUSALS] times, and has taken another batch since the first time | moves to the dead letters |
+/// | rejects it [#MAX_REJECTIONS] times, and has taken another batch since the first time | moves to the dead letters |
 /// | does the same to a tenant's next batches, and has taken any batch within a minute | these move there too |
-/// | refuses it, and has taken nothing for a minute | one batch a minute moves there, and after ten minutes each |
-/// | refuses it, but the dead letters are full | stays in the WAL and is sent again; alarm `batch-refused` |
+/// | rejects it, and has taken nothing for a minute | one batch a minute moves there, and after ten minutes each |
+/// | rejects it, but the dead letters are full | stays in the WAL and is sent again; alarm `batch-refused` |
 /// | breaks the stream or is silent, but takes others | stays in the WAL and is sent again; alarm `batch-refused` |
 ///
 /// Owned by the handoff's thread.
 final class RejectedBatchPolicy {
-    static final int MAX_REFUSALS = 3;
+    static final int MAX_REJECTIONS = 3;
 
     /// An endpoint that takes nothing may be faulty itself, or may be in the middle of an upgrade. So only one batch
     /// moves to the dead letters in this time.
     private static final long PROBE_NANOS = 60_000_000_000L;
 
-    /// After this time without a taken batch each refused batch moves to the dead letters. Otherwise a tenant that
+    /// After this time without a taken batch each rejected batch moves to the dead letters. Otherwise a tenant that
     /// sends nothing but bad batches would fill the WAL.
     private static final long PATIENCE_NANOS = 600_000_000_000L;
 
-    /// An endpoint that has taken nothing for this long is treated as one that refuses everything.
-    private static final long REFUSES_ALL_NANOS = 5_000_000_000L;
+    /// An endpoint that has taken nothing for this long is treated as one that rejects everything.
+    private static final long REJECTS_ALL_NANOS = 5_000_000_000L;
 
-    /// For this long after a refusal, batches of the same tenant and signal are sent alone.
+    /// For this long after a rejection, batches of the same tenant and signal are sent alone.
     private static final long SUSPICION_NANOS = 60_000_000_000L;
 
     /// After this many taken batches in a row, a tenant's batches are sent with the others again.
@@ -71,14 +71,14 @@ final class RejectedBatchPolicy {
     /// When the endpoint last took a batch of each signal.
     private final Map<Signal, Long> takenAtNanos = new EnumMap<>(Signal.class);
 
-    /// When the endpoint first refused a batch after it last took one, or after it last had another trouble; null if it
-    /// has refused none since.
-    private @Nullable Long refusingSinceNanos;
+    /// When the endpoint first rejected a batch after it last took one, or after it last had another trouble; null if
+    /// it has rejected none since.
+    private @Nullable Long rejectingSinceNanos;
 
     /// When one more batch may move to the dead letters although the endpoint takes nothing.
     private long nextProbeNanos;
 
-    /// The last refusal of each tenant and signal, the oldest first.
+    /// The last rejection of each tenant and signal, the oldest first.
     private final Map<Source, Suspicion> suspects = new LinkedHashMap<>() {
         @Override
         protected boolean removeEldestEntry(Map.Entry<Source, Suspicion> eldest) {
@@ -88,18 +88,18 @@ final class RejectedBatchPolicy {
 
     private record Source(TenantId tenant, Signal signal) {}
 
-    /// @param taken batches that the endpoint has taken since the refusal, each sent alone
-    /// @param isProven whether the endpoint has refused a batch for good, and took others meanwhile
-    private record Suspicion(long refusedAtNanos, int taken, boolean isProven) {}
+    /// @param taken batches that the endpoint has taken since the rejection, each sent alone
+    /// @param isProven whether the endpoint has rejected a batch for good, and took others meanwhile
+    private record Suspicion(long rejectedAtNanos, int taken, boolean isProven) {}
 
     RejectedBatchPolicy(DeliveryBacklog<?> backlog) {
         this.backlog = backlog;
         recipient = backlog.recipient;
     }
 
-    /// Whether a stream that ends with this status was refused for its content. The other failures say nothing about a
+    /// Whether a stream that ends with this status was rejected for its content. The other failures say nothing about a
     /// batch: the endpoint is away, is too slow, or does not know this sender.
-    static boolean isRefusal(Status status) {
+    static boolean isRejection(Status status) {
         return switch (status.getCode()) {
             case OK, UNAVAILABLE, ABORTED, DEADLINE_EXCEEDED, UNAUTHENTICATED, PERMISSION_DENIED -> false;
             default -> true;
@@ -111,61 +111,61 @@ final class RejectedBatchPolicy {
     /// Notes that the endpoint has a batch.
     void taken(Signal signal, FlightDelivery delivery, long now) {
         takenAtNanos.put(signal, now);
-        refusingSinceNanos = null;
+        rejectingSinceNanos = null;
         if (delivery.history.wasSentAlone) {
             Source source = new Source(delivery.tenant, signal);
             suspects.computeIfPresent(source, (_, before) -> before.taken + 1 >= TAKEN_IN_A_ROW
                     ? null
-                    : new Suspicion(before.refusedAtNanos, before.taken + 1, false));
+                    : new Suspicion(before.rejectedAtNanos, before.taken + 1, false));
         }
         settle(delivery);
         recipient.count(signal, Recipient.Result.SENT, delivery.rows);
-        backlog.letters.withdraw(delivery.id);
+        backlog.deadLetters.withdraw(delivery.id);
     }
 
     /// Notes that a stream has failed for a reason that has nothing to do with its batches.
     void trouble() {
-        refusingSinceNanos = null;
+        rejectingSinceNanos = null;
     }
 
-    /// Notes that the endpoint has refused a stream with this batch in flight.
-    void refusedTogether(FlightDelivery delivery, long now) {
-        delivery.history.refused(now);
-        if (refusingSinceNanos == null) {
-            refusingSinceNanos = now;
+    /// Notes that the endpoint has rejected a stream with this batch in flight.
+    void rejectedTogether(FlightDelivery delivery, long now) {
+        delivery.history.rejected(now);
+        if (rejectingSinceNanos == null) {
+            rejectingSinceNanos = now;
             nextProbeNanos = now + PROBE_NANOS;
         }
     }
 
-    /// Counts a refusal of a batch that was sent alone.
+    /// Counts a rejection of a batch that was sent alone.
     ///
     /// @return whether the batch moves to the dead letters
-    boolean refusedAlone(Signal signal, FlightDelivery delivery, long now) {
-        refusedTogether(delivery, now);
-        delivery.history.refusals++;
-        boolean isProven = delivery.history.refusals >= MAX_REFUSALS
-                && hasTakenSince(now - delivery.history.nanosSinceRefusal(now));
+    boolean rejectedAlone(Signal signal, FlightDelivery delivery, long now) {
+        rejectedTogether(delivery, now);
+        delivery.history.rejections++;
+        boolean isProven = delivery.history.rejections >= MAX_REJECTIONS
+                && hasTakenSince(now - delivery.history.nanosSinceRejection(now));
         if (delivery.history.wasSentAlone) {
             Source source = new Source(delivery.tenant, signal);
             Suspicion before = suspects.remove(source);
-            isProven |= before != null && before.isProven && !hasRefusedAllFor(PROBE_NANOS, now);
+            isProven |= before != null && before.isProven && !hasRejectedAllFor(PROBE_NANOS, now);
             suspects.put(source, new Suspicion(now, 0, isProven));
         }
-        return delivery.history.refusals >= MAX_REFUSALS && (isProven || mayProbe(now));
+        return delivery.history.rejections >= MAX_REJECTIONS && (isProven || mayProbe(now));
     }
 
     private boolean mayProbe(long now) {
         if (now - nextProbeNanos < 0) {
             return false;
         }
-        if (!hasRefusedAllFor(PATIENCE_NANOS, now)) {
+        if (!hasRejectedAllFor(PATIENCE_NANOS, now)) {
             nextProbeNanos = now + PROBE_NANOS;
         }
         return true;
     }
 
-    private boolean hasRefusedAllFor(long nanos, long now) {
-        Long since = refusingSinceNanos;
+    private boolean hasRejectedAllFor(long nanos, long now) {
+        Long since = rejectingSinceNanos;
         return since != null && now - since > nanos;
     }
 
@@ -184,45 +184,45 @@ final class RejectedBatchPolicy {
         return takenAt != null && now - takenAt < delivery.history.nanosSinceBreak(now);
     }
 
-    /// Whether the endpoint refuses all batches at present, and may be faulty itself. Then most of them wait until it
+    /// Whether the endpoint rejects all batches at present, and may be faulty itself. Then most of them wait until it
     /// takes one again, and are not sent alone.
-    boolean refusesAll(long now) {
-        return hasRefusedAllFor(REFUSES_ALL_NANOS, now) && !hasRefusedAllFor(PATIENCE_NANOS, now);
+    boolean rejectsAll(long now) {
+        return hasRejectedAllFor(REJECTS_ALL_NANOS, now) && !hasRejectedAllFor(PATIENCE_NANOS, now);
     }
 
-    /// Whether batches of this tenant and signal were refused lately.
+    /// Whether batches of this tenant and signal were rejected lately.
     boolean isSuspect(BatchHeader header, long now) {
         Suspicion suspicion = suspects.isEmpty() ? null : suspects.get(new Source(header.tenant(), header.signal()));
-        return suspicion != null && now - suspicion.refusedAtNanos < SUSPICION_NANOS;
+        return suspicion != null && now - suspicion.rejectedAtNanos < SUSPICION_NANOS;
     }
 
-    /// Whether the endpoint has taken no batch of this tenant and signal since it last refused one.
-    boolean refusesAllOf(BatchHeader header) {
+    /// Whether the endpoint has taken no batch of this tenant and signal since it last rejected one.
+    boolean rejectsAllOf(BatchHeader header) {
         Suspicion suspicion = suspects.get(new Source(header.tenant(), header.signal()));
         return suspicion != null && suspicion.taken == 0;
     }
 
     // --- what happens to the batch
 
-    /// Lets a refused batch wait until it is sent again.
+    /// Lets a rejected batch wait until it is sent again.
     ///
     /// @param whyNot the reason why it does not move to the dead letters
-    void postpone(SignalSendQueue lane, FlightDelivery delivery, String why, String whyNot, long now) {
-        int before = Math.max(0, delivery.history.refusals - 1);
+    void postpone(SignalSendQueue sendQueue, FlightDelivery delivery, String why, String whyNot, long now) {
+        int before = Math.max(0, delivery.history.rejections - 1);
         long pause = Backoff.USUAL.randomPauseNanos(before, backlog.random);
-        if (delivery.history.refusals >= MAX_REFUSALS) {
+        if (delivery.history.rejections >= MAX_REJECTIONS) {
             pause = Math.max(pause, stuck.size() * PACE_NANOS);
         }
-        delivery.history.finalRefusal = null;
-        lane.awaitUntil(delivery, now + pause);
+        delivery.history.finalRejection = null;
+        sendQueue.awaitUntil(delivery, now + pause);
         stuck.add(delivery.id);
         raise(recipient + " rejects batch " + delivery.id + ": " + why + "; it stays in the WAL and is sent again, "
                 + whyNot);
     }
 
     /// Lets a batch wait that breaks its stream.
-    void postponeBroken(SignalSendQueue lane, FlightDelivery delivery, String why, long now) {
-        lane.awaitUntil(delivery, now + AFTER_BREAKS.randomPauseNanos(delivery.history.breaks - 1, backlog.random));
+    void postponeBroken(SignalSendQueue sendQueue, FlightDelivery delivery, String why, long now) {
+        sendQueue.awaitUntil(delivery, now + AFTER_BREAKS.randomPauseNanos(delivery.history.breaks - 1, backlog.random));
         stuck.add(delivery.id);
         raise(recipient + " does not answer batch " + delivery.id + ", but takes others: " + why
                 + "; it stays in the WAL and is sent again; `openwit deadletter set-aside " + delivery.id
@@ -241,7 +241,7 @@ final class RejectedBatchPolicy {
         backlog.telemetry.alarms().raise(Alarm.BATCH_REFUSED, recipient.subject(), what + count + others);
     }
 
-    /// Notes whether delivery has stopped because the window is full of batches that wait for a refused one.
+    /// Notes whether delivery has stopped because the window is full of batches that wait for a rejected one.
     ///
     /// @param oldest the batch that all others wait for; null if delivery goes on
     void blockedBy(@Nullable FlightDelivery oldest) {

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /// The batches of one signal that wait to be sent, and the streams that take them.
 ///
-/// Each signal has two lanes. The usual one has a single stream with many batches in flight. The other one sends each
-/// batch *alone*, on a stream of its own, so that a refusal names the batch. It has [#MAX_ALONE_STREAMS] streams, so
-/// that one slow batch does not hold up the rest.
+/// Each signal has two send queues. The usual one has a single stream with many batches in flight. The other one sends
+/// each batch *alone*, on a stream of its own, so that a rejection names the batch. It has [#MAX_ALONE_STREAMS]
+/// streams, so that one slow batch does not hold up the rest.
 ///
 /// Owned by the handoff's thread.
 final class SignalSendQueue {
@@ -98,7 +98,7 @@ final class SignalSendQueue {
 
     private static void place(FlightDelivery delivery, Waiting next) {
         if (delivery.state() instanceof Waiting before) {
-            before.lane().take(delivery, next);
+            before.sendQueue().take(delivery, next);
         } else {
             delivery.moveTo(next);
         }
@@ -116,7 +116,7 @@ final class SignalSendQueue {
         delivery.moveTo(next);
     }
 
-    /// The next batch that may go now. It stays in the lane until [#take].
+    /// The next batch that may go now. It stays in the send queue until [#take].
     @Nullable
     FlightDelivery firstDue(long now) {
         FlightDelivery late = postponed.isEmpty() ? null : postponed.getFirst();
@@ -189,7 +189,7 @@ final class SignalSendQueue {
 
     // --- failures
 
-    /// Whether the lane pauses after a failure.
+    /// Whether the send queue pauses after a failure.
     boolean backingOff(long now) {
         return now - retryAtNanos < 0;
     }
@@ -207,12 +207,12 @@ final class SignalSendQueue {
         failures = 0;
     }
 
-    /// Whether the last attempt of the lane has failed.
+    /// Whether the last attempt of the send queue has failed.
     boolean isFailing() {
         return failures > 0;
     }
 
-    /// Why the endpoint does not serve this lane at present; empty while it does.
+    /// Why the endpoint does not serve this send queue at present; empty while it does.
     String trouble() {
         return trouble;
     }

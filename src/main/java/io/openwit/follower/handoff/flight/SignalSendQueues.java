@@ -26,8 +26,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// The lanes to one endpoint. Opens their streams, sends batches, hears the answers, and breaks off streams that are
-/// silent. When a stream ends, the batches that were in flight on it wait in a [SignalSendQueue] again.
+/// The send queues to one endpoint. Opens their streams, sends batches, hears the answers, and breaks off streams that
+/// are silent. When a stream ends, the batches that were in flight on it wait in a [SignalSendQueue] again.
 ///
 /// Owned by the handoff's thread.
 final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable {
@@ -49,7 +49,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     private final String endpoint;
     private final String keys;
     private final FlightConnection connection;
-    private final RejectedBatchPolicy refusals;
+    private final RejectedBatchPolicy rejections;
     private final DeliveryBacklog<FlightDelivery> backlog;
     private final Telemetry telemetry;
 
@@ -57,8 +57,8 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     private final Map<Signal, SignalSendQueue> usual = new EnumMap<>(Signal.class);
     private final Map<Signal, SignalSendQueue> alone = new EnumMap<>(Signal.class);
 
-    /// The lanes for batches that are sent alone come first.
-    private final List<SignalSendQueue> lanes = new ArrayList<>();
+    /// The send queues for batches that are sent alone come first.
+    private final List<SignalSendQueue> sendQueues = new ArrayList<>();
 
     private final StreamFailures failures;
 
@@ -81,10 +81,10 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
 
     /// @param connection to the endpoint; owned by this from now on
     /// @param sender this node
-    SignalSendQueues(FlightConnection connection, DeliveryBacklog<FlightDelivery> backlog, RejectedBatchPolicy refusals, NodeId sender) {
+    SignalSendQueues(FlightConnection connection, DeliveryBacklog<FlightDelivery> backlog, RejectedBatchPolicy rejections, NodeId sender) {
         this.connection = connection;
         this.backlog = backlog;
-        this.refusals = refusals;
+        this.rejections = rejections;
         config = connection.config;
         keys = backlog.recipient.flightKeys();
         telemetry = backlog.telemetry;
@@ -97,41 +97,41 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
             usual.put(signal, new SignalSendQueue(signal, false, backlog.random, nowNanos));
             alone.put(signal, new SignalSendQueue(signal, true, backlog.random, nowNanos));
         }
-        lanes.addAll(alone.values());
-        lanes.addAll(usual.values());
-        failures = new StreamFailures(config, backlog, this, refusals, sender);
+        sendQueues.addAll(alone.values());
+        sendQueues.addAll(usual.values());
+        failures = new StreamFailures(config, backlog, this, rejections, sender);
     }
 
-    /// The lanes for batches that are sent alone come first.
+    /// The send queues for batches that are sent alone come first.
     @Override
     public Iterator<SignalSendQueue> iterator() {
-        return lanes.iterator();
+        return sendQueues.iterator();
     }
 
-    /// The lanes in which batches wait, in the order in which they may send: first those for batches that are sent
-    /// alone, then the one with the lowest turn.
+    /// The send queues in which batches wait, in the order in which they may send: first those for batches that are
+    /// sent alone, then the one with the lowest turn.
     List<SignalSendQueue> inTurn(long now) {
-        List<SignalSendQueue> waiting = new ArrayList<>(lanes.size());
-        for (SignalSendQueue lane : lanes) {
-            if (lane.waiting() > 0) {
-                waiting.add(lane);
+        List<SignalSendQueue> waiting = new ArrayList<>(sendQueues.size());
+        for (SignalSendQueue sendQueue : sendQueues) {
+            if (sendQueue.waiting() > 0) {
+                waiting.add(sendQueue);
             }
         }
         if (waiting.size() > 1) {
-            waiting.sort(Comparator.comparingLong(lane -> {
-                FlightDelivery due = lane.isAlone ? null : lane.firstDue(now);
+            waiting.sort(Comparator.comparingLong(sendQueue -> {
+                FlightDelivery due = sendQueue.isAlone ? null : sendQueue.firstDue(now);
                 return due == null ? -1 : due.turn;
             }));
         }
         return waiting;
     }
 
-    /// The lane whose stream has many batches in flight.
+    /// The send queue whose stream has many batches in flight.
     SignalSendQueue usual(Signal signal) {
         return requireNonNull(usual.get(signal));
     }
 
-    /// The lane that sends each batch alone.
+    /// The send queue that sends each batch alone.
     SignalSendQueue alone(Signal signal) {
         return requireNonNull(alone.get(signal));
     }
@@ -151,7 +151,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
         for (PutStream.Event<FlightDelivery> event = events.poll(); event != null; event = events.poll()) {
             heard = true;
             BatchStream stream = (BatchStream) event.stream();
-            if (stream.lane.streams().contains(stream)) { // else this stream was given up before
+            if (stream.sendQueue.streams().contains(stream)) { // else this stream was given up before
                 usedAtNanos = now;
                 hear(stream, event, now);
             }
@@ -171,26 +171,26 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
         taken.forEach(delivery -> answered(stream, delivery, now));
         if (event instanceof PutStream.Event.Ended<FlightDelivery> ended) {
             hearEnd(stream, ended.status(), now);
-        } else if (!taken.isEmpty() && stream.lane.isAlone && stream.inFlight().isEmpty()) {
+        } else if (!taken.isEmpty() && stream.sendQueue.isAlone && stream.inFlight().isEmpty()) {
             stream.finish(now);
         }
     }
 
     private void answered(BatchStream stream, FlightDelivery delivery, long now) {
-        stream.lane.recovered();
+        stream.sendQueue.recovered();
         stream.answered(delivery, now);
         endTransfer(delivery, "");
         delivery.moveTo(new FlightDelivery.Stored());
         count("answered");
         telemetry.followed(backlog.follower.name(), delivery.id, delivery.arrivalNanos);
-        refusals.taken(stream.lane.signal, delivery, now);
+        rejections.taken(stream.sendQueue.signal, delivery, now);
         failures.taken();
         backlog.window.slide();
     }
 
     private void hearEnd(BatchStream stream, Status status, long now) {
-        SignalSendQueue lane = stream.lane;
-        lane.closed(stream);
+        SignalSendQueue sendQueue = stream.sendQueue;
+        sendQueue.closed(stream);
         List<FlightDelivery> unanswered = List.copyOf(stream.inFlight());
         if (unanswered.isEmpty() && stream.sent() > 0) {
             return; // the next batch opens another stream
@@ -198,16 +198,16 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
         String why = status.isOk() ? "it ended the stream with batches unanswered" : FlightConnection.words(status)
                 + FlightConnection.proxyOf(config).map(proxy -> "; sent through " + proxy).orElse("");
         unanswered.forEach(delivery -> endTransfer(delivery, why));
-        failures.ended(lane, unanswered, status, why, now);
+        failures.ended(sendQueue, unanswered, status, why, now);
     }
 
-    /// Breaks off the streams on which the endpoint owes something for too long, and leaves a connection that was idle
+    /// Breaks off the streams that have waited too long for the endpoint, and leaves a connection that was idle
     /// for too long.
     void checkSilence(long now) {
         boolean isSlow = false;
-        for (SignalSendQueue lane : lanes) {
-            for (int i = lane.streams().size() - 1; i >= 0; i--) {
-                isSlow |= checkSilence(lane.streams().get(i), now);
+        for (SignalSendQueue sendQueue : sendQueues) {
+            for (int i = sendQueue.streams().size() - 1; i >= 0; i--) {
+                isSlow |= checkSilence(sendQueue.streams().get(i), now);
             }
         }
         if (slow && !isSlow) {
@@ -222,7 +222,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     private void renew(long now) {
         if (config.ofOutput().isPresent() && now - renewedAtNanos > MAX_AGE_NANOS) {
             renewedAtNanos = now;
-            lanes.stream().flatMap(lane -> lane.streams().stream()).filter(stream -> stream.sent() > 0)
+            sendQueues.stream().flatMap(sendQueue -> sendQueue.streams().stream()).filter(stream -> stream.sent() > 0)
                     .forEach(stream -> stream.finish(now));
             connection.connectAnew();
         }
@@ -250,7 +250,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
         } else if (silent > limit.toNanos()) {
             if (stream.inFlight().isEmpty() && stream.sent() > 0) {
                 stream.cancel("the stream was ended and its end was not answered");
-                stream.lane.closed(stream);
+                stream.sendQueue.closed(stream);
             } else {
                 breakOff(stream, now, "it has not responded for " + limit.toMillis() + " ms"
                         + (stream.sent() > 0 ? noAnswers() : ""));
@@ -264,20 +264,20 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     }
 
     private void breakOff(BatchStream stream, long now, String why) {
-        SignalSendQueue lane = stream.lane;
+        SignalSendQueue sendQueue = stream.sendQueue;
         stream.cancel(why);
         boolean connected = stream.sent() > 0;
-        if (!connected && lane.trouble().isEmpty()) {
+        if (!connected && sendQueue.trouble().isEmpty()) {
             connectingSinceNanos = now;
         }
         if (connected || now - connectingSinceNanos >= CONNECTING_TIMEOUTS * config.answerTimeout().toNanos()) {
             connectingSinceNanos = now;
             connection.connectAnew();
         }
-        lane.closed(stream);
+        sendQueue.closed(stream);
         List<FlightDelivery> unanswered = List.copyOf(stream.inFlight());
         unanswered.forEach(delivery -> endTransfer(delivery, why));
-        failures.broken(lane, unanswered, why, now);
+        failures.broken(sendQueue, unanswered, why, now);
     }
 
     /// Ends all streams, and leaves the connection, after [#IDLE_NANOS] without use.
@@ -289,10 +289,10 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
             return;
         }
         rested = true;
-        for (SignalSendQueue lane : lanes) {
-            for (BatchStream stream : List.copyOf(lane.streams())) {
+        for (SignalSendQueue sendQueue : sendQueues) {
+            for (BatchStream stream : List.copyOf(sendQueue.streams())) {
                 stream.finish(now);
-                lane.closed(stream);
+                sendQueue.closed(stream);
                 retired.add(new Retired(stream, now));
             }
         }
@@ -310,15 +310,15 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
 
     /// Takes a batch back that is in flight. The others on its stream are sent again.
     void recall(FlightDelivery delivery) {
-        for (SignalSendQueue lane : lanes) {
-            for (BatchStream stream : List.copyOf(lane.streams())) {
+        for (SignalSendQueue sendQueue : sendQueues) {
+            for (BatchStream stream : List.copyOf(sendQueue.streams())) {
                 if (stream.inFlight().contains(delivery)) {
                     String why = "batch " + delivery.id + " is set aside";
                     stream.cancel(why);
-                    lane.closed(stream);
+                    sendQueue.closed(stream);
                     stream.inFlight().forEach(sent -> {
                         endTransfer(sent, why);
-                        lane.await(sent);
+                        sendQueue.await(sent);
                     });
                 }
             }
@@ -327,33 +327,33 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
 
     // --- what is sent to it
 
-    /// Opens a stream for the lane. If that is impossible, the lane pauses.
-    void open(SignalSendQueue lane, long now) {
+    /// Opens a stream for the send queue. If that is impossible, the send queue pauses.
+    void open(SignalSendQueue sendQueue, long now) {
         Metadata headers;
         try {
             headers = connection.headers();
         } catch (IOException e) {
-            failures.unreachable(lane, now, keys + ".token_file " + config.tokenFile().orElseThrow()
+            failures.unreachable(sendQueue, now, keys + ".token_file " + config.tokenFile().orElseThrow()
                     + " cannot be read: " + FailureText.of(e));
             return;
         }
-        if (lane.isFailing()) {
-            connection.retryNow(); // the lane's pause is over, and counts instead of gRPC's own
+        if (sendQueue.isFailing()) {
+            connection.retryNow(); // the send queue's pause is over, and counts instead of gRPC's own
         }
         rested = false;
         usedAtNanos = now;
-        lane.opened(new BatchStream(connection, headers, lane, events, backlog::news, now));
+        sendQueue.opened(new BatchStream(connection, headers, sendQueue, events, backlog::news, now));
     }
 
     /// Whether nothing is in flight, and nothing may be sent at once.
     boolean areIdle() {
-        return inFlightBytes == 0 && lanes.stream().allMatch(lane -> lane.readyBatches() == 0);
+        return inFlightBytes == 0 && sendQueues.stream().allMatch(sendQueue -> sendQueue.readyBatches() == 0);
     }
 
-    /// Whether a batch waits in any lane.
+    /// Whether a batch waits in any send queue.
     boolean haveWaiting() {
-        for (SignalSendQueue lane : lanes) {
-            if (lane.waiting() > 0) {
+        for (SignalSendQueue sendQueue : sendQueues) {
+            if (sendQueue.waiting() > 0) {
                 return true;
             }
         }
@@ -369,37 +369,37 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     ///
     /// @param bytes of the messages
     void send(BatchStream stream, FlightDelivery delivery, OutgoingBatch messages, int bytes, long now) {
-        SignalSendQueue lane = stream.lane;
+        SignalSendQueue sendQueue = stream.sendQueue;
         stream.send(delivery, messages, now);
         if (delivery.wasSent()) {
             count("resent");
         }
         Telemetry.Timing transfer = telemetry
                 .begin(Stage.TRANSFER)
-                .in(telemetry.spans().batch(delivery.origin, delivery.id, lane.signal))
-                .with(SpanAttribute.SIGNAL, lane.signal.label())
+                .in(telemetry.spans().batch(delivery.origin, delivery.id, sendQueue.signal))
+                .with(SpanAttribute.SIGNAL, sendQueue.signal.label())
                 .with(SpanAttribute.BYTES, bytes);
         delivery.moveTo(new InFlight(now, bytes, transfer));
         inFlightBytes += bytes;
         usedAtNanos = now;
         telemetry.metrics().handoffBytesSent.labelValues(endpoint).inc(bytes);
-        if (lane.isAlone || stream.sent() >= config.streamBatches()) {
+        if (sendQueue.isAlone || stream.sent() >= config.streamBatches()) {
             askForAnswers(stream, now);
         }
     }
 
     /// Passes the batches that were sent to the connection. Until then, those of a stream are gathered.
     void flush() {
-        for (SignalSendQueue lane : lanes) {
-            for (BatchStream stream : lane.streams()) {
+        for (SignalSendQueue sendQueue : sendQueues) {
+            for (BatchStream stream : sendQueue.streams()) {
                 stream.flush();
             }
         }
     }
 
-    /// Ends the streams of a lane, if their end is the answer.
-    void askForAnswers(SignalSendQueue lane, long now) {
-        lane.streams().forEach(stream -> askForAnswers(stream, now));
+    /// Ends the streams of a send queue, if their end is the answer.
+    void askForAnswers(SignalSendQueue sendQueue, long now) {
+        sendQueue.streams().forEach(stream -> askForAnswers(stream, now));
     }
 
     private void askForAnswers(BatchStream stream, long now) {
@@ -416,8 +416,8 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     /// Ends the streams without waiting for answers.
     @Override
     public void close() {
-        for (SignalSendQueue lane : lanes) {
-            lane.streams().forEach(stream -> stream.cancel("the sender is stopping"));
+        for (SignalSendQueue sendQueue : sendQueues) {
+            sendQueue.streams().forEach(stream -> stream.cancel("the sender is stopping"));
         }
         connection.close();
     }

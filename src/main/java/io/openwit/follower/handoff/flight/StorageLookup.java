@@ -24,14 +24,14 @@ public final class StorageLookup implements AutoCloseable {
     }
 
     /// @param batches at most [BatchLookup#MAX_BATCHES]
-    /// @return empty if the endpoint does not know the question
+    /// @return empty if the endpoint does not support the lookup
     /// @throws IOException the endpoint does not answer at the moment
     public Optional<Answer> ask(List<Wanted> batches) throws IOException {
         FlightConnection.Response response = connection
                 .ask(BatchLookup.METHOD, connection.headers(), BatchLookup.encode(batches), ANSWER_TIMEOUT).join();
         Status status = response.status();
         if (status.getCode() == Status.Code.UNIMPLEMENTED) {
-            // A third-party server need not keep a connection for a question that it cannot answer.
+            // A third-party server need not keep a connection for a lookup that it cannot answer.
             connection.connectAnew();
             return Optional.empty();
         }
@@ -46,7 +46,7 @@ public final class StorageLookup implements AutoCloseable {
         }
     }
 
-    /// Ends a question in flight, and makes later ones fail.
+    /// Ends a lookup in flight, and makes later ones fail.
     @Override
     public void close() {
         connection.close();

@@ -10,8 +10,8 @@ import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.follower.handoff.Recipient;
 import java.util.List;
 
-/// Decides what happens to the batches that had no answer when their stream ended, and whether their lane pauses. The
-/// table in [FlightHandoff] shows the cases. Owned by the handoff's thread.
+/// Decides what happens to the batches that had no answer when their stream ended, and whether their send queue pauses.
+/// The table in [FlightHandoff] shows the cases. Owned by the handoff's thread.
 final class StreamFailures {
     /// The pause between two tries of a batch that was sent alone, while the endpoint does not work for others either.
     private static final long PROBE_PAUSE_NANOS = 1_000_000_000L;
@@ -22,18 +22,18 @@ final class StreamFailures {
     private final Acknowledge acknowledge;
     private final String endpoint;
     private final Recipient recipient;
-    private final SignalSendQueues lanes;
-    private final RejectedBatchPolicy refusals;
+    private final SignalSendQueues sendQueues;
+    private final RejectedBatchPolicy rejections;
     private final NodeId sender;
     private final Telemetry telemetry;
 
     /// @param sender this node
-    StreamFailures(HandoffConfig config, DeliveryBacklog<?> backlog, SignalSendQueues lanes, RejectedBatchPolicy refusals, NodeId sender) {
+    StreamFailures(HandoffConfig config, DeliveryBacklog<?> backlog, SignalSendQueues sendQueues, RejectedBatchPolicy rejections, NodeId sender) {
         acknowledge = config.acknowledge();
         endpoint = config.endpoint().toString();
         recipient = backlog.recipient;
-        this.lanes = lanes;
-        this.refusals = refusals;
+        this.sendQueues = sendQueues;
+        this.rejections = rejections;
         this.sender = sender;
         telemetry = backlog.telemetry;
     }
@@ -42,96 +42,96 @@ final class StreamFailures {
     ///
     /// @param unanswered the batches that were in flight, the oldest first
     /// @param why the endpoint's words
-    void ended(SignalSendQueue lane, List<FlightDelivery> unanswered, Status status, String why, long now) {
+    void ended(SignalSendQueue sendQueue, List<FlightDelivery> unanswered, Status status, String why, long now) {
         if (status.getCode() == Status.Code.ABORTED) {
-            unanswered.forEach(lane::await);
-            lane.failed(now, why);
+            unanswered.forEach(sendQueue::await);
+            sendQueue.failed(now, why);
             telemetry.alarms().raise(Alarm.STALE_SENDER, endpoint, endpoint
                     + " takes this node for one that has been replaced: " + why
                     + "; stop the other process that runs as node " + sender);
         } else if (status.getCode() == Status.Code.UNAUTHENTICATED
                 || status.getCode() == Status.Code.PERMISSION_DENIED) {
-            unanswered.forEach(lane::await);
-            unreachable(lane, now, why);
-        } else if (!unanswered.isEmpty() && (RejectedBatchPolicy.isRefusal(status) || status.isOk() && lane.isAlone)) {
-            refused(lane, unanswered, why, now);
+            unanswered.forEach(sendQueue::await);
+            unreachable(sendQueue, now, why);
+        } else if (!unanswered.isEmpty() && (RejectedBatchPolicy.isRejection(status) || status.isOk() && sendQueue.isAlone)) {
+            rejected(sendQueue, unanswered, why, now);
         } else {
-            broken(lane, unanswered, why, now);
+            broken(sendQueue, unanswered, why, now);
         }
     }
 
-    /// The endpoint has refused a stream for the content of one of its batches, perhaps.
+    /// The endpoint has rejected a stream for the content of one of its batches, perhaps.
     ///
     /// @param unanswered the batches that were in flight, at least one
-    private void refused(SignalSendQueue lane, List<FlightDelivery> unanswered, String why, long now) {
-        lanes.count("refused");
-        if (lane.isAlone) {
+    private void rejected(SignalSendQueue sendQueue, List<FlightDelivery> unanswered, String why, long now) {
+        sendQueues.count("refused");
+        if (sendQueue.isAlone) {
             for (FlightDelivery delivery : unanswered) {
-                if (refusals.refusedAlone(lane.signal, delivery, now)) {
-                    delivery.history.finalRefusal = why;
-                    lane.await(delivery);
+                if (rejections.rejectedAlone(sendQueue.signal, delivery, now)) {
+                    delivery.history.finalRejection = why;
+                    sendQueue.await(delivery);
                 } else {
-                    refusals.postpone(lane, delivery, why, "until the server has rejected it "
-                            + RejectedBatchPolicy.MAX_REFUSALS + " times and has taken another batch", now);
+                    rejections.postpone(sendQueue, delivery, why, "until the server has rejected it "
+                            + RejectedBatchPolicy.MAX_REJECTIONS + " times and has taken another batch", now);
                 }
             }
-            lane.recovered();
+            sendQueue.recovered();
             clearUnreachable();
             return;
         }
-        unanswered.forEach(delivery -> refusals.refusedTogether(delivery, now));
-        boolean refusesAll = refusals.refusesAll(now);
-        if (!refusesAll) {
-            lane.recovered(); // the endpoint works, so the pause stays short
+        unanswered.forEach(delivery -> rejections.rejectedTogether(delivery, now));
+        boolean rejectsAll = rejections.rejectsAll(now);
+        if (!rejectsAll) {
+            sendQueue.recovered(); // the endpoint works, so the pause stays short
         }
-        if (!refusesAll || mayBeAtFault(lane, unanswered.getFirst())) {
-            // Most servers read a stream in order, so the refused batch is the first without an answer, or soon after
+        if (!rejectsAll || mayBeAtFault(sendQueue, unanswered.getFirst())) {
+            // Most servers read a stream in order, so the rejected batch is the first without an answer, or soon after
             // it.
             int suspects = acknowledge == Acknowledge.PER_STREAM ? unanswered.size() : SignalSendQueue.MAX_ALONE_STREAMS;
-            unanswered.stream().limit(suspects).forEach(lanes.alone(lane.signal)::await);
-            unanswered.stream().skip(suspects).forEach(lane::await);
+            unanswered.stream().limit(suspects).forEach(sendQueues.alone(sendQueue.signal)::await);
+            unanswered.stream().skip(suspects).forEach(sendQueue::await);
         } else {
-            unanswered.forEach(lane::await);
+            unanswered.forEach(sendQueue::await);
         }
-        lane.failed(now, "");
+        sendQueue.failed(now, "");
     }
 
     /// A stream has broken for a reason that says nothing about its batches, or was silent for too long.
-    void broken(SignalSendQueue lane, List<FlightDelivery> unanswered, String why, long now) {
-        if (lane.isAlone) {
+    void broken(SignalSendQueue sendQueue, List<FlightDelivery> unanswered, String why, long now) {
+        if (sendQueue.isAlone) {
             for (FlightDelivery delivery : unanswered) {
-                if (refusals.broke(lane.signal, delivery, now)) {
-                    refusals.postponeBroken(lane, delivery, why, now);
-                    lane.recovered();
+                if (rejections.broke(sendQueue.signal, delivery, now)) {
+                    rejections.postponeBroken(sendQueue, delivery, why, now);
+                    sendQueue.recovered();
                     clearUnreachable();
                     return;
                 }
-                lane.awaitUntil(delivery, now + PROBE_PAUSE_NANOS);
+                sendQueue.awaitUntil(delivery, now + PROBE_PAUSE_NANOS);
             }
         } else if (!unanswered.isEmpty()) {
-            boolean mayBeAtFault = mayBeAtFault(lane, unanswered.getFirst());
+            boolean mayBeAtFault = mayBeAtFault(sendQueue, unanswered.getFirst());
             for (FlightDelivery delivery : unanswered) {
                 if (mayBeAtFault) {
                     delivery.history.broke(now);
-                    lanes.alone(lane.signal).await(delivery);
+                    sendQueues.alone(sendQueue.signal).await(delivery);
                 } else {
-                    lane.await(delivery);
+                    sendQueue.await(delivery);
                 }
             }
         }
-        unreachable(lane, now, why);
+        unreachable(sendQueue, now, why);
     }
 
-    /// Whether a batch may be the reason why streams of its lane break: several in a row have broken there. Then the
-    /// batches in flight are sent alone.
-    private boolean mayBeAtFault(SignalSendQueue lane, FlightDelivery oldest) {
-        return lane.brokeAgainAt(oldest) && lanes.alone(lane.signal).waiting() < MAX_PROBED;
+    /// Whether a batch may be the reason why streams of its send queue break: several in a row have broken there. Then
+    /// the batches in flight are sent alone.
+    private boolean mayBeAtFault(SignalSendQueue sendQueue, FlightDelivery oldest) {
+        return sendQueue.brokeAgainAt(oldest) && sendQueues.alone(sendQueue.signal).waiting() < MAX_PROBED;
     }
 
-    /// The endpoint cannot be used at present. The lane pauses.
-    void unreachable(SignalSendQueue lane, long now, String why) {
-        lane.failed(now, why);
-        refusals.trouble();
+    /// The endpoint cannot be used at present. The send queue pauses.
+    void unreachable(SignalSendQueue sendQueue, long now, String why) {
+        sendQueue.failed(now, why);
+        rejections.trouble();
         telemetry.alarms().raise(
                 recipient.failing(), recipient.subject(),
                 recipient + ": " + why + "; batches are kept and sent when it is back");
@@ -144,8 +144,8 @@ final class StreamFailures {
     }
 
     private void clearUnreachable() {
-        for (SignalSendQueue lane : lanes) {
-            if (!lane.trouble().isEmpty() && !lane.isIdle()) {
+        for (SignalSendQueue sendQueue : sendQueues) {
+            if (!sendQueue.trouble().isEmpty() && !sendQueue.isIdle()) {
                 return;
             }
         }

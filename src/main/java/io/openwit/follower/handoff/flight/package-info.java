@@ -1,4 +1,4 @@
-/// The wire to an Arrow Flight endpoint. Read [FlightHandoff] first.
+/// The handoff to an Arrow Flight endpoint. Read [FlightHandoff] first.
 @NullMarked
 package io.openwit.follower.handoff.flight;
 

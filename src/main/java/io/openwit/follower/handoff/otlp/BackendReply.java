@@ -12,10 +12,10 @@ public sealed interface BackendReply {
     /// @param message from `partial_success`; empty if there is none
     record Taken(long rejectedRows, String message) implements BackendReply {}
 
-    /// The backend refuses the content of the request.
+    /// The backend rejects the content of the request.
     record Invalid(String why) implements BackendReply {}
 
-    /// The backend refuses the size of the request.
+    /// The backend rejects the size of the request.
     record TooLarge(String why) implements BackendReply {}
 
     /// The request has failed for a reason that says nothing about its rows.

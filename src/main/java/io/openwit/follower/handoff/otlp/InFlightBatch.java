@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// One batch in the [OtlpSender], with its progress. A subclass says where the rows come from, and takes their fate.
 /// Rows are known by their index in the sealed batch. Owned by the sender's thread.
 abstract class InFlightBatch {
-    /// Mimir keeps the good points of a request that it refuses, and then refuses their repeats as out of order.
+    /// Mimir keeps the good points of a request that it rejects, and then rejects their retries as out of order.
     private static final String MAY_HAVE_ROWS =
             "; the backend may have some of these rows: it may have kept them from an earlier request that failed";
 
@@ -39,12 +39,12 @@ abstract class InFlightBatch {
     private int refused;
     private String refusal = "";
 
-    /// Rows that the backend has neither taken nor refused.
+    /// Rows that the backend has neither taken nor rejected.
     private int openRows;
 
     private boolean isWithdrawn;
 
-    /// The smallest request with one row of this batch that the backend has refused for its size, and its reply.
+    /// The smallest request with one row of this batch that the backend has rejected for its size, and its reply.
     private int tooLargeBytes = Integer.MAX_VALUE;
 
     private Optional<BackendReply> tooLarge = Optional.empty();
@@ -74,9 +74,9 @@ abstract class InFlightBatch {
     /// The backend has answered a request with these rows, or has certainly not received it.
     abstract void answered(BitSet rows, boolean isTaken);
 
-    /// The backend has taken or refused each row.
+    /// The backend has taken or rejected each row.
     ///
-    /// @param why its words about the first refused row
+    /// @param why its words about the first rejected row
     abstract void finished(int refusedRows, String why);
 
     /// The rows cannot be opened or written as OTLP. The sender forgets the batch.
@@ -110,13 +110,13 @@ abstract class InFlightBatch {
         finishIfDone();
     }
 
-    /// Notes that the backend has refused a request with one row for its size.
+    /// Notes that the backend has rejected a request with one row for its size.
     void rowIsTooLarge(int bytes, BackendReply.TooLarge reply) {
         tooLargeBytes = Math.min(tooLargeBytes, bytes);
         tooLarge = Optional.of(reply);
     }
 
-    /// The reply to a request of this batch that need not be sent, because a single row was refused that was not
+    /// The reply to a request of this batch that need not be sent, because a single row was rejected that was not
     /// larger. Thousands of rows can share a resource that is too large.
     Optional<BackendReply> knownReply(int bytes) {
         return bytes >= tooLargeBytes ? tooLarge : Optional.empty();

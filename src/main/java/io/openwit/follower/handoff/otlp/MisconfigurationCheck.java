@@ -4,11 +4,11 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// Tells the refusal of a row from a refusal of the set-up, such as a wrong path or key, by the backend's answer to a
-/// request without rows. Each queue has one. Times are those of the monotonic clock. Owned by the sender's thread.
+/// Tells the rejection of a row from a rejection of the set-up, such as a wrong path or key, by the backend's answer to
+/// a request without rows. Each queue has one. Times are those of the monotonic clock. Owned by the sender's thread.
 ///
-/// Only a refusal with the same status blames the set-up, because a healthy backend may refuse an empty request for being
-/// empty: Loki answers it with 422, and Quickwit with 500. The Collector, Prometheus and Tempo take it.
+/// Only a rejection with the same status blames the set-up, because a healthy backend may reject an empty request for
+/// being empty: Loki answers it with 422, and Quickwit with 500. The Collector, Prometheus and Tempo take it.
 final class MisconfigurationCheck {
     /// The same words blame further rows without another check for this time.
     private static final long VALID_NANOS = 10_000_000_000L;
@@ -26,29 +26,29 @@ final class MisconfigurationCheck {
     private long checkedAtNanos;
     private int failures;
 
-    /// An export request of any signal with one resource and no rows. A proxy may refuse a body without bytes.
+    /// An export request of any signal with one resource and no rows. A proxy may reject a body without bytes.
     static ByteBuffer emptyRequest() {
         return ByteBuffer.wrap(new byte[] {0x0a, 0});
     }
 
-    boolean isDue(BackendReply.Invalid refusal, long now) {
-        return !wordsAboutRows.equals(Optional.of(wordsOf(refusal))) || now - checkedAtNanos > VALID_NANOS;
+    boolean isDue(BackendReply.Invalid rejection, long now) {
+        return !wordsAboutRows.equals(Optional.of(wordsOf(rejection))) || now - checkedAtNanos > VALID_NANOS;
     }
 
-    /// Returns `refusal` if the row is at fault, and otherwise a failure that keeps the row.
-    BackendReply judge(BackendReply.Invalid refusal, BackendReply toEmptyRequest, long now) {
-        if (toEmptyRequest instanceof BackendReply.Invalid other && isSame(refusal, other)) {
+    /// Returns `rejection` if the row is at fault, and otherwise a failure that keeps the row.
+    BackendReply classify(BackendReply.Invalid rejection, BackendReply toEmptyRequest, long now) {
+        if (toEmptyRequest instanceof BackendReply.Invalid other && isSame(rejection, other)) {
             failures = 0;
-            return new BackendReply.Failed(refusal.why() + "; a request without rows is rejected too, so check endpoint,"
+            return new BackendReply.Failed(rejection.why() + "; a request without rows is rejected too, so check endpoint,"
                     + " headers and the backend's settings", Optional.empty(), false);
         }
         failures = toEmptyRequest instanceof BackendReply.Failed ? Math.min(failures + 1, MAX_FAILURES) : 0;
         if (toEmptyRequest instanceof BackendReply.Failed failed && failures < MAX_FAILURES) {
-            return new BackendReply.Failed(refusal.why() + "; then " + failed.why(), failed.delay(), false);
+            return new BackendReply.Failed(rejection.why() + "; then " + failed.why(), failed.delay(), false);
         }
-        wordsAboutRows = Optional.of(wordsOf(refusal));
+        wordsAboutRows = Optional.of(wordsOf(rejection));
         checkedAtNanos = now;
-        return refusal;
+        return rejection;
     }
 
     private static boolean isSame(BackendReply.Invalid ofRow, BackendReply.Invalid ofEmpty) {
@@ -56,11 +56,11 @@ final class MisconfigurationCheck {
                 || (statusOf(ofEmpty).equals(statusOf(ofRow)) && !ABOUT_EMPTINESS.matcher(ofEmpty.why()).find());
     }
 
-    private static String statusOf(BackendReply.Invalid refusal) {
-        return refusal.why().split(":", 2)[0];
+    private static String statusOf(BackendReply.Invalid rejection) {
+        return rejection.why().split(":", 2)[0];
     }
 
-    private static String wordsOf(BackendReply.Invalid refusal) {
-        return VARYING.matcher(refusal.why()).replaceAll("");
+    private static String wordsOf(BackendReply.Invalid rejection) {
+        return VARYING.matcher(rejection.why()).replaceAll("");
     }
 }

@@ -12,7 +12,7 @@ public final class OtlpDelivery extends Delivery {
     /// The batch waits to be given to the sender.
     record Postponed() implements State {}
 
-    record Sending(InFlightBatch parcel) implements State {}
+    record Sending(InFlightBatch inFlightBatch) implements State {}
 
     /// The rows that the backend has not taken wait for the dead letters, or are being written there.
     record Leaving() implements State {}
@@ -24,8 +24,8 @@ public final class OtlpDelivery extends Delivery {
 
     State state = new Postponed();
 
-    /// Whether the backend has refused rows, and their letter could not be kept.
-    boolean isRefused;
+    /// Whether the backend has rejected rows, and their dead letter could not be kept.
+    boolean isRejected;
 
     OtlpDelivery(Frame frame) {
         super(frame);
@@ -39,8 +39,8 @@ public final class OtlpDelivery extends Delivery {
 
     /// Changes the state, and ends the sending if there is one.
     void leave(State next) {
-        if (state instanceof Sending(InFlightBatch parcel)) {
-            parcel.withdraw();
+        if (state instanceof Sending(InFlightBatch inFlightBatch)) {
+            inFlightBatch.withdraw();
         }
         state = next;
     }

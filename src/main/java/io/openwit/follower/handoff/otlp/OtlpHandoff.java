@@ -26,8 +26,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// Gives the batches of the WAL to an [OtlpSender], and records their progress. The rows that the backend refuses become
-/// one dead letter for each batch.
+/// Gives the batches of the WAL to an [OtlpSender], and records their progress. The rows that the backend rejects
+/// become one dead letter for each batch.
 ///
 /// Owned by the handoff's thread.
 public final class OtlpHandoff implements HandoffProtocol {
@@ -38,7 +38,7 @@ public final class OtlpHandoff implements HandoffProtocol {
 
     private static final long MAX_AHEAD_BYTES = 4 << 20;
 
-    /// While the dead letters have no room, one batch with refused rows is sent again in this time.
+    /// While the dead letters have no room, one batch with rejected rows is sent again in this time.
     private static final long POSTPONED_NANOS = 1_000_000_000L;
 
     /// A batch of this age is a part of an old backlog.
@@ -52,19 +52,19 @@ public final class OtlpHandoff implements HandoffProtocol {
     private final OutputTelemetry report;
     private final OtlpSender sender;
 
-    private final ArrayDeque<Refusal> refusals = new ArrayDeque<>();
+    private final ArrayDeque<Rejection> rejections = new ArrayDeque<>();
     private final SequencedSet<OtlpDelivery> postponed = new LinkedHashSet<>();
 
-    /// Batches of the window whose letter could not be kept.
-    private int refusedBatches;
+    /// Batches of the window whose dead letter could not be kept.
+    private int rejectedBatches;
 
     private long nextPostponedNanos;
     private long nextAheadNanos;
 
-    /// A batch whose letter is yet to be written.
+    /// A batch whose dead letter is yet to be written.
     ///
     /// @param stage as in [BatchDeadLetter]
-    private record Refusal(OtlpDelivery delivery, String stage, String why) {}
+    private record Rejection(OtlpDelivery delivery, String stage, String why) {}
 
     /// @param client to the endpoint; owned by this from now on, like `progress`
     public OtlpHandoff(OtlpEndpoint endpoint, OtlpClient client, DeliveryBacklog<OtlpDelivery> backlog, ProgressFile progress) {
@@ -82,7 +82,7 @@ public final class OtlpHandoff implements HandoffProtocol {
             return report.began(signal, rows, bytes);
         };
         sender = new OtlpSender(
-                endpoint, client, OtlpSender.MAX_REFUSED_IN_A_ROW, observer, backlog.random, backlog::news, now);
+                endpoint, client, OtlpSender.MAX_REJECTED_IN_A_ROW, observer, backlog.random, backlog::news, now);
         progress.forgetBefore(backlog.follower.durable());
     }
 
@@ -96,7 +96,7 @@ public final class OtlpHandoff implements HandoffProtocol {
 
     @Override
     public boolean send(long now) throws IOException {
-        boolean worked = writeLetters();
+        boolean worked = writeDeadLetters();
         if (!postponed.isEmpty() && now - nextPostponedNanos >= 0) {
             nextPostponedNanos = now + POSTPONED_NANOS;
             begin(postponed.getFirst(), now);
@@ -130,9 +130,9 @@ public final class OtlpHandoff implements HandoffProtocol {
     }
 
     private void begin(OtlpDelivery delivery, long now) {
-        InFlightBatch parcel = new WalBatch(delivery);
-        sender.add(parcel, now);
-        delivery.state = new OtlpDelivery.Sending(parcel);
+        InFlightBatch inFlightBatch = new WalBatch(delivery);
+        sender.add(inFlightBatch, now);
+        delivery.state = new OtlpDelivery.Sending(inFlightBatch);
         postponed.remove(delivery);
     }
 
@@ -144,7 +144,7 @@ public final class OtlpHandoff implements HandoffProtocol {
     private void leave(OtlpDelivery delivery) {
         delivery.leave(new OtlpDelivery.Done());
         postponed.remove(delivery);
-        if (delivery.isRefused && --refusedBatches == 0) {
+        if (delivery.isRejected && --rejectedBatches == 0) {
             telemetry.alarms().clear(Alarm.BATCH_REFUSED, recipient.subject());
         }
         backlog.window.slide();
@@ -165,26 +165,26 @@ public final class OtlpHandoff implements HandoffProtocol {
 
     // --- dead letters
 
-    private boolean writeLetters() throws IOException {
+    private boolean writeDeadLetters() throws IOException {
         boolean worked = false;
-        while (!refusals.isEmpty() && backlog.letters.hasRoom()) {
-            Refusal next = refusals.getFirst();
+        while (!rejections.isEmpty() && backlog.deadLetters.hasRoom()) {
+            Rejection next = rejections.getFirst();
             Frame frame = next.delivery.isDone() ? null : read(next.delivery);
             if (frame != null) {
-                writeLetter(next, frame, new CompletableFuture<>());
+                writeDeadLetter(next, frame, new CompletableFuture<>());
             }
-            refusals.removeFirst();
+            rejections.removeFirst();
             worked = true;
         }
         return worked;
     }
 
-    /// The letter has all selected rows that the backend has not taken.
-    private void writeLetter(Refusal refusal, Frame frame, CompletableFuture<SetAsideResult> result) throws IOException {
-        OtlpDelivery delivery = refusal.delivery;
-        BitSet owed = frame.keep();
-        progress.removeTaken(delivery, owed);
-        SelectedRows rows = backlog.reader.forLetter(frame, owed, recipient.selection());
+    /// The dead letter has all selected rows that the backend has not taken.
+    private void writeDeadLetter(Rejection rejection, Frame frame, CompletableFuture<SetAsideResult> result) throws IOException {
+        OtlpDelivery delivery = rejection.delivery;
+        BitSet undelivered = frame.keep();
+        progress.removeTaken(delivery, undelivered);
+        SelectedRows rows = backlog.reader.forDeadLetter(frame, undelivered, recipient.selection());
         if (rows.count() == 0) {
             end(delivery);
             result.complete(new SetAsideResult.Done());
@@ -192,30 +192,30 @@ public final class OtlpHandoff implements HandoffProtocol {
         }
         delivery.leave(new OtlpDelivery.Leaving());
         postponed.remove(delivery);
-        backlog.writeLetter(frame, rows, refusal.stage, refusal.why, 0, (whyNot, now) -> {
+        backlog.writeDeadLetter(frame, rows, rejection.stage, rejection.why, 0, (whyNot, now) -> {
             if (whyNot.isEmpty()) {
                 nextPostponedNanos = now;
                 end(delivery);
                 result.complete(new SetAsideResult.Done());
             } else {
-                postpone(refusal, whyNot, now);
+                postpone(rejection, whyNot, now);
                 result.complete(new SetAsideResult.Refused(whyNot));
             }
         });
     }
 
-    private void postpone(Refusal refusal, String whyNot, long now) {
-        OtlpDelivery delivery = refusal.delivery;
+    private void postpone(Rejection rejection, String whyNot, long now) {
+        OtlpDelivery delivery = rejection.delivery;
         delivery.state = new OtlpDelivery.Postponed();
         if (postponed.isEmpty()) {
             nextPostponedNanos = now + POSTPONED_NANOS;
         }
         postponed.add(delivery);
-        refusedBatches += delivery.isRefused ? 0 : 1;
-        delivery.isRefused = true;
+        rejectedBatches += delivery.isRejected ? 0 : 1;
+        delivery.isRejected = true;
         telemetry.alarms().raise(Alarm.BATCH_REFUSED, recipient.subject(), recipient + " rejects rows of batch "
-                + delivery.id + ": " + refusal.why + "; they stay in the WAL and are sent again, " + whyNot
-                + ". Batches that wait like this: " + refusedBatches);
+                + delivery.id + ": " + rejection.why + "; they stay in the WAL and are sent again, " + whyNot
+                + ". Batches that wait like this: " + rejectedBatches);
     }
 
     @Override
@@ -224,13 +224,14 @@ public final class OtlpHandoff implements HandoffProtocol {
         if (delivery.state instanceof OtlpDelivery.Leaving) {
             result.complete(SetAsideResult.LEAVING);
         } else {
-            writeLetter(new Refusal(delivery, BatchDeadLetter.SET_ASIDE, SetAsideResult.reason(null)), frame, result);
+            writeDeadLetter(new Rejection(delivery, BatchDeadLetter.SET_ASIDE, SetAsideResult.reason(null)), frame, result);
         }
     }
 
     @Override
     public void drop(BatchId batch) {
-        // The batch is not noted as done: a crash before the position is forced cancels the gap, and it is owed again.
+        // The batch is not noted as done: a crash before the position is forced cancels the gap, and it is undelivered
+        // again.
         leave(requireNonNull(backlog.window.find(batch)));
     }
 
@@ -243,7 +244,7 @@ public final class OtlpHandoff implements HandoffProtocol {
 
     @Override
     public boolean isBusy() {
-        return sender.isBusy() || !refusals.isEmpty();
+        return sender.isBusy() || !rejections.isEmpty();
     }
 
     /// Rows that wait make larger requests, so new batches can wait for the next reply too.
@@ -254,7 +255,7 @@ public final class OtlpHandoff implements HandoffProtocol {
 
     @Override
     public long nanosUntilDue(long now) {
-        return refusals.isEmpty() || !backlog.letters.hasRoom() ? sender.nanosUntilDue(now) : 0;
+        return rejections.isEmpty() || !backlog.deadLetters.hasRoom() ? sender.nanosUntilDue(now) : 0;
     }
 
     @Override
@@ -314,7 +315,7 @@ public final class OtlpHandoff implements HandoffProtocol {
             isChosen = true;
             int before = wanted.cardinality();
             recipient.selection().narrow(rows, wanted);
-            if (!delivery.isRefused) {
+            if (!delivery.isRejected) {
                 recipient.count(delivery.signal, Result.LEFT_OUT, before - wanted.cardinality());
             }
             progress.removeTaken(delivery, wanted);
@@ -334,7 +335,7 @@ public final class OtlpHandoff implements HandoffProtocol {
         @Override
         void finished(int refused, String why) {
             if (refused == 0) {
-                backlog.letters.withdraw(delivery.id);
+                backlog.deadLetters.withdraw(delivery.id);
                 telemetry.followed(backlog.follower.name(), delivery.id, delivery.arrivalNanos);
                 end(delivery);
             } else {
@@ -349,7 +350,7 @@ public final class OtlpHandoff implements HandoffProtocol {
 
         private void giveUp(String stage, String why) {
             delivery.leave(new OtlpDelivery.Leaving());
-            refusals.add(new Refusal(delivery, stage, why));
+            rejections.add(new Rejection(delivery, stage, why));
         }
     }
 }

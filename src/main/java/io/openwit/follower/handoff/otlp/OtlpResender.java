@@ -57,13 +57,13 @@ public final class OtlpResender implements Resender {
     /// Whether it has rejected all rows of its request, which names them.
     private boolean hasLastRejectedAll;
 
-    /// When the backend last judged a request.
+    /// When the backend last took or rejected a request.
     private long progressNanos;
 
     /// How long after [#progressNanos] the last pause ends that the backend has asked for.
     private long throttledNanos;
 
-    /// Why the last request has failed; empty if the backend has judged one since.
+    /// Why the last request has failed; empty if the backend has taken or rejected one since.
     private String failure = "";
 
     private boolean isClosed;
@@ -82,7 +82,7 @@ public final class OtlpResender implements Resender {
         this.clocks = clocks;
         progressNanos = clocks.monotonicNanos();
         OtlpSender.Observer observer = (signal, rows, _) -> reply -> replied(signal, rows.rows(), reply);
-        // An operator asks for these rows, so the search for the refused ones takes no short cut.
+        // An operator asks for these rows, so the search for the rejected ones takes no short cut.
         sender = new OtlpSender(endpoint, client, Integer.MAX_VALUE, observer, random, wakeup::wake, progressNanos);
     }
 
@@ -130,7 +130,8 @@ public final class OtlpResender implements Resender {
         return this;
     }
 
-    /// Also counts the rejected rows as refused. This is for rows that the output has never counted.
+    /// Also counts the rows that a `partial_success` rejects as `refused` in the metric. This is for rows that the
+    /// output has never counted.
     public OtlpResender countingRejectedAsRefused() {
         countsRejectedAsRefused = true;
         return this;
@@ -222,7 +223,7 @@ public final class OtlpResender implements Resender {
         while (!held.isEmpty()) {
             HeldBatch batch = held.removeFirst();
             if (!batch.taken.isEmpty()) {
-                batch.listener.answered(new Answer.Unfinished(batch.kept, batch.taken, batch.owed));
+                batch.listener.answered(new Answer.Unfinished(batch.kept, batch.taken, batch.undelivered));
             }
         }
     }
@@ -240,8 +241,9 @@ public final class OtlpResender implements Resender {
         private final Listener listener;
         private final BitSet taken = new BitSet();
 
-        /// The wanted rows that the backend may lack. A `partial_success` names none, so its whole request stays owed.
-        private final BitSet owed = new BitSet();
+        /// The wanted rows that the backend may lack. A `partial_success` names none, so its whole request stays
+        /// undelivered.
+        private final BitSet undelivered = new BitSet();
 
         /// The rows whose last request has no answer.
         private final BitSet unanswered = new BitSet();
@@ -260,9 +262,9 @@ public final class OtlpResender implements Resender {
 
         Answer answer() {
             if (!refusal.isEmpty()) {
-                return new Answer.Refused(kept, endpoint, refusal, isRejection, taken, owed);
+                return new Answer.Refused(kept, endpoint, refusal, isRejection, taken, undelivered);
             }
-            return mayLackRows ? new Answer.TakenInPart(kept, owed) : new Answer.Taken(kept);
+            return mayLackRows ? new Answer.TakenInPart(kept, undelivered) : new Answer.Taken(kept);
         }
 
         @Override
@@ -277,8 +279,8 @@ public final class OtlpResender implements Resender {
 
         @Override
         BitSet wanted(SealedRows rows) {
-            owed.set(0, rows.rows());
-            return (BitSet) owed.clone();
+            undelivered.set(0, rows.rows());
+            return (BitSet) undelivered.clone();
         }
 
         @Override
@@ -294,7 +296,7 @@ public final class OtlpResender implements Resender {
             mayLackRows |= hasLastRejected;
             unanswered.andNot(rows);
             if (isTaken && !hasLastRejected) {
-                owed.andNot(rows);
+                undelivered.andNot(rows);
             }
             if (hasLastRejectedAll) {
                 isRejection = true;

@@ -24,7 +24,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Sends the rows of batches to an OTLP backend until it has taken or refused each. A request holds rows of any number
+/// Sends the rows of batches to an OTLP backend until it has taken or rejected each. A request holds rows of any number
 /// of batches, and a batch may need several requests.
 ///
 /// | the [BackendReply] | then the rows of the request |
@@ -32,13 +32,13 @@ import org.jspecify.annotations.Nullable;
 /// | `Taken` | are done, also with a `partial_success` |
 /// | `Failed` | are sent again after a pause of their [RowQueue], before any younger rows |
 /// | `Failed` and throttled | the same, in requests that the queue's [RequestRowLimit] may make smaller |
-/// | `TooLarge` or `Invalid` | are sent again in two halves; a single row is refused, but see [MisconfigurationCheck] |
+/// | `TooLarge` or `Invalid` | are sent again in two halves; a single row is rejected, but see [MisconfigurationCheck] |
 ///
 /// Times are those of the monotonic clock. Owned by one thread.
 final class OtlpSender implements AutoCloseable {
-    /// After this many refused rows in a row, the backend probably refuses all. One random row then decides for each
-    /// batch of a refused request, because halving it to the end takes two requests for each row.
-    static final int MAX_REFUSED_IN_A_ROW = 256;
+    /// After this many rejected rows in a row, the backend probably rejects all. One random row then decides for each
+    /// batch of a rejected request, because halving it to the end takes two requests for each row.
+    static final int MAX_REJECTED_IN_A_ROW = 256;
 
     private static final int MAX_IN_FLIGHT = 32;
     private static final int REQUESTS_PER_STEP = 8;
@@ -51,17 +51,17 @@ final class OtlpSender implements AutoCloseable {
     /// A request is overdue after this part of its timeout.
     private static final int OVERDUE_SHARE = 3;
 
-    /// Queues without rows that are remembered, for their pauses and their refusals.
+    /// Queues without rows that are remembered, for their pauses and their rejections.
     private static final int MAX_IDLE_QUEUES = 1024;
 
-    /// [#close] waits so many times [#CLOSE_LOOK_MILLIS] for answers, which spares the backend their repeats.
+    /// [#close] waits so many times [#CLOSE_LOOK_MILLIS] for answers, which spares the backend duplicates.
     private static final int CLOSE_LOOKS = 50;
 
     private static final long CLOSE_LOOK_MILLIS = 100;
 
     private final OtlpEndpoint endpoint;
     private final OtlpClient client;
-    private final int maxRefusedInARow;
+    private final int maxRejectedInARow;
     private final Observer observer;
     private final RandomGenerator random;
     private final Runnable news;
@@ -81,7 +81,7 @@ final class OtlpSender implements AutoCloseable {
     /// The oldest first.
     private final List<Request> inFlight = new ArrayList<>();
 
-    private long parcels;
+    private long inFlightBatches;
     private long inFlightBytes;
     private int probes;
     private long nextProbeNanos;
@@ -105,19 +105,19 @@ final class OtlpSender implements AutoCloseable {
     private record Ended(Request request, BackendReply reply, @Nullable BackendReply toEmptyRequest) {}
 
     /// @param client owned by this from now on
-    /// @param maxRefusedInARow as [#MAX_REFUSED_IN_A_ROW]
+    /// @param maxRejectedInARow as [#MAX_REJECTED_IN_A_ROW]
     /// @param news called by the client's threads when a request has ended
     OtlpSender(
             OtlpEndpoint endpoint,
             OtlpClient client,
-            int maxRefusedInARow,
+            int maxRejectedInARow,
             Observer observer,
             RandomGenerator random,
             Runnable news,
             long now) {
         this.endpoint = endpoint;
         this.client = client;
-        this.maxRefusedInARow = maxRefusedInARow;
+        this.maxRejectedInARow = maxRejectedInARow;
         this.observer = observer;
         this.random = random;
         this.news = news;
@@ -132,7 +132,7 @@ final class OtlpSender implements AutoCloseable {
         RowQueue.Key key = new RowQueue.Key(separatesTenants ? batch.tenant : TenantId.DEFAULT, batch.signal);
         RowQueue queue = active.computeIfAbsent(
                 key, _ -> Objects.requireNonNullElseGet(idle.remove(key), () -> new RowQueue(key, now)));
-        batch.sequence = parcels++;
+        batch.sequence = inFlightBatches++;
         queue.fresh.addLast(batch);
     }
 
@@ -210,10 +210,10 @@ final class OtlpSender implements AutoCloseable {
             act(new Request(queue, rows, bytes, isProbe, now, _ -> {}), known.get(), now);
             return;
         }
-        rows.pieces().forEach(piece -> piece.parcel().sending(piece.rows()));
+        rows.pieces().forEach(piece -> piece.inFlightBatch().sending(piece.rows()));
         Consumer<BackendReply> told = observer.began(queue.key.signal(), rows, bytes);
         Request request = new Request(queue, rows, bytes, isProbe, now, told);
-        queue.requestBegan(rows.pieces().stream().anyMatch(piece -> piece.parcel().isOld()));
+        queue.requestBegan(rows.pieces().stream().anyMatch(piece -> piece.inFlightBatch().isOld()));
         inFlight.add(request);
         inFlightBytes += bytes;
         if (isProbe) {
@@ -261,17 +261,17 @@ final class OtlpSender implements AutoCloseable {
         troubles.putLast(queue, new Trouble(queue, request.rows.first().id, why));
     }
 
-    /// A request whose only row is refused stays in flight during the check of the set-up.
+    /// A request whose only row is rejected stays in flight during the check of the set-up.
     private void hear(Ended end, long now) {
         RowQueue queue = end.request.queue;
-        if (!(end.reply instanceof BackendReply.Invalid refusal) || end.request.rows.rows() > 1) {
+        if (!(end.reply instanceof BackendReply.Invalid rejection) || end.request.rows.rows() > 1) {
             finish(end.request, end.reply, now);
         } else if (end.toEmptyRequest != null) {
-            finish(end.request, queue.setUp.judge(refusal, end.toEmptyRequest, now), now);
-        } else if (queue.setUp.isDue(refusal, now)) {
-            transmit(queue, MisconfigurationCheck.emptyRequest(), reply -> new Ended(end.request, refusal, reply));
+            finish(end.request, queue.setUp.classify(rejection, end.toEmptyRequest, now), now);
+        } else if (queue.setUp.isDue(rejection, now)) {
+            transmit(queue, MisconfigurationCheck.emptyRequest(), reply -> new Ended(end.request, rejection, reply));
         } else {
-            finish(end.request, refusal, now);
+            finish(end.request, rejection, now);
         }
     }
 
@@ -283,11 +283,11 @@ final class OtlpSender implements AutoCloseable {
         request.observer.accept(reply);
         boolean isUnanswered = reply instanceof BackendReply.Failed failed && failed.isUnanswered();
         if (isUnanswered || (reply instanceof BackendReply.Invalid && request.rows.rows() > 1)) {
-            request.rows.pieces().forEach(piece -> piece.parcel().mayHaveArrived = true);
+            request.rows.pieces().forEach(piece -> piece.inFlightBatch().mayHaveArrived = true);
         }
         if (!isUnanswered) {
             boolean isTaken = reply instanceof BackendReply.Taken;
-            request.rows.livePieces().forEach(piece -> piece.parcel().answered(piece.rows(), isTaken));
+            request.rows.livePieces().forEach(piece -> piece.inFlightBatch().answered(piece.rows(), isTaken));
         }
         act(request, reply, now);
     }
@@ -311,11 +311,11 @@ final class OtlpSender implements AutoCloseable {
 
     private void taken(Request request, long now) {
         RowQueue queue = request.queue;
-        queue.refusedInARow = 0;
-        queue.throttle.taken(request.rows.rows());
+        queue.rejectedInARow = 0;
+        queue.rowLimit.taken(request.rows.rows());
         queue.retries.addAll(request.rows.represented());
         recovered(queue, now);
-        request.rows.livePieces().forEach(piece -> piece.parcel().taken(piece.rows()));
+        request.rows.livePieces().forEach(piece -> piece.inFlightBatch().taken(piece.rows()));
     }
 
     private void recovered(RowQueue queue, long now) {
@@ -346,10 +346,10 @@ final class OtlpSender implements AutoCloseable {
         RequestRows rows = request.rows;
         recovered(queue, now);
         if (rows.rows() == 1) {
-            queue.refusedInARow = Math.min(maxRefusedInARow, queue.refusedInARow + 1);
+            queue.rejectedInARow = Math.min(maxRejectedInARow, queue.rejectedInARow + 1);
             refuse(rows, why);
             rows.represented().forEach(others -> refuse(others, why));
-        } else if (queue.refusedInARow >= maxRefusedInARow) {
+        } else if (queue.rejectedInARow >= maxRejectedInARow) {
             queue.retries.addAll(rows.pieces().size() > 1
                     ? rows.halvesByBatch()
                     : List.of(rows.sample(random.nextInt(rows.rows()))));
@@ -360,7 +360,7 @@ final class OtlpSender implements AutoCloseable {
 
     private static void refuse(RequestRows rows, String why) {
         for (Piece piece : rows.livePieces()) {
-            piece.parcel().refused(piece.rows(), why);
+            piece.inFlightBatch().refused(piece.rows(), why);
         }
     }
 

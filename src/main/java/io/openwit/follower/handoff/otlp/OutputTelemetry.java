@@ -85,7 +85,7 @@ final class OutputTelemetry implements OtlpSender.Observer {
             return List.of();
         }
         return group.pieces().stream()
-                .map(RequestRows.Piece::parcel)
+                .map(RequestRows.Piece::inFlightBatch)
                 .map(batch -> telemetry.spans().batch(batch.origin, batch.id, batch.signal))
                 .filter(BatchTrace::isSampled)
                 .map(trace -> telemetry.share(forward, trace))

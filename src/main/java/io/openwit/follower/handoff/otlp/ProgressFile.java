@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
 /// done 73728 n1-5e0f93aa-3-8192 0 0 5e11d3f0          nothing is left to do for the batch
 /// ```
 ///
-/// Lines are appended and not forced. A line that is missing or damaged causes repeats, and never a loss. So the output
-/// also goes on if the file cannot be written.
+/// Lines are appended and not forced. A line that is missing or damaged causes duplicates, and never a loss. So the
+/// output also goes on if the file cannot be written.
 ///
 /// Owned by the handoff's thread.
 public final class ProgressFile implements AutoCloseable {
@@ -135,20 +135,20 @@ public final class ProgressFile implements AutoCloseable {
 
     /// The parts of a range of the WAL without the batches that are done.
     public List<WalRange> withoutDone(WalRange range) {
-        List<WalRange> owed = new ArrayList<>();
+        List<WalRange> undelivered = new ArrayList<>();
         long first = range.first();
         for (Map.Entry<Long, Progress> batch : batches.subMap(first, range.end()).entrySet()) {
             if (batch.getValue().isDone) {
                 if (batch.getKey() > first) {
-                    owed.add(new WalRange(first, batch.getKey()));
+                    undelivered.add(new WalRange(first, batch.getKey()));
                 }
                 first = batch.getKey() + 1; // a range holds the batches that begin in it
             }
         }
         if (range.end() > first) {
-            owed.add(new WalRange(first, range.end()));
+            undelivered.add(new WalRange(first, range.end()));
         }
-        return owed;
+        return undelivered;
     }
 
     private @Nullable Progress find(Delivery batch) {

@@ -17,10 +17,10 @@ final class RequestBuilder implements AutoCloseable {
 
     private final RequestWriter writer = new RequestWriter();
 
-    /// The batch that was opened last. The search for refused rows sends the same batch many times.
+    /// The batch that was opened last. The search for rejected rows sends the same batch many times.
     private @Nullable Opened opened;
 
-    private record Opened(InFlightBatch parcel, SealedRows rows) {}
+    private record Opened(InFlightBatch inFlightBatch, SealedRows rows) {}
 
     /// Takes rows out of the queue and writes them into [#request]. Rows that are sent again stay together as they
     /// were, whatever `maxBytes` says, unless the queue's [RequestRowLimit] allows fewer.
@@ -35,7 +35,7 @@ final class RequestBuilder implements AutoCloseable {
             return fillAgain(queue);
         }
         RequestRows rows = fillFresh(queue, maxBytes);
-        if (rows == null || rows.rows() <= queue.throttle.maxRows()) {
+        if (rows == null || rows.rows() <= queue.rowLimit.maxRows()) {
             return rows;
         }
         queue.retries.add(rows);
@@ -50,9 +50,9 @@ final class RequestBuilder implements AutoCloseable {
     private @Nullable RequestRows fillAgain(RowQueue queue) throws IOException {
         RequestRows group = queue.retries.getFirst();
         for (Piece piece : group.livePieces()) {
-            SealedRows rows = open(piece.parcel());
+            SealedRows rows = open(piece.inFlightBatch());
             if (rows != null) {
-                append(piece.parcel(), rows, piece.rows(), Integer.MAX_VALUE);
+                append(piece.inFlightBatch(), rows, piece.rows(), Integer.MAX_VALUE);
             }
         }
         queue.retries.removeFirst();
@@ -83,63 +83,63 @@ final class RequestBuilder implements AutoCloseable {
     }
 
     /// @return whether the batch has no unsent rows left
-    private boolean appendUnsent(InFlightBatch parcel, int maxBytes, List<Piece> pieces) throws IOException {
-        SealedRows rows = parcel.isWithdrawn() ? null : open(parcel);
+    private boolean appendUnsent(InFlightBatch inFlightBatch, int maxBytes, List<Piece> pieces) throws IOException {
+        SealedRows rows = inFlightBatch.isWithdrawn() ? null : open(inFlightBatch);
         if (rows == null) {
             return true;
         }
-        BitSet unsent = parcel.unsent(rows);
-        int end = unsent.isEmpty() ? 0 : append(parcel, rows, unsent, maxBytes);
+        BitSet unsent = inFlightBatch.unsent(rows);
+        int end = unsent.isEmpty() ? 0 : append(inFlightBatch, rows, unsent, maxBytes);
         int bytes = writer.request().remaining();
         boolean isOversize = end > 0 && bytes > maxBytes;
-        if (isOversize && parcel.wasOversize) {
+        if (isOversize && inFlightBatch.wasOversize) {
             // The rows probably share a resource that exceeds the limit, and each request would repeat it for one row.
             writer.begin();
-            end = append(parcel, rows, unsent, bytes + maxBytes / 2);
+            end = append(inFlightBatch, rows, unsent, bytes + maxBytes / 2);
         }
         if (end > 0) {
-            parcel.wasOversize = isOversize;
-            pieces.add(new Piece(parcel, unsent.get(0, end)));
+            inFlightBatch.wasOversize = isOversize;
+            pieces.add(new Piece(inFlightBatch, unsent.get(0, end)));
             unsent.clear(0, end);
         }
-        return unsent.isEmpty() || parcel.isWithdrawn();
+        return unsent.isEmpty() || inFlightBatch.isWithdrawn();
     }
 
     /// @return null if the rows are lost or damaged; the batch is withdrawn then
-    private @Nullable SealedRows open(InFlightBatch parcel) throws IOException {
+    private @Nullable SealedRows open(InFlightBatch inFlightBatch) throws IOException {
         Opened last = opened;
-        if (last != null && last.parcel.equals(parcel)) {
+        if (last != null && last.inFlightBatch.equals(inFlightBatch)) {
             return last.rows;
         }
         opened = null;
-        ByteBuffer sealed = parcel.sealed();
+        ByteBuffer sealed = inFlightBatch.sealed();
         if (sealed == null) {
-            parcel.withdraw();
+            inFlightBatch.withdraw();
             return null;
         }
         try {
-            SealedRows rows = writer.open(parcel.signal, sealed);
-            opened = new Opened(parcel, rows);
+            SealedRows rows = writer.open(inFlightBatch.signal, sealed);
+            opened = new Opened(inFlightBatch, rows);
             return rows;
         } catch (MalformedBatchException e) {
-            giveUp(parcel, e);
+            giveUp(inFlightBatch, e);
             return null;
         }
     }
 
     /// @return as [RequestWriter#append]; 0 if the rows are damaged, and the batch is withdrawn then
-    private int append(InFlightBatch parcel, SealedRows rows, BitSet wanted, int maxBytes) {
+    private int append(InFlightBatch inFlightBatch, SealedRows rows, BitSet wanted, int maxBytes) {
         try {
             return writer.append(rows, wanted, maxBytes);
         } catch (MalformedBatchException e) {
-            giveUp(parcel, e);
+            giveUp(inFlightBatch, e);
             return 0;
         }
     }
 
-    private static void giveUp(InFlightBatch parcel, MalformedBatchException cause) {
-        parcel.withdraw();
-        parcel.unreadable("its rows cannot be opened, and were not sent: " + cause.getMessage());
+    private static void giveUp(InFlightBatch inFlightBatch, MalformedBatchException cause) {
+        inFlightBatch.withdraw();
+        inFlightBatch.unreadable("its rows cannot be opened, and were not sent: " + cause.getMessage());
     }
 
     @Override

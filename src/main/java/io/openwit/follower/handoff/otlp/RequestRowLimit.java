@@ -10,7 +10,7 @@ final class RequestRowLimit {
     private static final int TRIES = 2;
 
     /// After this many throttled requests in a row, a size that the backend has taken earlier proves nothing.
-    private static final int MAX_TRUSTING_REFUSALS = 8;
+    private static final int MAX_TRUSTING_THROTTLES = 8;
 
     /// A lowered limit stays for this many taken requests. Each further one doubles it.
     private static final int STEADY_REQUESTS = 16;
@@ -20,8 +20,8 @@ final class RequestRowLimit {
     /// The most rows that the backend has taken in one request.
     private int takenRows;
 
-    /// What [#takenRows] was before a long run of refusals. That size gets another chance after the next success,
-    /// because the run may have been an outage, or a limit of requests for each minute.
+    /// What [#takenRows] was before a long run of throttled requests. That size gets another chance after the next
+    /// success, because the run may have been an outage, or a limit of requests for each minute.
     private int doubtedRows;
 
     private int refusals;
@@ -37,7 +37,7 @@ final class RequestRowLimit {
     }
 
     void throttled(int rows) {
-        if (++refusals >= MAX_TRUSTING_REFUSALS) {
+        if (++refusals >= MAX_TRUSTING_THROTTLES) {
             doubtedRows = Math.max(doubtedRows, takenRows);
             takenRows = 0;
         }

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 /// The rows of one request, oldest first. It holds their indices, and no data. Immutable.
 ///
 /// @param pieces at least one, each of another batch
-/// @param represented groups that count as refused if the backend refuses this one, and are sent otherwise
+/// @param represented groups that count as rejected if the backend rejects this one, and are sent otherwise
 record RequestRows(List<Piece> pieces, List<RequestRows> represented) {
     /// No two groups share a row, so none are equal in this order.
     static final Comparator<RequestRows> OLDEST_FIRST = Comparator
@@ -17,7 +17,7 @@ record RequestRows(List<Piece> pieces, List<RequestRows> represented) {
             .thenComparingInt(group -> group.pieces.getFirst().rows.nextSetBit(0));
 
     /// @param rows at least one; never changed
-    record Piece(InFlightBatch parcel, BitSet rows) {}
+    record Piece(InFlightBatch inFlightBatch, BitSet rows) {}
 
     RequestRows(List<Piece> pieces) {
         this(pieces, List.of());
@@ -25,7 +25,7 @@ record RequestRows(List<Piece> pieces, List<RequestRows> represented) {
 
     /// The batch of the oldest row.
     InFlightBatch first() {
-        return pieces.getFirst().parcel;
+        return pieces.getFirst().inFlightBatch;
     }
 
     int rows() {
@@ -38,7 +38,7 @@ record RequestRows(List<Piece> pieces, List<RequestRows> represented) {
 
     /// The pieces of the batches that are still being sent.
     List<Piece> livePieces() {
-        return pieces.stream().filter(piece -> !piece.parcel.isWithdrawn()).toList();
+        return pieces.stream().filter(piece -> !piece.inFlightBatch.isWithdrawn()).toList();
     }
 
     /// The group has at least two rows.
@@ -81,7 +81,7 @@ record RequestRows(List<Piece> pieces, List<RequestRows> represented) {
                 }
             }
             if (!rows.isEmpty()) {
-                chosen.add(new Piece(piece.parcel, rows));
+                chosen.add(new Piece(piece.inFlightBatch, rows));
             }
         }
         return new RequestRows(chosen);

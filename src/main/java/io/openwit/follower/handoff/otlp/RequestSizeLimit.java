@@ -1,6 +1,6 @@
 package io.openwit.follower.handoff.otlp;
 
-/// The size up to which requests are filled: `max_request_bytes`, or less if the backend has refused that. Times are
+/// The size up to which requests are filled: `max_request_bytes`, or less if the backend has rejected that. Times are
 /// those of the monotonic clock. Owned by the sender's thread.
 final class RequestSizeLimit {
     /// A request to a backend that fails is not larger, because it is probably written in vain.
@@ -23,7 +23,7 @@ final class RequestSizeLimit {
         return now - learnedAtNanos < LEARNED_NANOS ? learned : configured;
     }
 
-    /// Notes that the backend has refused a request of several rows for its size.
+    /// Notes that the backend has rejected a request of several rows for its size.
     void refused(int bytes, long now) {
         learned = Math.min(bytes(now), Math.max(1, bytes / 2));
         learnedAtNanos = now;

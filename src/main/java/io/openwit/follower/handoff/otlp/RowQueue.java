@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by the sender's thread.
 final class RowQueue {
-    /// Requests of logs or spans that may be in flight. Metrics get one, because backends refuse a point that is older
-    /// than the last one of its series. Old rows get one too, because Loki refuses a line that is far behind the newest
+    /// Requests of logs or spans that may be in flight. Metrics get one, because backends reject a point that is older
+    /// than the last one of its series. Old rows get one too, because Loki rejects a line that is far behind the newest
     /// one of its stream.
     private static final int MAX_IN_FLIGHT = 4;
 
@@ -32,13 +32,13 @@ final class RowQueue {
     /// Rows that have to be sent again. They are older than those of [#fresh].
     final TreeSet<RequestRows> retries = new TreeSet<>(RequestRows.OLDEST_FIRST);
 
-    /// Single rows that the backend has refused since it last took a request.
-    int refusedInARow;
+    /// Single rows that the backend has rejected since it last took a request.
+    int rejectedInARow;
 
-    final RequestRowLimit throttle = new RequestRowLimit();
+    final RequestRowLimit rowLimit = new RequestRowLimit();
     final MisconfigurationCheck setUp = new MisconfigurationCheck();
 
-    /// Null unless the [#throttle] has cut the last request out of a group. No other request is in flight beside it.
+    /// Null unless the [#rowLimit] has cut the last request out of a group. No other request is in flight beside it.
     private @Nullable Cut cut;
 
     private int inFlight;
@@ -61,8 +61,8 @@ final class RowQueue {
         }
         while (!retries.isEmpty()) {
             for (RequestRows.Piece piece : retries.getFirst().pieces()) {
-                if (!piece.parcel().isWithdrawn()) {
-                    return piece.parcel();
+                if (!piece.inFlightBatch().isWithdrawn()) {
+                    return piece.inFlightBatch();
                 }
             }
             retries.addAll(retries.removeFirst().represented());
@@ -76,7 +76,7 @@ final class RowQueue {
 
     /// When the next request may leave; `Long.MAX_VALUE` if no rows wait, or if an answer has to come first.
     long nanosUntilDue(long now) {
-        boolean isSerial = key.signal == Signal.METRICS || hasOldRowsInFlight || isFailing() || throttle.isLimiting();
+        boolean isSerial = key.signal == Signal.METRICS || hasOldRowsInFlight || isFailing() || rowLimit.isLimiting();
         int limit = isSerial ? 1 : MAX_IN_FLIGHT;
         return inFlight >= limit || oldest() == null ? Long.MAX_VALUE : Math.max(0, retryAtNanos - now);
     }
@@ -85,12 +85,12 @@ final class RowQueue {
         return inFlight > 0;
     }
 
-    /// Cuts the oldest group of [#retries] to the rows that the [#throttle] allows. Called before each request.
+    /// Cuts the oldest group of [#retries] to the rows that the [#rowLimit] allows. Called before each request.
     void cutOldestRetry() {
         cut = null;
-        if (!retries.isEmpty() && retries.getFirst().rows() > throttle.maxRows()) {
+        if (!retries.isEmpty() && retries.getFirst().rows() > rowLimit.maxRows()) {
             RequestRows whole = retries.removeFirst();
-            List<RequestRows> parts = whole.cutAt(throttle.maxRows());
+            List<RequestRows> parts = whole.cutAt(rowLimit.maxRows());
             retries.addAll(parts);
             cut = new Cut(whole, parts.getLast());
         }
@@ -121,7 +121,7 @@ final class RowQueue {
             failures++;
             failedAtNanos = now;
             if (reply.isThrottled()) {
-                throttle.throttled(rows);
+                rowLimit.throttled(rows);
             }
         }
         Duration delay = reply.delay().orElse(Duration.ZERO);

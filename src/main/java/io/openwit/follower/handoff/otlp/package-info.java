@@ -1,5 +1,5 @@
-/// The wire to a backend that takes OTLP. [OtlpHandoff] connects the WAL with the [OtlpSender], which decides what each
-/// answer means for the rows.
+/// The handoff to a backend that takes OTLP. [OtlpHandoff] connects the WAL with the [OtlpSender], which decides what
+/// each answer means for the rows.
 @NullMarked
 package io.openwit.follower.handoff.otlp;
 

@@ -8,7 +8,7 @@ import java.util.function.IntPredicate;
 
 /// Leaves out log records that are known to be less severe than a level.
 ///
-/// A record without a valid severity number is judged by its severity text, by the names that the gateway knows in log
+/// A record without a valid severity number is rated by its severity text, by the names that the gateway knows in log
 /// lines. If that names no level either, the record is sent: it may be the stack trace of a crash. `minimum_severity`
 /// of the OpenTelemetry SDKs also lets an unspecified severity pass.
 ///

@@ -6,21 +6,22 @@ import io.openwit.wire.columnar.read.OpenedColumn;
 import java.util.Arrays;
 import java.util.function.ToIntFunction;
 
-/// Judges the texts of a column, once for each entry of its dictionary. Null counts as the empty text. Not thread-safe.
+/// Matches the texts of a column, once for each entry of its dictionary. Null counts as the empty text. Not
+/// thread-safe.
 public final class TextMatchCache {
     private static final int OPEN = Integer.MIN_VALUE;
 
     private final OpenedColumn column;
-    private final ToIntFunction<String> judge;
+    private final ToIntFunction<String> matcher;
     private final int ofNull;
 
     /// By the index in the dictionary; empty if the column has none.
     private final int[] verdicts;
 
-    public TextMatchCache(OpenedColumn column, ToIntFunction<String> judge) {
+    public TextMatchCache(OpenedColumn column, ToIntFunction<String> matcher) {
         this.column = column;
-        this.judge = judge;
-        ofNull = judge.applyAsInt("");
+        this.matcher = matcher;
+        ofNull = matcher.applyAsInt("");
         verdicts = new int[column.dictionarySize()];
         Arrays.fill(verdicts, OPEN);
     }
@@ -30,16 +31,16 @@ public final class TextMatchCache {
             return ofNull;
         }
         if (verdicts.length == 0) {
-            return judged(at);
+            return match(at);
         }
         int index = column.dictionaryIndex(at);
         if (verdicts[index] == OPEN) {
-            verdicts[index] = judged(at);
+            verdicts[index] = match(at);
         }
         return verdicts[index];
     }
 
-    private int judged(int at) {
-        return judge.applyAsInt(new String(column.bytes(), column.from(at), column.length(at), UTF_8));
+    private int match(int at) {
+        return matcher.applyAsInt(new String(column.bytes(), column.from(at), column.length(at), UTF_8));
     }
 }

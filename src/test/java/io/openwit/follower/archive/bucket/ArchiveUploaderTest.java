@@ -73,7 +73,7 @@ class ArchiveUploaderTest {
     private Path bucket;
     private FollowedWal wal;
     private Archive archive;
-    private ArchiveUploader shipper;
+    private ArchiveUploader uploader;
     private NodeId node = FollowedWal.NODE;
     private long packBytes = ArchiveUploadConfig.DEFAULT_PACK_BYTES;
     private long fileBytes = ArchiveConfig.DEFAULT_FILE_BYTES;
@@ -148,10 +148,10 @@ class ArchiveUploaderTest {
         assertThatThrownBy(this::round).isInstanceOf(Killed.class);
 
         for (int i = 0; i < 10; i++) {
-            shipper.step();
+            uploader.step();
         }
 
-        assertThat(shipper.step()).isFalse();
+        assertThat(uploader.step()).isFalse();
         assertThat(shipped()).isEqualTo(appended);
     }
 
@@ -202,7 +202,7 @@ class ArchiveUploaderTest {
     }
 
     @Test
-    void anOutageIsShownAndItsBacklogIsShippedFromMergedFiles() throws Exception {
+    void anOutageIsShownAndItsBacklogIsUploadedFromMergedFiles() throws Exception {
         fileBytes = 1;
         packBytes = 15_000;
         restart();
@@ -223,7 +223,7 @@ class ArchiveUploaderTest {
         assertThat(alarms().get("archive-bucket-failing")).contains("the bucket is away", "the oldest for 14");
         assertThat(telemetry.metrics().archiveUnshippedBytes.get()).isPositive();
         assertThat(telemetry.metrics().archiveUnshippedSeconds.get()).isGreaterThan(86_000);
-        assertThat(shipper.isShipped()).isFalse();
+        assertThat(uploader.isUploaded()).isFalse();
 
         store.isAway = false;
         round();
@@ -232,11 +232,11 @@ class ArchiveUploaderTest {
         assertThat(damages).isEmpty();
         assertThat(alarms()).isEmpty();
         assertThat(telemetry.metrics().archiveUnshippedBytes.get()).isZero();
-        assertThat(shipper.isShipped()).isTrue();
+        assertThat(uploader.isUploaded()).isTrue();
     }
 
     @Test
-    void aRebuiltCatalogueIsShippedFromItsBeginning() throws Exception {
+    void aRebuiltCatalogueIsUploadedFromItsBeginning() throws Exception {
         append(ACME, "a");
         append(BETA, "b");
         round();
@@ -255,7 +255,7 @@ class ArchiveUploaderTest {
     }
 
     @Test
-    void aSuccessorWithAnEmptyDiskAndAWrongClockKeepsWhatItsPredecessorShipped() throws Exception {
+    void aSuccessorWithAnEmptyDiskAndAWrongClockKeepsWhatItsPredecessorUploaded() throws Exception {
         clocks.advanceMillis(System.currentTimeMillis() - clocks.wallNanos() / 1_000_000);
         close();
         openDisk("second");
@@ -276,7 +276,7 @@ class ArchiveUploaderTest {
     }
 
     @Test
-    void expiredDaysLeaveTheBucketAlsoIfAPredecessorShippedThem() throws Exception {
+    void expiredDaysLeaveTheBucketAlsoIfAPredecessorUploadedThem() throws Exception {
         append(ACME, "expires");
         round();
         clocks.advanceMillis(DAY_MILLIS);
@@ -295,7 +295,7 @@ class ArchiveUploaderTest {
     }
 
     @Test
-    void theOperatorIsToldOfRowsThatRetentionDeletesBeforeTheyAreShipped() throws Exception {
+    void theOperatorIsToldOfRowsThatRetentionDeletesBeforeTheyAreUploaded() throws Exception {
         append(ACME, "shipped");
         round();
         store.isAway = true;
@@ -383,7 +383,7 @@ class ArchiveUploaderTest {
         round();
         archive.erase(new ArchivedTenant(disk, data.resolve("archive"), ACME), "day=2020-11-24");
 
-        BucketErasure erasure = shipper.erase(new BucketErasure.Order(
+        BucketErasure erasure = uploader.erase(new BucketErasure.Order(
                 ACME, Instant.ofEpochSecond(0, clocks.wallNanos()), Set.of(node, new NodeId("n2")), Map.of()));
         round();
         assertThat(erasure.waitsFor()).contains("the bucket is away");
@@ -411,7 +411,7 @@ class ArchiveUploaderTest {
         assertThat(shipped()).isEqualTo(appended);
         assertThat(Files.readString(packs().getLast(), ISO_8859_1)).contains("secretlaterlast");
 
-        shipper.erase(new BucketErasure.Order(ACME, ordered, Set.of(node), Map.of(node, cut)));
+        uploader.erase(new BucketErasure.Order(ACME, ordered, Set.of(node), Map.of(node, cut)));
         round();
 
         assertThat(shipped()).isEqualTo(later);
@@ -424,7 +424,7 @@ class ArchiveUploaderTest {
         round();
         Path pack = Files.writeString(packs().getFirst(), "neither an index nor empty");
 
-        BucketErasure erasure = shipper.erase(new BucketErasure.Order(ACME, Instant.EPOCH, Set.of(node), Map.of()));
+        BucketErasure erasure = uploader.erase(new BucketErasure.Order(ACME, Instant.EPOCH, Set.of(node), Map.of()));
         round();
         assertThat(erasure.waitsFor().orElseThrow()).contains(pack.toString(), "delete this object");
         Files.delete(pack);
@@ -452,11 +452,11 @@ class ArchiveUploaderTest {
         archive = new Archive(
                 ArchiveConfig.at(dir, localBytes).withFiles(fileBytes, 128, 1_000), follower, disk, clocks, random,
                 telemetry);
-        shipper = new ArchiveUploader(
+        uploader = new ArchiveUploader(
                 new ArchiveUploadConfig(dir, data.resolve("tmp"), ObjectUrl.of(bucket), node, 7, packBytes), store, disk,
                 new ArchiveUploader.Followed(follower::doneBytes, follower::nowNanos, follower::clockSuspect), clocks, random,
                 telemetry);
-        archive.beforeDeletion(shipper::beforeDeletion);
+        archive.beforeDeletion(uploader::beforeDeletion);
     }
 
     private BatchId append(TenantId tenant, String... texts) {
@@ -470,7 +470,7 @@ class ArchiveUploaderTest {
 
     /// Archives the whole WAL, and lets the time of one round pass.
     private void round() {
-        for (Stepper stepper : List.of(archive, archive, archive, shipper)) {
+        for (Stepper stepper : List.of(archive, archive, archive, uploader)) {
             for (int steps = 0; stepper.step(); steps++) {
                 assertThat(steps).isLessThan(1_000);
             }

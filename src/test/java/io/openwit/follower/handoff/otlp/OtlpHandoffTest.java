@@ -316,7 +316,7 @@ class OtlpHandoffTest {
     }
 
     @Test
-    void letterAndAlarmSayIfTheBackendMayHaveKeptTheRows() throws Exception {
+    void deadLetterAndAlarmSayIfTheBackendMayHaveKeptTheRows() throws Exception {
         output.start().append("alone");
         output.drain(_ -> INVALID);
         output.append("kept", "late");
@@ -430,7 +430,7 @@ class OtlpHandoffTest {
         output.start().append(rows("old", 5_000));
         output.drain(_ -> INVALID);
         assertThat(output.refused()).hasSize(5_000);
-        assertThat(output.requests).isLessThan(3 * OtlpSender.MAX_REFUSED_IN_A_ROW);
+        assertThat(output.requests).isLessThan(3 * OtlpSender.MAX_REJECTED_IN_A_ROW);
 
         output.append(rows("fresh", 100));
         output.drain(call -> call.rows().contains("fresh0") ? INVALID : TAKEN);
@@ -682,7 +682,7 @@ class OtlpHandoffTest {
     /// A backend with every mood, and kills of the node.
     @ParameterizedTest
     @MethodSource("seeds")
-    void everyRowArrivesOrIsALetterAndOnlyUnansweredRowsAreRepeated(int seed) throws Exception {
+    void everyRowArrivesOrIsADeadLetterAndOnlyUnansweredRowsAreRepeated(int seed) throws Exception {
         SplittableRandom random = new SplittableRandom(Effort.SEED * 1_000 + seed);
         output.headers = random.nextBoolean() ? BY_TENANT : Map.of();
         output.maxRequestBytes = random.nextInt(200, 4_000);

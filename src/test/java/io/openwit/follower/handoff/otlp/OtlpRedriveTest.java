@@ -63,7 +63,7 @@ class OtlpRedriveTest {
     }
 
     @Test
-    void aLetterShrinksToTheRowsThatAreRefusedAgain() throws Exception {
+    void aDeadLetterShrinksToTheRowsThatAreRefusedAgain() throws Exception {
         List<BatchDeadLetter> chosen = output.letters.all();
 
         assertThat(redrive(chosen, rows -> rows.contains("c") ? INVALID : TAKEN).refused()).hasSize(1);
@@ -120,7 +120,7 @@ class OtlpRedriveTest {
     }
 
     @Test
-    void aPartialSuccessThatRejectsEveryRowLeavesTheLetter() throws Exception {
+    void aPartialSuccessThatRejectsEveryRowLeavesTheDeadLetter() throws Exception {
         assertThat(redrive(output.letters.all(), rows -> new BackendReply.Taken(rows.size(), "too old")).refused())
                 .singleElement().asString().contains("too old");
 
@@ -137,7 +137,7 @@ class OtlpRedriveTest {
     }
 
     @Test
-    void aTenantReachesOnlyItsOwnLettersOfAnOutput() throws Exception {
+    void aTenantReachesOnlyItsOwnDeadLettersOfAnOutput() throws Exception {
         RejectedBatchService kind = new RejectedBatchService(
                 new RecipientDeadLetters(Optional.of("out"), output.letters, new DeadLetterRoute.Closed("closed"),
                         output.clocks),

@@ -4,8 +4,8 @@ import io.openwit.wire.encoding.ShortText;
 import java.util.Arrays;
 import java.util.regex.Pattern;
 
-/// What a backend's words say about a refusal, where its status misleads. Many backends answer 400 for any mistake, and
-/// rows must not become dead letters because of a wrong path or compression.
+/// What a backend's words say about a rejection, where its status misleads. Many backends answer 400 for any mistake,
+/// and rows must not become dead letters because of a wrong path or compression.
 ///
 /// Sources: the Collector's `otlpreceiver` and `confighttp`, VictoriaMetrics' `protoparserutil` and `httpserver`,
 /// `DecodeOTLPWriteRequest` and `FromMetrics` of Prometheus, Loki's `validation`, Mimir's `distributor`, and the gRPC
@@ -45,7 +45,7 @@ enum BackendErrorKind {
     /// Later words are likely to be the content of rows.
     private static final int MAX_CHARS = 400;
 
-    /// Backends quote the values and labels that they refuse. A row must not decide how its refusal is read.
+    /// Backends quote the values and labels that they reject. A row must not decide how its rejection is read.
     private static final Pattern QUOTED = Pattern.compile("\"(\\\\.|[^\"])*+\"?|(?<!\\w)'[^']*+'?|\\{[^}]*+}?");
 
     private final Pattern pattern;

@@ -36,7 +36,7 @@ final class GrpcTransport implements Transport {
     /// gRPC's default, which backends expect. A larger response counts as no answer.
     private static final int MAX_ANSWER_BYTES = 4 << 20;
 
-    /// The trailers have the backend's words twice. With gRPC's default of 8 KiB a long refusal would be a reset.
+    /// The trailers have the backend's words twice. With gRPC's default of 8 KiB a long rejection would be a reset.
     private static final int MAX_TRAILER_BYTES = 256 << 10;
 
     /// Stock gRPC servers permit a ping every 5 minutes.

@@ -130,7 +130,7 @@ final class HttpCall extends SimpleChannelInboundHandler<HttpObject> {
         fail(replies.broken("the connection has failed", failure, hasLeft));
     }
 
-    /// Ends a call without a whole answer. A refusal counts even if it is cut, unless it blames the rows: the
+    /// Ends a call without a whole answer. A rejection counts even if it is cut, unless it blames the rows: the
     /// missing words might have named another cause.
     private void fail(BackendReply reply) {
         connections.closeIdle();

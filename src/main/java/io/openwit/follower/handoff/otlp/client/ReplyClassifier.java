@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Source: OTLP specification, "Failures" and "Throttling" of both protocols.
 ///
-/// Design note: the specification lets a client drop a request for most errors. Here only a refusal of the content is
+/// Design note: the specification lets a client drop a request for most errors. Here only a rejection of the content is
 /// final. Any other error keeps the rows, because an operator can repair its cause.
 final class ReplyClassifier {
 
@@ -61,14 +61,14 @@ final class ReplyClassifier {
         }
         String what = said("HTTP " + status, words);
         Optional<Duration> delay = retryAfter.or(body::retryDelay);
-        BackendErrorKind complaint = BackendErrorKind.in(words);
-        if (status == 400 || status == 422 || (status == 500 && complaint == BackendErrorKind.POINT)) {
+        BackendErrorKind errorKind = BackendErrorKind.in(words);
+        if (status == 400 || status == 422 || (status == 500 && errorKind == BackendErrorKind.POINT)) {
             // A page comes from a proxy or a web server, which has not read the rows.
-            return complaint == BackendErrorKind.OTHER && body.isPage()
+            return errorKind == BackendErrorKind.OTHER && body.isPage()
                     ? failed(what, "check endpoint and headers", false)
-                    : refused(what, complaint);
+                    : refused(what, errorKind);
         }
-        return complaint == BackendErrorKind.MESSAGE_SIZE && delay.isEmpty()
+        return errorKind == BackendErrorKind.MESSAGE_SIZE && delay.isEmpty()
                 ? new BackendReply.TooLarge(what)
                 : ofStatus(status, what, delay);
     }
@@ -95,17 +95,17 @@ final class ReplyClassifier {
         String words = Objects.requireNonNullElseGet(status.getDescription(), body::words);
         String what = said(status.getCode().name(), words);
         Optional<Duration> delay = body.retryDelay();
-        BackendErrorKind complaint = BackendErrorKind.in(words);
-        if (complaint == BackendErrorKind.MESSAGE_SIZE && delay.isEmpty()) {
+        BackendErrorKind errorKind = BackendErrorKind.in(words);
+        if (errorKind == BackendErrorKind.MESSAGE_SIZE && delay.isEmpty()) {
             return new BackendReply.TooLarge(what);
         }
         return switch (status.getCode()) {
-            case INVALID_ARGUMENT -> refused(what, complaint);
+            case INVALID_ARGUMENT -> refused(what, errorKind);
             case RESOURCE_EXHAUSTED -> throttled(what, LIMITS, delay);
             case UNAUTHENTICATED, PERMISSION_DENIED -> failed(what, ACCESS, delay, false);
             case UNIMPLEMENTED, NOT_FOUND -> failed(
                     what,
-                    complaint == BackendErrorKind.COMPRESSION ? COMPRESSION : "check that the backend takes all of signals",
+                    errorKind == BackendErrorKind.COMPRESSION ? COMPRESSION : "check that the backend takes all of signals",
                     delay,
                     false);
             // The backend has stopped waiting for its own work, which may still succeed.
@@ -165,8 +165,8 @@ final class ReplyClassifier {
     }
 
     /// For a status that normally blames the content.
-    private static BackendReply refused(String what, BackendErrorKind complaint) {
-        return switch (complaint) {
+    private static BackendReply refused(String what, BackendErrorKind errorKind) {
+        return switch (errorKind) {
             case MESSAGE_SIZE, BODY_SIZE -> new BackendReply.TooLarge(what);
             case SCHEME -> failed(what, "begin endpoint with https://", false);
             case COMPRESSION -> failed(what, COMPRESSION, false);
