@@ -34,8 +34,7 @@ final class InFlightRecords {
     void submit(PartitionReader work, long offset, ExportRequest request) {
         int length = request.body().length();
         CompletableFuture<Outcome> answer = gateway.submit(request).outcome();
-        work.underWay(offset);
-        work.addBytesUnderWay(length);
+        work.submitted(offset, length);
         bytes += length;
         records++;
         answer.thenAccept(outcome -> {
@@ -47,7 +46,7 @@ final class InFlightRecords {
 
     void takeAnswers(Consumer<Answer> to) {
         for (Answer answer = answers.poll(); answer != null; answer = answers.poll()) {
-            answer.work.addBytesUnderWay(-answer.bytes);
+            answer.work.answered(answer.offset, answer.bytes);
             bytes -= answer.bytes;
             records--;
             to.accept(answer);

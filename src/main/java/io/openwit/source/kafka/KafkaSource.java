@@ -5,6 +5,7 @@ import io.openwit.base.keys.Settings;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
+import io.openwit.base.model.Invariant;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Rejected;
@@ -87,6 +88,10 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     /// The internal error that was logged last. All records of a batch have the same one.
     private @Nullable Throwable loggedMistake;
 
+    /// An invariant that broke in a rebalance. The next step throws it, because [#revoked] runs inside the client,
+    /// and an error cannot pass through librdkafka's native code.
+    private Invariant.@Nullable Broken broken;
+
     /// Whether partitions were assigned or revoked during this poll.
     private boolean rebalanced;
 
@@ -131,6 +136,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     @Override
     public boolean step() {
+        throwIfBroken();
         long now = clocks.monotonicNanos();
         try {
             // Polls first, and even if everything else fails: the group removes a member that does not poll.
@@ -154,6 +160,12 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             showStatus(now);
         }
         return true;
+    }
+
+    private void throwIfBroken() {
+        if (broken != null) {
+            throw broken;
+        }
     }
 
     private void poll(Duration limit) throws KafkaFailure {
@@ -392,6 +404,8 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
                     Level.WARNING,
                     "offsets not committed, so records are read again: partitions={0}: {1}",
                     new Object[] {gone, e.getMessage()});
+        } catch (Invariant.Broken e) {
+            broken = e;
         }
     }
 
@@ -446,6 +460,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
                 hearAnswers();
             }
             refusedRecords.keepAll(Duration.ofNanos(Math.max(0, end - clocks.monotonicNanos())));
+            throwIfBroken();
             commits.tell(partitions.all(), true);
         } catch (KafkaFailure e) {
             LOG.log(Level.WARNING, "the last records are not committed, and will be read again: {0}", e.getMessage());

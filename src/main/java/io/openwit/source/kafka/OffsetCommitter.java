@@ -1,6 +1,7 @@
 package io.openwit.source.kafka;
 
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.Invariant;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import java.time.Duration;
@@ -56,6 +57,7 @@ final class OffsetCommitter {
     /// Commits the progress that the broker has not confirmed yet.
     ///
     /// @param wait whether to return only when the broker has confirmed it
+    /// @throws Invariant.Broken a partition's progress fails [PartitionReader#checkCommit], and is not sent
     void tell(Collection<PartitionReader> works, boolean wait) throws KafkaFailure {
         Map<PartitionReader, CommittedProgress> together = new HashMap<>();
         int chars = 0;
@@ -64,6 +66,7 @@ final class OffsetCommitter {
             if (progress.equals(work.committed())) {
                 continue;
             }
+            work.checkCommit(progress);
             int its = PARTITION_CHARS + progress.behind().length();
             if (chars + its > MAX_CHARS) {
                 commit(together, wait);

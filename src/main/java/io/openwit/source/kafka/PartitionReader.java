@@ -1,14 +1,18 @@
 package io.openwit.source.kafka;
 
+import io.openwit.base.model.Invariant;
 import io.openwit.source.kafka.KafkaClient.Range;
 import io.openwit.source.kafka.KafkaClient.TopicId;
 import io.openwit.source.kafka.PartitionOffsets.State;
 import java.time.Instant;
+import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// One partition that this node reads: the state of its records, and whether it is paused. Not thread-safe.
@@ -25,6 +29,13 @@ final class PartitionReader {
 
     /// How often our own code has failed on a record, by its offset.
     private final Map<Long, Integer> mistakes = new HashMap<>();
+
+    /// The offsets that the gateway or the writer of dead letters holds. Kept apart from [#offsets], so that
+    /// [#checkCommit] has a second account. The limits of [InFlightRecords] and [RejectedRecords] bound its size.
+    private final Set<Long> unanswered = new HashSet<>();
+
+    /// The offset of the last commit that [#checkCommit] passed.
+    private long checked = Long.MIN_VALUE;
 
     /// The lowest offset that the client may bring next.
     private long position;
@@ -142,9 +153,19 @@ final class PartitionReader {
         return bytesUnderWay;
     }
 
-    /// @param bytes negative when the gateway has answered
-    void addBytesUnderWay(int bytes) {
+    /// Notes that the gateway or the writer of dead letters has got a record.
+    ///
+    /// @param bytes what the record takes of the gateway's buffer
+    void submitted(long offset, int bytes) {
+        underWay(offset);
+        unanswered.add(offset);
         bytesUnderWay += bytes;
+    }
+
+    /// Ends what [#submitted] began. The caller sets the record's next state.
+    void answered(long offset, int bytes) {
+        unanswered.remove(offset);
+        bytesUnderWay -= bytes;
     }
 
     void settled(long offset) {
@@ -279,6 +300,23 @@ final class PartitionReader {
     /// The progress to commit.
     CommittedProgress progress() {
         return offsets.progress().in(topic);
+    }
+
+    /// Checks that a commit covers no record that is in flight, waits to be read again, or has not been read.
+    ///
+    /// The checks use only what this reader has done, and nothing that the brokers say. After a rebalance, a reset of
+    /// offsets, a truncation or a recreated topic, the partition has a new reader, so none of these can break them.
+    void checkCommit(CommittedProgress progress) {
+        long next = progress.next();
+        BitSet settled = progress.settled();
+        for (long offset : unanswered) {
+            boolean isCovered = offset < next || offset - next < settled.length() && settled.get((int) (offset - next));
+            Invariant.check(!isCovered, "a Kafka commit at %d covers offset %d, which is in flight", next, offset);
+        }
+        long toRead = offsets.toRead();
+        Invariant.check(next <= toRead, "a Kafka commit at %d covers offset %d, which is still to read", next, toRead);
+        Invariant.check(next >= checked, "a Kafka commit went back from %d to %d", checked, next);
+        checked = next;
     }
 
     /// The progress that the group knows; null if it has to be committed, because a restart would begin elsewhere.

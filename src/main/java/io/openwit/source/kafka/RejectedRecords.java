@@ -91,7 +91,7 @@ final class RejectedRecords {
         InputDeadLetter asSent = KafkaDeadLetter.of(record, work.rule(), reason, clocks.wallNanos());
         // After a failure of our own, some rows may be stored. Only the unchanged record is recognised as their repeat.
         InputDeadLetter letter = work.hasFailed(offset) ? asSent : KafkaDeadLetter.redacted(asSent, gateway);
-        work.underWay(offset);
+        work.submitted(offset, 0);
         waiting.add(new Waiting(work, offset, reason, letter));
         waitingBytes += letter.payload().bytes();
     }
@@ -156,6 +156,7 @@ final class RejectedRecords {
                         + " of them";
         for (int i = 0; i < done.records.size(); i++) {
             Waiting each = done.records.get(i);
+            each.work.answered(each.offset, 0);
             if (kept.get(i)) {
                 each.work.settled(each.offset);
                 telemetry.metrics().kafkaRecords.labelValues(each.work.partition().topic(), "dead_letter").inc();

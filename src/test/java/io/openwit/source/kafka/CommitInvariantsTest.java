@@ -1,0 +1,169 @@
+package io.openwit.source.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.openwit.base.deadletter.InputDeadLetterStore;
+import io.openwit.base.deadletter.InputDeadLetterStore.Kind;
+import io.openwit.base.disk.FileDisk;
+import io.openwit.base.model.Invariant;
+import io.openwit.base.process.StepperThreads;
+import io.openwit.source.SourceFixture;
+import java.io.IOException;
+import java.lang.reflect.Field;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Makes the mistakes that [PartitionReader#checkCommit] exists for, and checks that none of them reaches the brokers.
+class CommitInvariantsTest {
+    private static final Partition PARTITION = new Partition("otlp_logs", 0);
+    private static final TopicRule RULE =
+            new TopicRule("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false);
+    private static final String COVERS_FIRST = "a Kafka commit at 1 covers offset 0, which is in flight";
+
+    @TempDir
+    private Path directory;
+
+    private final SourceFixture fixture = new SourceFixture();
+    private final PlayedClient client = new PlayedClient();
+    private final PartitionReader reader = new PartitionReader(PARTITION, RULE, 0, new CommittedProgress(0, ""), true);
+
+    @AfterEach
+    void close() {
+        fixture.close();
+    }
+
+    @Test
+    void aRecordInFlightIsNotCommitted() {
+        settleTooEarly(reader, 0);
+
+        assertStopped(COVERS_FIRST, this::commit);
+    }
+
+    @Test
+    void aRecordInFlightIsNotListedAsSettledBehindTheOffset() {
+        reader.waits(0);
+        settleTooEarly(reader, 1);
+
+        assertStopped("a Kafka commit at 0 covers offset 1, which is in flight", this::commit);
+    }
+
+    @Test
+    void aRecordThatWaitsOrWasNeverReadIsNotCommitted() {
+        assertStopped("offset 0, which is still to read", () -> reader.checkCommit(new CommittedProgress(1, "")));
+        reader.waits(0);
+        reader.settled(1);
+        assertStopped("offset 0, which is still to read", () -> reader.checkCommit(new CommittedProgress(2, "")));
+    }
+
+    @Test
+    void theCommitsOfOneReaderDoNotGoBack() {
+        reader.settled(0);
+        reader.checkCommit(reader.progress());
+
+        assertStopped("went back from 1 to 0", () -> reader.checkCommit(new CommittedProgress(0, "")));
+    }
+
+    @Test
+    void aMistakeStopsTheNode() throws IOException, ReflectiveOperationException {
+        assertNodeStops(sourceWithMistake());
+    }
+
+    /// librdkafka drops whatever the receiver throws in a rebalance, and the partition is gone afterwards.
+    @Test
+    void aMistakeInARebalanceStopsTheNodeToo() throws IOException, ReflectiveOperationException {
+        KafkaSource source = sourceWithMistake();
+
+        source.revoked(List.of(PARTITION), false);
+
+        assertNodeStops(source);
+    }
+
+    @Test
+    void aMistakeInTheLastCommitIsThrown() throws IOException, ReflectiveOperationException {
+        assertStopped(COVERS_FIRST, sourceWithMistake()::close);
+    }
+
+    /// The group's offset is reset, or the topic is truncated or recreated, while a record of the old reader is in
+    /// flight.
+    @Test
+    void aPartitionThatBeginsElsewhereBreaksNothing() throws IOException, ReflectiveOperationException {
+        KafkaSource source = source();
+        for (long begin : new long[] {50, 900, 7}) {
+            client.range = new KafkaClient.Range(begin, begin + 10);
+            client.committed.clear();
+            source.assigned(PARTITION);
+            source.step();
+            PartitionReader old = readerOf(source);
+            old.submitted(old.next(), 1);
+
+            source.revoked(List.of(PARTITION), false);
+
+            assertThat(client.committed.get(PARTITION).next()).isEqualTo(old.next()).isBetween(begin, begin + 10);
+        }
+        source.close();
+    }
+
+    private void commit() throws KafkaFailure {
+        new OffsetCommitter(client, Duration.ZERO, fixture.clocks, fixture.telemetry).tell(List.of(reader), true);
+    }
+
+    private static void settleTooEarly(PartitionReader reader, long offset) {
+        reader.submitted(offset, 1);
+        reader.settled(offset);
+    }
+
+    private KafkaSource source() throws IOException {
+        return new KafkaSource(
+                KafkaKeys.of(true, 1 << 20, Duration.ofMillis(1)),
+                List.of(RULE),
+                client,
+                fixture.gateway,
+                new InputDeadLetterStore(new FileDisk(), directory, Kind.RECORDS, 1 << 20, fixture.telemetry),
+                new KnownTopics(new FileDisk(), directory),
+                fixture.clocks,
+                fixture.telemetry,
+                fixture.virtualThreads);
+    }
+
+    private KafkaSource sourceWithMistake() throws IOException, ReflectiveOperationException {
+        client.range = new KafkaClient.Range(0, 0);
+        KafkaSource source = source();
+        source.assigned(PARTITION);
+        source.step();
+        client.told.clear();
+        settleTooEarly(readerOf(source), 0);
+        return source;
+    }
+
+    /// No input can cause the mistakes, so the tests reach into the source.
+    private static PartitionReader readerOf(KafkaSource source) throws ReflectiveOperationException {
+        Field partitions = KafkaSource.class.getDeclaredField("partitions");
+        partitions.setAccessible(true);
+        return ((AssignedPartitions) partitions.get(source)).find(PARTITION);
+    }
+
+    private void assertNodeStops(KafkaSource source) {
+        CompletableFuture<String> fatal = new CompletableFuture<>();
+        StepperThreads threads = new StepperThreads(fixture.telemetry, Duration.ofMillis(1), fatal::complete);
+        try {
+            threads.start("kafka", source);
+
+            assertThat(fatal).succeedsWithin(Duration.ofSeconds(30)).asString().contains(COVERS_FIRST);
+            assertThat(client.told).isEmpty();
+        } finally {
+            threads.endRemaining();
+        }
+    }
+
+    private void assertStopped(String message, ThrowingCallable mistake) {
+        assertThatThrownBy(mistake).isInstanceOf(Invariant.Broken.class).hasMessageContaining(message);
+        assertThat(client.told).isEmpty();
+    }
+}
