@@ -55,6 +55,7 @@ final class HttpExportHandler {
     /// The usual targets, which need no parsing.
     private final Map<String, Target> usual = new HashMap<>();
 
+    private final RpcStatus noSuchPath;
     private final int maxRequests;
     private final Gateway gateway;
     private final CorsPolicy browsers;
@@ -73,6 +74,7 @@ final class HttpExportHandler {
         for (HttpProtocol protocol : protocols) {
             protocol.paths().forEach(each -> usual.put(each.path(), new Target(protocol, each.path())));
         }
+        noSuchPath = new RpcStatus(Code.NOT_FOUND, "no such path: " + HttpProtocol.whereToPost(protocols));
         maxRequests = config.get(HttpSettings.HTTP_MAX_REQUESTS);
         throttleWait = Duration.ofMillis(config.get(HttpSettings.THROTTLE_WAIT_MS));
         this.gateway = gateway;
@@ -130,15 +132,11 @@ final class HttpExportHandler {
         if (browsers.isPreflight(head)) {
             return CorsPolicy.PREFLIGHT;
         }
-        boolean json = !HttpAnswer.PROTOBUF_TYPE.equals(head.contentType());
         if (target == null) {
-            RpcStatus status = new RpcStatus(
-                    Code.NOT_FOUND, "no such path: POST to /v1/logs, /v1/traces or /v1/metrics; for other protocols to"
-                            + " /api/v1/write, /loki/api/v1/push or /es/_bulk");
             unknownPaths.log(head);
-            return refusals.refusal("not_found", NOT_FOUND, status, json);
+            return refusals.refusal("not_found", NOT_FOUND, noSuchPath, !head.isProtobuf());
         }
-        return check(exchange, head, target, json || !(target.protocol instanceof OtlpProtocol));
+        return check(exchange, head, target, target.protocol.hasJsonErrors(head));
     }
 
     /// A client that only reads loses nothing: shippers look for many paths that the node does not have.
@@ -175,8 +173,7 @@ final class HttpExportHandler {
 
     private @Nullable HttpAnswer takeSlot(HttpExchange exchange, RequestHead head, Target target, boolean json) {
         Signal signal = target.protocol.signal();
-        Peer client = exchange.client().peer(head);
-        Peer peer = target.protocol instanceof OtlpProtocol ? client : client.meaningOrgId();
+        Peer peer = target.protocol.peer(exchange.client().peer(head));
         exchange.trace(gateway.trace(SOURCE, peer.header()));
         if (closing) {
             return refusals.unavailable("stopping", "the server is stopping", json).closing();

@@ -8,12 +8,14 @@ import io.openwit.base.model.HttpPath;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Signal;
 import io.openwit.gateway.Encoding;
+import io.openwit.gateway.access.Peer;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.source.BodyReader.Packing;
 import io.openwit.wire.transcode.Transcoder;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A protocol of the HTTP port: its paths, how its bodies are read, and its answers. Tokens, limits, rules and
@@ -63,7 +65,18 @@ public abstract class HttpProtocol {
                 new ElasticsearchProtocol(config.get(HttpSettings.ELASTICSEARCH_VERSION)));
     }
 
-    /// The paths, for the reference.
+    /// Tells a client that asked for an unknown path where these protocols take rows.
+    static String whereToPost(List<HttpProtocol> protocols) {
+        return "POST to " + mainPaths(protocols.stream().filter(HttpProtocol::isOtlp)) + "; for other protocols to "
+                + mainPaths(protocols.stream().filter(protocol -> !protocol.isOtlp()));
+    }
+
+    private static String mainPaths(Stream<HttpProtocol> protocols) {
+        List<String> paths = protocols.map(protocol -> protocol.paths().getFirst().path()).toList();
+        return String.join(", ", paths.subList(0, paths.size() - 1)) + " or " + paths.getLast();
+    }
+
+    /// The paths, for the reference. The first one is the usual path for rows.
     public abstract List<HttpPath> paths();
 
     /// @param path as [RequestTarget#path] returns it
@@ -75,6 +88,21 @@ public abstract class HttpProtocol {
     ///
     /// @return null for any other request
     abstract @Nullable HttpAnswer probe(RequestHead head, String path);
+
+    /// Whether [#whereToPost] lists the protocol as OTLP.
+    boolean isOtlp() {
+        return false;
+    }
+
+    /// Whether the body of an error is JSON, and not protobuf.
+    boolean hasJsonErrors(RequestHead head) {
+        return true;
+    }
+
+    /// The client, with its headers read as the protocol's senders mean them.
+    Peer peer(Peer client) {
+        return client.meaningOrgId();
+    }
 
     /// Whether rows may come with this method and path.
     boolean takes(String method, String path) {

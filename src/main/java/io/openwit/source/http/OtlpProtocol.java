@@ -3,6 +3,7 @@ package io.openwit.source.http;
 import io.openwit.base.model.HttpPath;
 import io.openwit.base.model.Signal;
 import io.openwit.gateway.Encoding;
+import io.openwit.gateway.access.Peer;
 import io.openwit.source.BodyReader.Packing;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -65,6 +66,21 @@ final class OtlpProtocol extends HttpProtocol {
     @Nullable
     HttpAnswer probe(RequestHead head, String asked) {
         return null;
+    }
+
+    @Override
+    boolean isOtlp() {
+        return true;
+    }
+
+    @Override
+    boolean hasJsonErrors(RequestHead head) {
+        return !head.isProtobuf();
+    }
+
+    @Override
+    Peer peer(Peer client) {
+        return client;
     }
 
     @Override

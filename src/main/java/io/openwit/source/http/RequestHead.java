@@ -79,6 +79,10 @@ record RequestHead(String method, String target, HttpHeaders headers, long lengt
         return method.equals("GET") || method.equals("HEAD");
     }
 
+    boolean isProtobuf() {
+        return HttpAnswer.PROTOBUF_TYPE.equals(contentType());
+    }
+
     /// Whether `User-Agent` begins with the name of this program.
     boolean isFrom(String program) {
         return headers.get(HttpHeaderNames.USER_AGENT, "").startsWith(program);
