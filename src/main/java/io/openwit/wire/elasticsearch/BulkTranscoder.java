@@ -1,5 +1,6 @@
 package io.openwit.wire.elasticsearch;
 
+import io.openwit.wire.columnar.bytes.Longs;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.LargeRequestException;
@@ -7,7 +8,7 @@ import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.answer.ReadResult;
 import io.openwit.wire.otlp.answer.RejectedPositions;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.transcode.LongList;
+import io.openwit.wire.transcode.ElementLimit;
 import io.openwit.wire.transcode.Transcoder;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -19,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 public final class BulkTranscoder implements Transcoder {
     /// The answer has an item for each action, so their number and the size of the answer are limited.
     public static final int MAX_ACTIONS = 1 << 18;
+
+    private static final ElementLimit ACTION_LIMIT = new ElementLimit(MAX_ACTIONS, "actions");
     static final int MAX_ANSWER_BYTES = 64 << 20;
 
     /// The size of an item without its index and id.
@@ -31,7 +34,7 @@ public final class BulkTranscoder implements Transcoder {
     private final List<Action> actions = new ArrayList<>();
 
     /// For each action, the length of the OTLP request after it.
-    private final LongList ends = new LongList(MAX_ACTIONS, "actions");
+    private final Longs ends = new Longs(32);
     private final BitSet unread = new BitSet();
     private final BitSet rejected = new BitSet();
     private boolean hasAnyId;
@@ -81,7 +84,7 @@ public final class BulkTranscoder implements Transcoder {
     public void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, ReadResult result)
             throws MalformedRequestException {
         actions.clear();
-        ends.clear();
+        ends.truncate(0);
         rejected.clear();
         answerBytes = 0;
         BulkLines lines = new BulkLines(body, length, index, rules, result);
@@ -98,7 +101,7 @@ public final class BulkTranscoder implements Transcoder {
     private void convert(BulkLines lines, ByteSink out) throws MalformedRequestException {
         Action action = lines.action();
         unread.set(actions.size(), !lines.document(out));
-        ends.add(out.length());
+        ACTION_LIMIT.add(ends, out.length());
         actions.add(action);
         hasAnyId |= !action.id.isEmpty();
         answerBytes += ITEM_BYTES + action.index.length() + action.id.length();
@@ -120,7 +123,7 @@ public final class BulkTranscoder implements Transcoder {
     /// The first action after which the OTLP request has this length.
     private int actionOf(int rowEnd) {
         int low = 0;
-        for (int high = ends.size() - 1; low < high;) {
+        for (int high = ends.size - 1; low < high;) {
             int middle = (low + high) >>> 1;
             if (ends.get(middle) < rowEnd) {
                 low = middle + 1;

@@ -6,6 +6,7 @@ import static io.openwit.wire.transcode.ProtoFields.VARINT;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
+import io.openwit.wire.columnar.bytes.Longs;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
@@ -14,13 +15,15 @@ import io.openwit.wire.encoding.OtlpTags.BucketsTag;
 import io.openwit.wire.encoding.OtlpTags.ExponentialTag;
 import io.openwit.wire.encoding.OtlpTags.HistogramTag;
 import io.openwit.wire.encoding.ProtobufReader;
-import io.openwit.wire.transcode.LongList;
+import io.openwit.wire.transcode.ElementLimit;
 import io.openwit.wire.transcode.ProtoFields;
 
 /// Converts the native histograms of a request to points of OTLP. Not thread-safe.
 final class NativeHistogram {
     /// Most buckets of one sign. The gaps between spans count, because OTLP has none.
     static final int MAX_BUCKETS = 1 << 14;
+
+    private static final ElementLimit LISTED = new ElementLimit(16 * MAX_BUCKETS, "buckets in one histogram");
 
     private static final int MAX_REQUEST_BUCKETS = 1 << 22;
     private static final int MIN_SCHEMA = -4;
@@ -51,7 +54,7 @@ final class NativeHistogram {
     private final ProtobufReader wire;
     private final Buckets positive = new Buckets();
     private final Buckets negative = new Buckets();
-    private final LongList bounds = newList();
+    private final Longs bounds = new Longs(32);
     private long count;
     private long sum;
     private int schema;
@@ -61,10 +64,6 @@ final class NativeHistogram {
 
     NativeHistogram(ProtobufReader wire) {
         this.wire = wire;
-    }
-
-    private static LongList newList() {
-        return new LongList(16 * MAX_BUCKETS, "buckets in one histogram");
     }
 
     /// @return whether OTLP can express the histogram
@@ -79,13 +78,13 @@ final class NativeHistogram {
                 case SCHEMA -> schema = ProtobufReader.zigZag(field.value());
                 case ZERO_THRESHOLD -> zeroThreshold = field.value();
                 case ZERO_COUNT -> zeroCount = field.value();
-                case NEGATIVE_SPANS -> negative.spans.add(field.value());
-                case NEGATIVE_DELTAS | VARINT, NEGATIVE_DELTAS | LEN -> field.addTo(negative.deltas, VARINT);
-                case POSITIVE_SPANS -> positive.spans.add(field.value());
-                case POSITIVE_DELTAS | VARINT, POSITIVE_DELTAS | LEN -> field.addTo(positive.deltas, VARINT);
+                case NEGATIVE_SPANS -> LISTED.add(negative.spans, field.value());
+                case NEGATIVE_DELTAS | VARINT, NEGATIVE_DELTAS | LEN -> field.addTo(negative.deltas, VARINT, LISTED);
+                case POSITIVE_SPANS -> LISTED.add(positive.spans, field.value());
+                case POSITIVE_DELTAS | VARINT, POSITIVE_DELTAS | LEN -> field.addTo(positive.deltas, VARINT, LISTED);
                 case RESET_HINT -> isCounter &= field.value() != GAUGE_HINT;
                 case TIME -> timeMillis = field.value();
-                case BOUNDS | I64, BOUNDS | LEN -> field.addTo(bounds, I64);
+                case BOUNDS | I64, BOUNDS | LEN -> field.addTo(bounds, I64, LISTED);
                 case START -> startMillis = field.value();
                 default -> {
                 }
@@ -102,7 +101,7 @@ final class NativeHistogram {
         schema = 0;
         zeroThreshold = 0;
         zeroCount = 0;
-        bounds.clear();
+        bounds.truncate(0);
         positive.clear();
         negative.clear();
     }
@@ -111,9 +110,9 @@ final class NativeHistogram {
         if (schema != CUSTOM_BOUNDS) {
             return schema >= MIN_SCHEMA && schema <= MAX_SCHEMA;
         }
-        return negative.counts.size() == 0
+        return negative.counts.size == 0
                 && positive.first >= 0
-                && positive.first <= bounds.size() + 1 - positive.counts.size();
+                && positive.first <= bounds.size + 1 - positive.counts.size;
     }
 
     boolean isStale() {
@@ -129,12 +128,12 @@ final class NativeHistogram {
         out.putNumber(HistogramTag.COUNT, count);
         out.putNumber(HistogramTag.SUM, sum);
         if (schema == CUSTOM_BOUNDS) {
-            for (int i = 0; i <= bounds.size(); i++) {
+            for (int i = 0; i <= bounds.size; i++) {
                 int at = i - positive.first;
-                boolean isSent = at >= 0 && at < positive.counts.size();
+                boolean isSent = at >= 0 && at < positive.counts.size;
                 out.putNumber(HistogramTag.BUCKET_COUNTS, isSent ? positive.counts.get(at) : 0);
             }
-            for (int i = 0; i < bounds.size(); i++) {
+            for (int i = 0; i < bounds.size; i++) {
                 out.putNumber(HistogramTag.EXPLICIT_BOUNDS, bounds.get(i));
             }
             return;
@@ -148,17 +147,17 @@ final class NativeHistogram {
 
     /// The buckets of one sign.
     private final class Buckets {
-        final LongList spans = newList();
-        final LongList deltas = newList();
+        final Longs spans = new Longs(32);
+        final Longs deltas = new Longs(32);
 
         /// The result of [#expand]: the counts without gaps, and the index of the first one.
-        final LongList counts = newList();
+        final Longs counts = new Longs(32);
         int first;
 
         void clear() {
-            spans.clear();
-            deltas.clear();
-            counts.clear();
+            spans.truncate(0);
+            deltas.truncate(0);
+            counts.truncate(0);
             first = 0;
         }
 
@@ -166,7 +165,7 @@ final class NativeHistogram {
         boolean expand() throws MalformedRequestException {
             int next = 0;
             long inBucket = 0;
-            for (int span = 0; span < spans.size(); span++) {
+            for (int span = 0; span < spans.size; span++) {
                 int offset = 0;
                 long length = 0;
                 for (ProtoFields field = new ProtoFields(wire, spans.get(span)); field.next();) {
@@ -175,7 +174,7 @@ final class NativeHistogram {
                 }
                 first = span == 0 ? offset : first;
                 int gap = span == 0 ? 0 : offset;
-                if (gap < 0 || length > deltas.size() - next || length + gap + counts.size() > MAX_BUCKETS) {
+                if (gap < 0 || length > deltas.size - next || length + gap + counts.size > MAX_BUCKETS) {
                     return false;
                 }
                 requestBuckets += gap + length;
@@ -187,21 +186,21 @@ final class NativeHistogram {
                     if (inBucket < 0) {
                         return false;
                     }
-                    counts.add(i < 0 ? 0 : inBucket);
+                    counts.put(i < 0 ? 0 : inBucket);
                 }
             }
-            return next == deltas.size();
+            return next == deltas.size;
         }
 
         void write(int tag, ByteSink out) throws MalformedRequestException {
-            if (counts.size() == 0) {
+            if (counts.size == 0) {
                 return;
             }
             int buckets = out.openShort(tag);
             // Prometheus numbers a bucket by its upper bound, and OTLP by its lower one.
             out.putNumber(BucketsTag.OFFSET, CodedOutputStream.encodeZigZag64(first - 1));
             int packed = out.openShort(BucketsTag.PACKED_BUCKET_COUNTS);
-            for (int i = 0; i < counts.size(); i++) {
+            for (int i = 0; i < counts.size; i++) {
                 out.putVarint(counts.get(i));
             }
             out.closeShort(packed);

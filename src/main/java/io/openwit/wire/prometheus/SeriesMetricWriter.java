@@ -2,6 +2,7 @@ package io.openwit.wire.prometheus;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.wire.columnar.bytes.Longs;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
@@ -13,7 +14,6 @@ import io.openwit.wire.encoding.OtlpTags.RequestTag;
 import io.openwit.wire.encoding.OtlpTags.ResourceTag;
 import io.openwit.wire.encoding.OtlpTags.ScopeTag;
 import io.openwit.wire.rules.SecretKeyRules;
-import io.openwit.wire.transcode.LongList;
 import io.openwit.wire.transcode.TextFields;
 import java.util.Arrays;
 import java.util.List;
@@ -38,12 +38,12 @@ final class SeriesMetricWriter {
     private final ByteSink out;
 
     /// The labels of the series: those of its points, those of its resource and scope, and its name.
-    private final LongList own = SeriesReader.newLabels();
-    private final LongList shared = SeriesReader.newLabels();
+    private final Longs own = new Longs(32);
+    private final Longs shared = new Longs(32);
     private long name;
 
     /// The labels of the open resource and scope.
-    private final LongList openShared = SeriesReader.newLabels();
+    private final Longs openShared = new Longs(32);
     private long openName;
     private @Nullable Shape openShape;
 
@@ -64,21 +64,21 @@ final class SeriesMetricWriter {
 
     /// Moves on to the series that was read last.
     void nextSeries() throws MalformedRequestException {
-        own.clear();
-        shared.clear();
+        own.truncate(0);
+        shared.truncate(0);
         name = 0;
-        for (int i = 0; i < series.labels.size(); i += 2) {
+        for (int i = 0; i < series.labels.size; i += 2) {
             long key = series.labels.get(i);
             if (name == 0 && TextFields.is("__name__", body, key)) {
                 name = series.labels.get(i + 1);
             } else if (Slice.length(series.labels.get(i + 1)) > 0) { // In Prometheus, an empty label is no label.
-                LongList to = isShared(key) ? shared : own;
-                to.add(key);
-                to.add(series.labels.get(i + 1));
+                Longs to = isShared(key) ? shared : own;
+                to.put(key);
+                to.put(series.labels.get(i + 1));
             }
         }
-        boolean isSame = resourceAt != 0 && shared.size() == openShared.size();
-        for (int i = 0; isSame && i < shared.size(); i++) {
+        boolean isSame = resourceAt != 0 && shared.size == openShared.size;
+        for (int i = 0; isSame && i < shared.size; i++) {
             isSame = areEqual(shared.get(i), openShared.get(i));
         }
         if (!isSame) {
@@ -105,12 +105,12 @@ final class SeriesMetricWriter {
     }
 
     private void openResource() throws MalformedRequestException {
-        openShared.clear();
+        openShared.truncate(0);
         resourceAt = out.openMessage(RequestTag.RESOURCE_ENTRIES);
         int resource = out.openShort(EntryTag.ENVELOPE);
-        for (int i = 0; i < shared.size(); i += 2) {
-            openShared.add(shared.get(i));
-            openShared.add(shared.get(i + 1));
+        for (int i = 0; i < shared.size; i += 2) {
+            openShared.put(shared.get(i));
+            openShared.put(shared.get(i + 1));
             if (!TextFields.begins(SCOPE, body, shared.get(i))) {
                 String key = TextFields.is("job", body, shared.get(i)) ? "service.name" : "service.instance.id";
                 TextFields.attribute(ResourceTag.ATTRIBUTES, key, body, shared.get(i + 1), out);
@@ -124,7 +124,7 @@ final class SeriesMetricWriter {
         scopeAt = out.openMessage(EntryTag.CONTENT);
         int scope = out.openShort(EntryTag.ENVELOPE);
         long url = 0;
-        for (int i = 0; i < shared.size(); i += 2) {
+        for (int i = 0; i < shared.size; i += 2) {
             if (TextFields.begins(SCOPE, body, shared.get(i))) {
                 String key = TextFields.string(body, shared.get(i)).substring(SCOPE.length());
                 long value = shared.get(i + 1);
@@ -151,7 +151,7 @@ final class SeriesMetricWriter {
             openMetric(shape);
         }
         int point = out.openMedium(DataTag.DATA_POINTS);
-        for (int i = 0; i < own.size(); i += 2) {
+        for (int i = 0; i < own.size; i += 2) {
             TextFields.attribute(attributesTag, body, own.get(i), own.get(i + 1), out);
         }
         return point;

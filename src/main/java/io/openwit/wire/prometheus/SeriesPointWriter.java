@@ -4,6 +4,7 @@ import static io.openwit.wire.transcode.ProtoFields.I64;
 import static io.openwit.wire.transcode.ProtoFields.VARINT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.wire.columnar.bytes.Longs;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
@@ -15,7 +16,6 @@ import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
 import io.openwit.wire.encoding.OtlpTags.NumberTag;
 import io.openwit.wire.encoding.OtlpTags.ValueTag;
 import io.openwit.wire.encoding.ProtobufReader;
-import io.openwit.wire.transcode.LongList;
 import io.openwit.wire.transcode.ProtoFields;
 import io.openwit.wire.transcode.TextFields;
 import java.util.List;
@@ -41,7 +41,7 @@ final class SeriesPointWriter {
     private final WrittenSampleCounter written;
     private final ByteSink out;
     private final NativeHistogram histogram;
-    private final LongList labels = SeriesReader.newLabels();
+    private final Longs labels = new Longs(32);
 
     /// The open point, and the tag of its exemplars.
     private int point;
@@ -160,7 +160,7 @@ final class SeriesPointWriter {
         int exemplar = out.openShort(exemplarsTag);
         out.putNumber(ExemplarTag.TIME_UNIX_NANO, nanos(exemplarMillis));
         out.putNumber(ExemplarTag.AS_DOUBLE, exemplarValue);
-        for (int i = 0; i < labels.size(); i += 2) {
+        for (int i = 0; i < labels.size; i += 2) {
             if (!id(i, "trace_id", ExemplarTag.TRACE_ID, TextFields.TRACE_ID_BYTES)
                     && !id(i, "span_id", ExemplarTag.SPAN_ID, TextFields.SPAN_ID_BYTES)) {
                 TextFields.attribute(

@@ -3,12 +3,13 @@ package io.openwit.wire.prometheus;
 import static io.openwit.wire.transcode.ProtoFields.LEN;
 import static io.openwit.wire.transcode.ProtoFields.VARINT;
 
+import io.openwit.wire.columnar.bytes.Longs;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.ProtobufReader;
-import io.openwit.wire.transcode.LongList;
+import io.openwit.wire.transcode.ElementLimit;
 import io.openwit.wire.transcode.ProtoFields;
 import java.nio.ByteBuffer;
 
@@ -17,8 +18,9 @@ import java.nio.ByteBuffer;
 final class SeriesReader {
     static final int SAMPLES = 2 << 3 | LEN;
 
-    private static final int MAX_SYMBOLS = 1 << 20;
-    private static final int MAX_LABEL_TEXTS = 1 << 13;
+    private static final ElementLimit SYMBOL_LIMIT = new ElementLimit(1 << 20, "symbols");
+    private static final ElementLimit LABEL_LIMIT =
+            new ElementLimit(1 << 13, "names and values of labels in one series");
 
     // The fields of a request.
     private static final int V1_SERIES = 1 << 3 | LEN;
@@ -44,7 +46,7 @@ final class SeriesReader {
     final int exemplarsTag;
 
     /// Names and values in turn.
-    final LongList labels = newLabels();
+    final Longs labels = new Longs(32);
 
     long type;
     long help;
@@ -58,7 +60,7 @@ final class SeriesReader {
 
     private final ProtobufReader wire;
     private final boolean isV2;
-    private final LongList symbols = new LongList(MAX_SYMBOLS, "symbols");
+    private final Longs symbols = new Longs(32);
     private long expandedBytes;
 
     /// @throws MalformedRequestException the request has the other version, as which it would seem to be empty
@@ -76,16 +78,12 @@ final class SeriesReader {
             if (field.tag() == seriesTag) {
                 wire.prefetch(Slice.at(field.value()));
             } else if (field.tag() == V2_SYMBOLS) {
-                symbols.add(field.value());
+                SYMBOL_LIMIT.add(symbols, field.value());
             }
         }
-        if (isV2 && symbols.size() > 0 && Slice.length(symbols.get(0)) > 0) {
+        if (isV2 && symbols.size > 0 && Slice.length(symbols.get(0)) > 0) {
             throw wire.malformed("the first symbol is not empty", Slice.at(symbols.get(0)));
         }
-    }
-
-    static LongList newLabels() {
-        return new LongList(MAX_LABEL_TEXTS, "names and values of labels in one series");
     }
 
     void read(long message) throws MalformedRequestException {
@@ -119,29 +117,29 @@ final class SeriesReader {
     /// Reads the labels of a series or an exemplar.
     ///
     /// @return as [#data]
-    long readLabels(long message, LongList texts) throws MalformedRequestException {
-        texts.clear();
+    long readLabels(long message, Longs texts) throws MalformedRequestException {
+        texts.truncate(0);
         int rest = Slice.at(message);
         boolean isBeginning = true;
         for (ProtoFields field = new ProtoFields(wire, message); field.next();) {
             isBeginning &= field.tag() == LABELS;
             rest = isBeginning ? Slice.end(field.value()) : rest;
             if (isV2 && (field.tag() == LABELS || field.tag() == V2_UNPACKED_LABELS)) {
-                field.addTo(texts, VARINT);
+                field.addTo(texts, VARINT, LABEL_LIMIT);
             } else if (field.tag() == LABELS) {
                 readLabel(field.value(), texts);
             }
         }
-        if (texts.size() % 2 != 0) {
+        if (texts.size % 2 != 0) {
             throw wire.malformed("labels have an odd number of references", Slice.at(message));
         }
-        for (int i = 0; isV2 && i < texts.size(); i++) {
-            texts.set(i, symbol(texts.get(i), message));
+        for (int i = 0; isV2 && i < texts.size; i++) {
+            texts.array[i] = symbol(texts.get(i), message);
         }
         return Slice.of(rest, Slice.end(message) - rest);
     }
 
-    private void readLabel(long message, LongList texts) throws MalformedRequestException {
+    private void readLabel(long message, Longs texts) throws MalformedRequestException {
         byte[] bytes = wire.bytes();
         int at = Slice.at(message);
         int end = Slice.end(message);
@@ -149,11 +147,11 @@ final class SeriesReader {
         int value = at + 2 + bytes[at + 1];
         if (bytes[at] == NAME && bytes[at + 1] >= 0 && value + 2 <= end && bytes[value] == VALUE
                 && value + 2 + bytes[value + 1] == end) {
-            texts.add(Slice.of(at + 2, bytes[at + 1]));
-            texts.add(Slice.of(value + 2, bytes[value + 1]));
+            LABEL_LIMIT.add(texts, Slice.of(at + 2, bytes[at + 1]));
+            LABEL_LIMIT.add(texts, Slice.of(value + 2, bytes[value + 1]));
         } else {
-            texts.add(wire.first(NAME, message));
-            texts.add(wire.first(VALUE, message));
+            LABEL_LIMIT.add(texts, wire.first(NAME, message));
+            LABEL_LIMIT.add(texts, wire.first(VALUE, message));
         }
     }
 
@@ -170,7 +168,7 @@ final class SeriesReader {
     }
 
     private long symbol(long reference, long message) throws MalformedRequestException {
-        if (reference < 0 || reference >= symbols.size()) {
+        if (reference < 0 || reference >= symbols.size) {
             throw wire.malformed("there is no symbol " + reference, Slice.at(message));
         }
         long text = symbols.get((int) reference);

@@ -1,5 +1,6 @@
 package io.openwit.wire.transcode;
 
+import io.openwit.wire.columnar.bytes.Longs;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.ProtobufReader;
@@ -62,13 +63,13 @@ public final class ProtoFields {
     /// Appends the numbers of a repeated field, which may be packed.
     ///
     /// @param type the wire type of a single number
-    public void addTo(LongList numbers, int type) throws MalformedRequestException {
+    public void addTo(Longs numbers, int type, ElementLimit limit) throws MalformedRequestException {
         if ((tag & 7) != LEN) {
-            numbers.add(value);
+            limit.add(numbers, value);
             return;
         }
         for (int from = Slice.at(value); from < at; from = type == I64 ? from + Long.BYTES : wire.next) {
-            numbers.add(type == I64 ? wire.fixed64(from, at) : wire.varint(from, at));
+            limit.add(numbers, type == I64 ? wire.fixed64(from, at) : wire.varint(from, at));
         }
     }
 }

@@ -1,5 +1,5 @@
 /// What the translations of other protocols share: their contract [Transcoder], a cursor over protobuf
-/// ([ProtoFields]), and a writer of attributes and ids ([TextFields]).
+/// ([ProtoFields]), a writer of attributes and ids ([TextFields]), and the limit of a list ([ElementLimit]).
 @NullMarked
 package io.openwit.wire.transcode;
 

@@ -23,6 +23,10 @@ public final class Longs {
         array[size++] = value;
     }
 
+    public long get(int i) {
+        return array[i];
+    }
+
     /// Appends a value `times` times.
     public void fill(long value, int times) {
         int at = room(times);
