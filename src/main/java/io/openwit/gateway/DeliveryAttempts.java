@@ -18,7 +18,7 @@ final class DeliveryAttempts {
     static final int MAX_REFUSALS = 4;
 
     /// A refusal that comes later than this is the last one. The clients are about to give up and send the rows again,
-    /// and a further node would store them where their repeats do not arrive.
+    /// and a further node would store them where their retries do not arrive.
     static final Duration LATE = Duration.ofSeconds(5);
 
     private final Key key;

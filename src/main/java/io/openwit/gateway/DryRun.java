@@ -127,7 +127,7 @@ public final class DryRun {
     /// Tries a request out, and lets the caller look at the rows that would be stored.
     ///
     /// @param body at 0 to `length`; borrowed until this returns
-    /// @param viewer gets each batch in the order of [Result#stored]; the request may be refused all the same
+    /// @param viewer gets each batch in the order of [Result#stored]; the request may be rejected all the same
     /// @param show makes the answer; it runs while no other request does, because that takes much memory too
     public <T> T run(
             Caller caller,

@@ -23,8 +23,8 @@ final class FailedRequests {
     /// Most remembered failures; beyond it, the oldest one is forgotten. Each takes about 100 bytes.
     static final int MAX_REMEMBERED = 1 << 14;
 
-    /// Larger requests are not kept, because a letter takes several times its size on the heap. Their clients continue
-    /// to get *Unavailable*.
+    /// Larger requests are not kept, because a dead letter takes several times its size on the heap. Their clients
+    /// continue to get *Unavailable*.
     static final int MAX_KEPT_BYTES = 16 << 20;
 
     /// Bytes at each end of a request that are checksummed. They contain times of rows, so they differ among requests.

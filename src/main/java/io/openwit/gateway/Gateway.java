@@ -289,7 +289,7 @@ public final class Gateway implements AutoCloseable {
         return new PendingAnswer(answer, pending);
     }
 
-    /// Removes the secrets from the value of a refused Kafka record. They are the same for all tenants and signals.
+    /// Removes the secrets from the value of a rejected Kafka record. They are the same for all tenants and signals.
     ///
     /// @return empty if the value can be kept as it is
     public Optional<RedactedRecord> redact(byte[] value) {
@@ -336,7 +336,8 @@ public final class Gateway implements AutoCloseable {
     }
 
     /// Chooses the same worker for the small requests of a tenant and signal, so that they share batches. For large
-    /// requests, and if that worker has a backlog, chooses workers in turn, but takes the next one if it has less to do.
+    /// requests, and if that worker has a backlog, chooses workers in turn, but takes the next one if it has less to
+    /// do.
     private GatewayWorker pickWorker(ExportRequest request) {
         int stream = request.caller().tenant().hashCode() + request.signal().ordinal();
         GatewayWorker usual = workers.get(Math.floorMod(stream, workers.size()));

@@ -82,7 +82,7 @@ final class GatewayWorker implements Stepper {
     private final SizeLimitedReader reader;
     private final JsonTranscoder transcoder = new JsonTranscoder();
     private final NdjsonTranscoder lines = new NdjsonTranscoder();
-    private final EmptyRequestExplainer nothingUnderstood = new EmptyRequestExplainer();
+    private final EmptyRequestExplainer emptyRequests = new EmptyRequestExplainer();
     private final TranscodingMemory transcodingMemory;
     private final ByteSink transcoded;
     private final ArrowMemory arrowMemory;
@@ -193,16 +193,16 @@ final class GatewayWorker implements Stepper {
     /// Reads a request and reports the outcome, whatever happens.
     private void read(PendingRequest pending) {
         ExportRequest request = pending.request();
-        RequestInProgress reading = new RequestInProgress(pending, shared.routes().get(), open, ordinals, metrics);
+        RequestInProgress inProgress = new RequestInProgress(pending, shared.routes().get(), open, ordinals, metrics);
         Outcome outcome;
         try (var timing = shared.telemetry().begin(Stage.DECODE).in(request.trace())) {
             timing.with(SpanAttribute.TENANT, request.caller().tenant().value())
                     .with(SpanAttribute.BYTES, request.body().length());
-            outcome = decode(request, reading);
+            outcome = decode(request, inProgress);
         } catch (RuntimeException | Error e) {
             // This is a mistake in the code, and the columns may be half written. They are dropped, including the rows
             // of other requests.
-            reading.discard();
+            inProgress.discard();
             metrics.requestRefused(request.source(), request.caller().tenant(), "failure");
             boolean itsContent = OpenBatches.isForContent(e);
             outcome = new Unavailable("the gateway failed to read the request", itsContent ? e : null);
@@ -224,7 +224,7 @@ final class GatewayWorker implements Stepper {
 
     /// Returns the outcome of reading the request. The outcomes of its parts are added when their batches have been
     /// delivered.
-    private Outcome decode(ExportRequest sent, RequestInProgress reading) {
+    private Outcome decode(ExportRequest sent, RequestInProgress inProgress) {
         result.clear();
         byte[] bytes = sent.body().array();
         int length = sent.body().length();
@@ -238,7 +238,7 @@ final class GatewayWorker implements Stepper {
         }
         RequestTimes.Precision times;
         try {
-            refuseBinary(request.encoding(), bytes, length);
+            rejectBinary(request.encoding(), bytes, length);
             RowRules rules = applyRules(request);
             if (!request.encoding().isProtobuf()) {
                 length = transcode(request, bytes, length, rules);
@@ -248,12 +248,12 @@ final class GatewayWorker implements Stepper {
                 throw new MalformedRequestException(result.firstReason());
             }
             arrowMemory.release();
-            reading.length(length);
-            times = reader.read(request.signal(), bytes, length, reading);
-            refuseRecordWithoutLines(request);
+            inProgress.length(length);
+            times = reader.read(request.signal(), bytes, length, inProgress);
+            rejectRecordWithoutLines(request);
             String notUnderstood = times == RequestTimes.Precision.NONE ? notUnderstood(request, bytes, length) : "";
             if (!notUnderstood.isEmpty()) {
-                reading.abandon();
+                inProgress.abandon();
                 return withoutRows(request, notUnderstood);
             }
             if (request.transcoder() instanceof Transcoder foreign) {
@@ -262,21 +262,21 @@ final class GatewayWorker implements Stepper {
                 request.body().cover(Math.min(foreign.answerBytes(), bufferBytes / COPY_SHARE));
             }
             if (result.rejected() > 0) {
-                keepRejected(reading.pending(), bytes, length);
+                keepRejected(inProgress.pending(), bytes, length);
             }
         } catch (LargeRequestException e) {
-            reading.abandon();
+            inProgress.abandon();
             return refused(request, Refusal.TOO_LARGE, e.getMessage());
         } catch (MalformedRequestException e) {
-            reading.abandon();
+            inProgress.abandon();
             String otherSignal = request.encoding() == Encoding.PROTOBUF && request.record() == null
-                    ? nothingUnderstood.explain(request.signal(), bytes, 0, length, true, "")
+                    ? emptyRequests.explain(request.signal(), bytes, 0, length, true, "")
                     : "";
             return otherSignal.isEmpty()
                     ? refused(request, Refusal.MALFORMED, e.getMessage())
                     : withoutRows(request, otherSignal);
         } catch (BodyRejectedException e) {
-            reading.abandon();
+            inProgress.abandon();
             countWithoutRoom(request);
             return e.outcome();
         } catch (NoRoomException e) {
@@ -286,14 +286,14 @@ final class GatewayWorker implements Stepper {
             transcoded.release();
             reader.trim();
         }
-        reading.finish(times);
-        reading.pending().firstRejections(result.firstRejections());
-        countRejected(reading.pending());
+        inProgress.finish(times);
+        inProgress.pending().firstRejections(result.firstRejections());
+        countRejected(inProgress.pending());
         countCorrected(request);
         return new Accepted(0, 0, result.rejected(), result.notice(request.encoding().isText()));
     }
 
-    private static void refuseBinary(Encoding encoding, byte[] body, int length) throws MalformedRequestException {
+    private static void rejectBinary(Encoding encoding, byte[] body, int length) throws MalformedRequestException {
         if (encoding == Encoding.ARROW || encoding == Encoding.FOREIGN) {
             return;
         }
@@ -320,8 +320,8 @@ final class GatewayWorker implements Stepper {
         return applied;
     }
 
-    /// Refuses a Kafka record of which no line can be read, so that `on_error` of its topic decides.
-    private void refuseRecordWithoutLines(ExportRequest request) throws MalformedRequestException {
+    /// Rejects a Kafka record of which no line can be read, so that `on_error` of its topic decides.
+    private void rejectRecordWithoutLines(ExportRequest request) throws MalformedRequestException {
         long lines = result.rejected(RejectReason.LINE_INVALID);
         if (request.record() != null && lines > 0 && lines == result.rows() + result.rejected()) {
             throw new MalformedRequestException(result.firstReason() + "; a topic of plain text needs format: text");
@@ -336,7 +336,7 @@ final class GatewayWorker implements Stepper {
     private String notUnderstood(ExportRequest request, byte[] bytes, int length) throws MalformedRequestException {
         String names = request.encoding() == Encoding.JSON ? transcoder.unknownNames().toString() : "";
         boolean hasRows = result.rows() + result.rejected() > 0;
-        String explanation = nothingUnderstood.explain(request.signal(), bytes, 0, length, hasRows, names);
+        String explanation = emptyRequests.explain(request.signal(), bytes, 0, length, hasRows, names);
         if (!explanation.isEmpty() && request.record() != null) {
             throw new MalformedRequestException("the record has no " + request.signal().label()
                     + ": check the signal and the format of its topic in the configuration (" + explanation + ")");
@@ -361,7 +361,7 @@ final class GatewayWorker implements Stepper {
         if (maxBytes == 0) {
             return;
         }
-        // A redacted letter that is rejected again has hashes, also if no rule hashes them at present.
+        // A redacted dead letter that is rejected again has hashes, also if no rule hashes them at present.
         boolean isRedacted = rejectedRows.isRedacted() || request.encoding().isRedacted();
         List<RejectedRowSink.Rows> rows = new ArrayList<>();
         long lines = result.rejected(RejectReason.LINE_INVALID);
@@ -392,7 +392,7 @@ final class GatewayWorker implements Stepper {
         return new Rejected(refusal, String.valueOf(detail));
     }
 
-    /// Answers a request that could not be converted to protobuf for lack of room. It is refused permanently if its
+    /// Answers a request that could not be converted to protobuf for lack of room. It is rejected if its
     /// JSON or its Arrow rows and its protobuf together exceed the whole buffer.
     private Outcome withoutRoom(ExportRequest request, NoRoomException e) {
         long needed = transcodingMemory.permitsFor(request.body().length(), e.bytes()) + arrowMemory.neededBytes();
@@ -436,7 +436,7 @@ final class GatewayWorker implements Stepper {
     }
 
     /// Counts the rejected rows; the other rows are counted with their parts. Rejected rows are in flight until the
-    /// request is answered. If the client must repeat the request, they count as refused, so each is rejected once.
+    /// request is answered. If the client must retry the request, they count as refused, so each is rejected once.
     private void countRejected(PendingRequest pending) {
         long rows = result.rejected();
         if (rows == 0) {

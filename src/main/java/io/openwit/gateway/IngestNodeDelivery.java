@@ -24,13 +24,13 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /// Delivers sealed batches to their ingest nodes, and passes the outcome to the requests in the batch. Each batch has a
-/// virtual thread, unless a [AsyncBatchConsumer] accepts it at the first attempt. Thread-safe.
+/// virtual thread, unless an [AsyncBatchConsumer] accepts it at the first attempt. Thread-safe.
 ///
 /// The permits of unanswered requests limit the batches in flight. If a node is unavailable, its batch is offered to
 /// another node, or to the same one again, up to [GatewayConfig.Limits#sendAttempts] times in total. The first node may
 /// have the batch although it did not answer; storage drops the second copy, because both have the same origin.
 ///
-/// A batch that a node refuses for lack of room goes to another node too, within the limits of [DeliveryAttempts].
+/// A batch that a node throttles for lack of room goes to another node too, within the limits of [DeliveryAttempts].
 final class IngestNodeDelivery {
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
 
@@ -65,69 +65,69 @@ final class IngestNodeDelivery {
         if (!to.name().equals(key.route().name())) {
             metrics.reroutes.labelValues("node_out").inc();
         }
-        Underway underway = new Underway(key, batch, parts, OpenBatch.rowsOf(parts), attempts, to);
+        BatchInDelivery inFlight = new BatchInDelivery(key, batch, parts, OpenBatch.rowsOf(parts), attempts, to);
         if (to.node() instanceof AsyncBatchConsumer queue) {
-            submit(queue, underway);
+            submit(queue, inFlight);
         } else {
-            onThread(underway, () -> end(underway, consume(to, underway)));
+            onThread(inFlight, () -> end(inFlight, consume(to, inFlight)));
         }
     }
 
     /// A batch that is being delivered.
     ///
     /// @param first the node of the first attempt
-    private record Underway(Key key, Batch batch, List<Part> parts, int rows, DeliveryAttempts attempts, Route first) {}
+    private record BatchInDelivery(Key key, Batch batch, List<Part> parts, int rows, DeliveryAttempts attempts, Route first) {}
 
-    private void submit(AsyncBatchConsumer queue, Underway underway) {
+    private void submit(AsyncBatchConsumer queue, BatchInDelivery inFlight) {
         // A node that throws may have answered before, or may still answer. Only the first outcome counts.
         AtomicBoolean isAnswered = new AtomicBoolean();
         Consumer<Outcome> once = outcome -> {
             if (!isAnswered.getAndSet(true)) {
-                answered(underway, outcome);
+                answered(inFlight, outcome);
             }
         };
         try {
-            queue.submit(underway.batch, once);
+            queue.submit(inFlight.batch, once);
         } catch (RuntimeException | Error e) {
-            once.accept(failed(underway.first, underway.rows, e));
+            once.accept(failed(inFlight.first, inFlight.rows, e));
         }
     }
 
     /// Runs on a thread of the ingest node, so it neither waits nor throws.
-    private void answered(Underway underway, Outcome answer) {
+    private void answered(BatchInDelivery inFlight, Outcome answer) {
         try {
-            Outcome outcome = checked(underway.first, underway, answer);
+            Outcome outcome = checked(inFlight.first, inFlight, answer);
             if (outcome instanceof Accepted) {
-                end(underway, outcome);
+                end(inFlight, outcome);
             } else {
-                onThread(underway, () -> end(underway, outcome));
+                onThread(inFlight, () -> end(inFlight, outcome));
             }
         } catch (RuntimeException | Error e) {
-            LOG.log(Level.SEVERE, "requests not answered: node=" + underway.first + " rows=" + underway.rows, e);
+            LOG.log(Level.SEVERE, "requests not answered: node=" + inFlight.first + " rows=" + inFlight.rows, e);
         }
     }
 
-    private void onThread(Underway underway, Runnable delivery) {
+    private void onThread(BatchInDelivery inFlight, Runnable delivery) {
         try {
             virtualThreads.execute(delivery);
         } catch (RejectedExecutionException e) {
-            settle(underway.key, underway.parts, new Unavailable("the gateway is stopping"));
+            settle(inFlight.key, inFlight.parts, new Unavailable("the gateway is stopping"));
         }
     }
 
     /// Makes further attempts if the first one has failed, and answers the requests.
-    private void end(Underway underway, Outcome first) {
+    private void end(BatchInDelivery inFlight, Outcome first) {
         if (first instanceof Accepted) {
             // After a failure, an earlier call may still read the memory, so it cannot be reused.
-            shared.buffers().give(underway.batch.rows().array());
+            shared.buffers().give(inFlight.batch.rows().array());
         }
         Outcome last;
         try {
-            last = retry(underway, first);
+            last = retry(inFlight, first);
         } catch (RuntimeException | Error e) {
-            last = failed(underway.first, underway.rows, e);
+            last = failed(inFlight.first, inFlight.rows, e);
         }
-        settle(underway.key, underway.parts, last);
+        settle(inFlight.key, inFlight.parts, last);
     }
 
     /// Counts the rows of a batch by their outcome, then answers its requests.
@@ -145,18 +145,18 @@ final class IngestNodeDelivery {
 
     /// Changes the rejection of a batch to *Unavailable*. The gateway made the batch, so the fault is not the client's,
     /// and a node does not say whose rows were the reason. The requests are then tried again separately, so that none
-    /// is refused because of another. The Kafka source keeps a single record as a dead letter at once.
+    /// is rejected because of another. The Kafka source keeps a single record as a dead letter at once.
     private static Outcome ofEach(List<Part> parts, Outcome ofBatch) {
         return ofBatch instanceof Rejected(_, String detail) && (parts.size() > 1 || !OpenBatch.haveRecords(parts))
                 ? new Unavailable(detail, new IllegalStateException("the ingest node rejected a batch: " + detail))
                 : ofBatch;
     }
 
-    private Outcome retry(Underway underway, Outcome first) {
-        DeliveryAttempts attempts = underway.attempts;
-        Route to = underway.first;
+    private Outcome retry(BatchInDelivery inFlight, Outcome first) {
+        DeliveryAttempts attempts = inFlight.attempts;
+        Route to = inFlight.first;
         int pauses = 0;
-        for (Outcome outcome = first;; outcome = consume(to, underway)) {
+        for (Outcome outcome = first;; outcome = consume(to, inFlight)) {
             switch (outcome) {
                 case Accepted _,Rejected _ -> {
                     return outcome;
@@ -179,21 +179,21 @@ final class IngestNodeDelivery {
         }
     }
 
-    private static Outcome consume(Route to, Underway underway) {
+    private static Outcome consume(Route to, BatchInDelivery inFlight) {
         try {
-            return checked(to, underway, to.node().consume(underway.batch));
+            return checked(to, inFlight, to.node().consume(inFlight.batch));
         } catch (RuntimeException | Error e) {
-            return failed(to, underway.rows, e);
+            return failed(to, inFlight.rows, e);
         }
     }
 
-    private static Outcome checked(Route to, Underway underway, Outcome outcome) {
+    private static Outcome checked(Route to, BatchInDelivery inFlight, Outcome outcome) {
         if (outcome instanceof Accepted accepted
-                && accepted.rows() + accepted.duplicates() + accepted.rejected() != underway.rows) {
+                && accepted.rows() + accepted.duplicates() + accepted.rejected() != inFlight.rows) {
             LOG.log(
                     Level.SEVERE,
                     "answer has a wrong number of rows: node={0} rows={1} answer={2}",
-                    new Object[] {to, underway.rows, accepted});
+                    new Object[] {to, inFlight.rows, accepted});
             return new Unavailable("the ingest node's answer has a wrong number of rows");
         }
         return outcome;

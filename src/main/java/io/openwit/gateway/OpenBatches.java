@@ -52,7 +52,7 @@ final class OpenBatches {
     private final Metrics metrics;
     private final BatchSealer sealer;
     private final ColumnsPool pool;
-    private final BatchLinger gathering;
+    private final BatchLinger linger;
 
     /// The open batches; the least recently used one is first.
     private final LinkedHashMap<Key, OpenBatch> open = new LinkedHashMap<>();
@@ -74,7 +74,7 @@ final class OpenBatches {
         this.delivery = delivery;
         origins = shared.origins();
         pool = new ColumnsPool(limits.workers());
-        gathering = new BatchLinger(batchTimeout);
+        linger = new BatchLinger(batchTimeout);
         sealer = new BatchSealer(Codec.LZ4_FRAME, shared.buffers()::room);
         clocks = shared.clocks();
         telemetry = shared.telemetry();
@@ -137,7 +137,7 @@ final class OpenBatches {
                 || batch.bytes() >= batchBytes) {
             close(batch);
         } else {
-            gathering.joined(batch);
+            linger.joined(batch);
         }
     }
 
@@ -193,7 +193,7 @@ final class OpenBatches {
         long nextDue = now + timeout;
         for (OpenBatch batch : open.values()) {
             long timesOut = batch.firstNanos() + timeout;
-            long dueAt = idle.test(batch.key().tenant()) ? Math.min(timesOut, gathering.endNanos(batch)) : timesOut;
+            long dueAt = idle.test(batch.key().tenant()) ? Math.min(timesOut, linger.endNanos(batch)) : timesOut;
             if (now - dueAt >= 0 || all) {
                 due.add(batch);
             } else {
@@ -221,7 +221,7 @@ final class OpenBatches {
     /// Seals a batch and sends it.
     private void close(OpenBatch batch) {
         forget(batch);
-        gathering.sealed(batch, clocks.monotonicNanos());
+        linger.sealed(batch, clocks.monotonicNanos());
         Batch sealed;
         try (var timing = batch.timing()) {
             Spans spans = telemetry.spans();

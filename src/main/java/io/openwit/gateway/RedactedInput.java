@@ -9,7 +9,7 @@ import io.openwit.wire.rules.RowRules;
 import java.util.Arrays;
 import java.util.Optional;
 
-/// Refused input without the values that the present rules drop or hash. The input may be older than these rules, or
+/// Rejected input without the values that the present rules drop or hash. The input may be older than these rules, or
 /// may have been kept with its secrets.
 ///
 /// @param signal present if `value` is an OTLP request in protobuf

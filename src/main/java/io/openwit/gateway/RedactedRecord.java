@@ -22,9 +22,9 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.zip.GZIPInputStream;
 
-/// The value of a refused Kafka record without the secrets of the operator's rules.
+/// The value of a rejected Kafka record without the secrets of the operator's rules.
 ///
-/// A record is often refused because its topic is configured for another format or signal, so only its content tells
+/// A record is often rejected because its topic is configured for another format or signal, so only its content tells
 /// what it is.
 ///
 /// @param value empty if it exceeds [#MAX_BYTES], [#MAX_CONTENT_BYTES] or [#MAX_LAYERS], or cannot be searched

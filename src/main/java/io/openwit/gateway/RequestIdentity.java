@@ -12,10 +12,11 @@ import io.openwit.wire.otlp.answer.RequestTimes;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The rule for retries: decides which later request counts as a repeat of this one. The ingest node drops rows whose
-/// content and name it has seen, so the rule is the choice of the name. Losing an event is worse than storing a repeat.
+/// The rule for retries: decides which later request counts as a retry of this one. The ingest node drops rows whose
+/// content and name it has seen, so the rule is the choice of the name. Losing an event is worse than storing a
+/// duplicate.
 ///
-/// | the request has | its name is | so a repeat is |
+/// | the request has | its name is | so a retry is |
 /// |---|---|---|
 /// | an `Idempotency-Key`, or a place in Kafka | made from that, and from its content if it has several [RequestSections] | recognised |
 /// | only rows that their content identifies, such as spans | none | recognised row by row |
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// | no times | new | recognised if it was refused after some rows were taken |
 ///
 /// In the last two cases [UnacknowledgedRequests] passes the name on to the next equal request, once. No name
-/// depends on the routes, so a repeat is recognised by each node that still has the same resources.
+/// depends on the routes, so a retry is recognised by each node that still has the same resources.
 ///
 /// Synchronised on itself: a worker names the rows, other threads report outcomes, and the source may report at any
 /// time that the client is gone.

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 /// Reads requests into columns that fit in messages. Usually one pass is enough. A request whose rows become too large
 /// in columns is read again with narrower limits. Owned by one worker.
 final class SizeLimitedReader {
-    /// Smallest limit to which rows are cut. A row that still does not fit in a message is refused.
+    /// Smallest limit to which rows are cut. A row that still does not fit in a message is rejected.
     private static final int MIN_ROW_BYTES = 64 << 10;
 
     private final ReaderLimits limits;
@@ -52,25 +52,25 @@ final class SizeLimitedReader {
     /// Reads a request in protobuf.
     ///
     /// @return how well the times of the rows identify the request
-    RequestTimes.Precision read(Signal signal, byte[] bytes, int length, RequestInProgress reading)
+    RequestTimes.Precision read(Signal signal, byte[] bytes, int length, RequestInProgress inProgress)
             throws MalformedRequestException {
         ReaderLimits narrower = limits;
         RequestTimes.Precision times;
         try {
-            times = read(usual, signal, bytes, length, reading);
+            times = read(usual, signal, bytes, length, inProgress);
         } catch (LargeRequestException _) {
             // Each row repeats the attributes of its resource. With fewer of them the rows may fit in memory.
             narrower = limits.withFewSharedAttributes();
-            reading.standApart();
+            inProgress.standApart();
             result.backToMark();
-            times = read(new OtlpReader(narrower, shared.key()), signal, bytes, length, reading);
+            times = read(new OtlpReader(narrower, shared.key()), signal, bytes, length, inProgress);
         }
-        if (!reading.fits()) {
-            readInPieces(narrower, signal, bytes, length, reading);
+        if (!inProgress.fits()) {
+            readInPieces(narrower, signal, bytes, length, inProgress);
         }
         last.count();
         Metrics metrics = shared.telemetry().metrics();
-        TenantId tenant = reading.pending().request().caller().tenant();
+        TenantId tenant = inProgress.pending().request().caller().tenant();
         last.forEachHit((kind, hits) -> metrics.redactions.labelValues(metrics.tenant(tenant), kind).inc(hits));
         if (last != usual) {
             last.publish();
@@ -92,9 +92,9 @@ final class SizeLimitedReader {
         last = usual;
     }
 
-    private RequestTimes.Precision read(OtlpReader with, Signal signal, byte[] bytes, int length, RequestInProgress reading)
+    private RequestTimes.Precision read(OtlpReader with, Signal signal, byte[] bytes, int length, RequestInProgress inProgress)
             throws MalformedRequestException {
-        ExportRequest request = reading.pending().request();
+        ExportRequest request = inProgress.pending().request();
         last = with;
         with.rules(rules, seen);
         with.keepHashes(request.encoding().isRedacted());
@@ -103,21 +103,21 @@ final class SizeLimitedReader {
         with.tenant(request.caller().tenant());
         with.judgeTimes(!shared.clockSuspect().getAsBoolean());
         with.clockJump(shared.clocks().jumpNanos());
-        with.read(signal, bytes, 0, length, shared.clocks().wallNanos(), reading, result);
+        with.read(signal, bytes, 0, length, shared.clocks().wallNanos(), inProgress, result);
         return with.times();
     }
 
     /// Reads a request again whose rows do not fit in messages. The rows first get their own batches, and then smaller
     /// and smaller pieces. The longest values are cut only if a single row does not fit, because it grows in columns.
-    private void readInPieces(ReaderLimits whole, Signal signal, byte[] bytes, int length, RequestInProgress reading)
+    private void readInPieces(ReaderLimits whole, Signal signal, byte[] bytes, int length, RequestInProgress inProgress)
             throws MalformedRequestException {
         ReaderLimits smaller = whole;
         do {
-            boolean hasLargeRow = reading.hasLargeRow();
+            boolean hasLargeRow = inProgress.hasLargeRow();
             // Narrower limits cut the sections elsewhere. So they apply only if a section does not fit by itself, which
             // does not depend on the routes.
-            boolean hasHalved = reading.halveLargePieces();
-            if (reading.standApart() && !hasHalved) {
+            boolean hasHalved = inProgress.halveLargePieces();
+            if (inProgress.standApart() && !hasHalved) {
                 smaller = hasLargeRow
                         ? smaller.halved()
                         : smaller.withPartBytes(Math.max(smaller.maxPartBytes() / 2, 1));
@@ -127,7 +127,7 @@ final class SizeLimitedReader {
                         "a row takes more than " + Columns.MAX_MESSAGE_BYTES + " bytes in columns");
             }
             result.backToMark();
-            read(new OtlpReader(smaller, shared.key()), signal, bytes, length, reading);
-        } while (!reading.fits());
+            read(new OtlpReader(smaller, shared.key()), signal, bytes, length, inProgress);
+        } while (!inProgress.fits());
     }
 }

@@ -5,9 +5,12 @@ import io.openwit.wire.gzip.Libdeflate;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.PushbackInputStream;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.zip.Inflater;
+import java.util.zip.InflaterInputStream;
 import net.jpountz.lz4.LZ4FrameInputStream;
 
 /// A compression of request bodies that can be undone while the body arrives. [SnappyBlock] cannot.
@@ -92,5 +95,48 @@ public enum Compression {
         return this == GZIP
                 ? new WholeBodyDecompressor(this, packed, length, Libdeflate.neededBytes(packed, length), Libdeflate::gunzip)
                 : new WholeBodyDecompressor(this, packed, length, ZstdFrame.neededBytes(packed, length), ZstdFrame::decompress);
+    }
+
+    /// Decompresses a zlib stream (RFC 1950) or raw deflate (RFC 1951). Not thread-safe.
+    private static final class DeflateDecompressor extends InflaterInputStream {
+        private static final int BUFFER_BYTES = 1 << 14;
+        private static final int METHOD = 0x0F;
+        private static final int DEFLATE = 8;
+
+        /// The two bytes of a zlib header are a multiple of this number.
+        private static final int HEADER_CHECK = 31;
+
+        private DeflateDecompressor(InputStream in, boolean raw) {
+            super(in, new Inflater(raw), BUFFER_BYTES);
+        }
+
+        static DeflateDecompressor open(InputStream in) throws IOException {
+            PushbackInputStream body = new PushbackInputStream(in, 2);
+            byte[] head = body.readNBytes(2);
+            body.unread(head);
+            // Raw deflate never begins like this: it would be a stored block with padding that is not zero.
+            boolean isZlib = head.length == 2
+                    && (head[0] & METHOD) == DEFLATE
+                    && ((head[0] & 0xFF) << 8 | head[1] & 0xFF) % HEADER_CHECK == 0;
+            return new DeflateDecompressor(body, !isZlib);
+        }
+
+        @Override
+        public int read(byte[] out, int offset, int count) throws IOException {
+            int read = super.read(out, offset, count);
+            if (read < 0 && !inf.finished()) {
+                throw new IOException("it needs a preset dictionary");
+            }
+            if (read < 0 && inf.getRemaining() > 0) {
+                throw new IOException("other bytes follow it");
+            }
+            return read;
+        }
+
+        @Override
+        public void close() throws IOException {
+            inf.end();
+            super.close();
+        }
     }
 }

@@ -9,7 +9,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 ///
 /// Source: RFC 8878, section 3.1.1.
 final class ZstdFrame {
-    /// Refuses frames with a window above 8 MiB. The window is native memory, and the sender chooses its size. Source:
+    /// Rejects frames with a window above 8 MiB. The window is native memory, and the sender chooses its size. Source:
     /// RFC 8878, section 3.1.1.1.2, asks decoders to support 8 MiB.
     static final int MAX_WINDOW_LOG = 23;
 

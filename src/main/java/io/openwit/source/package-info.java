@@ -2,8 +2,8 @@
 ///
 /// | sub-package | has |
 /// |---|---|
-/// | `grpc` | OTLP over gRPC, the Arrow API for exporters, the health service |
-/// | `http` | OTLP and log lines over HTTP/1.1 and HTTP/2 |
+/// | `grpc` | OTLP over gRPC, the Arrow API, the health service |
+/// | `http` | OTLP, log lines, Loki, Elasticsearch bulk and remote write over HTTP/1.1 and HTTP/2 |
 /// | `kafka` | the consumer of topics, with its two clients |
 @NullMarked
 package io.openwit.source;

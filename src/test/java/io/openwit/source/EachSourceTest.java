@@ -129,7 +129,8 @@ public class EachSourceTest {
         return line >= FIRST_ROW;
     }
 
-    /// The lines of `docs/reference/bad-input.md` that have a case here, and whether it is in JSON, which gRPC does not take.
+    /// The lines of `docs/reference/bad-input.md` that have a case here, and whether it is in JSON, which gRPC does not
+    /// take.
     public static Map<Integer, Boolean> lines() throws IOException {
         Map<Integer, Boolean> lines = new TreeMap<>();
         cases().forEach(each -> lines.merge(each.line, each.isJson, Boolean::logicalAnd));

@@ -21,8 +21,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// A tokens file, which is read again when it changes. If the new file is invalid or has no list of tokens, the previous
-/// tokens stay valid, and the alarm `tokens-file` is raised. Thread-safe.
+/// A tokens file, which is read again when it changes. If the new file is invalid or has no list of tokens, the
+/// previous tokens stay valid, and the alarm `tokens-file` is raised. Thread-safe.
 public final class TokenFile implements Tokens {
     private final Clocks clocks;
     private final ReloadedFiles<TokenSet> file;

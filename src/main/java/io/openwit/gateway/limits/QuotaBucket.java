@@ -6,7 +6,7 @@ import io.openwit.base.model.Clocks;
 ///
 /// A request is taken while the bucket is not empty, however large the request is. What it takes beyond the content is
 /// a debt, and further requests wait until the debt is paid. So the rate holds in the long run, and no request is
-/// refused for ever because it is larger than the burst, or because smaller ones always come first.
+/// throttled for ever because it is larger than the burst, or because smaller ones always come first.
 ///
 /// Thread-safe.
 final class QuotaBucket {

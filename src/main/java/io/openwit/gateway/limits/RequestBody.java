@@ -14,7 +14,7 @@ import java.nio.ByteBuffer;
 /// Only one thread uses it at a time: first the source's thread, and after `Gateway.submit` the gateway's. While it
 /// grows, the old array exists for the time of one copy without permits.
 public final class RequestBody implements AutoCloseable {
-    /// Unused bytes after the request. The wire reader may read them.
+    /// Unused bytes after the request. The protobuf reader may read them.
     public static final int SLACK_BYTES = 8;
 
     /// Most bytes that are reserved because of an announced length.
@@ -64,7 +64,7 @@ public final class RequestBody implements AutoCloseable {
     ///
     /// @throws BodyRejectedException as in [#write(byte\[\], int, int)]
     public void expect(long bytes) throws BodyRejectedException {
-        refuseBeyondLimit(bytes);
+        rejectBeyondLimit(bytes);
         ensure(Math.min(bytes, MAX_EXPECTED_BYTES));
     }
 
@@ -247,7 +247,7 @@ public final class RequestBody implements AutoCloseable {
         extraBytes += more;
     }
 
-    private void refuseBeyondLimit(long bytes) throws BodyRejectedException {
+    private void rejectBeyondLimit(long bytes) throws BodyRejectedException {
         if (bytes > maxBytes) {
             throw refused(
                     "too_large",
@@ -258,7 +258,7 @@ public final class RequestBody implements AutoCloseable {
     }
 
     private void ensure(long bytes) throws BodyRejectedException {
-        refuseBeyondLimit(bytes);
+        rejectBeyondLimit(bytes);
         if (bytes + SLACK_BYTES <= array.length) {
             return;
         }

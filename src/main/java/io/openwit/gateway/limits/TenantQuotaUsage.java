@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// What a tenant with a quota has used of it. Thread-safe.
 ///
 /// A request passes three checks: [#refuse] before its body is read, [#take] when its size is known, and [#decoded]
-/// when its rows are known, which never refuses but may leave a debt. A check returns null if the request may go on.
+/// when its rows are known, which never throttles but may leave a debt. A check returns null if the request may go on.
 public final class TenantQuotaUsage {
     /// A reached quota is written to the audit file once in this time.
     static final long AUDIT_NANOS = 10_000_000_000L;
@@ -79,7 +79,7 @@ public final class TenantQuotaUsage {
                 : reached(source, "connections", quota.connections(), CONNECTION_WAIT_NANOS);
     }
 
-    /// Refuses a request if the tenant has used up its bytes or rows.
+    /// Throttles a request if the tenant has used up its bytes or rows.
     public @Nullable Throttled refuse(String source) {
         return verdict(source, bytes.waitNanos(), rows.waitNanos());
     }
@@ -129,7 +129,7 @@ public final class TenantQuotaUsage {
         if (isNews(kind)) {
             telemetry.audit().quotaReached(tenant.value(), kind, source);
         }
-        // Clients that were refused together must not come back together.
+        // Clients that were throttled together must not come back together.
         long nanos = Math.max(MemoryPermits.MIN_DELAY.toNanos(), waitNanos + jitter.around(waitNanos) / 4);
         return new Throttled(
                 true, Duration.ofNanos(nanos), "tenant " + tenant + " has reached its quota: " + kind + "=" + limit);

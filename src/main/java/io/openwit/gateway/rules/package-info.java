@@ -1,4 +1,4 @@
-/// Finds the operator's rules for the rows of a tenant. The package `wire.otlp.rules` says what they mean.
+/// Finds the operator's rules for the rows of a tenant. The package `wire.rules` says what they mean.
 ///
 /// 1. [TenantRules] supplies the rules of a request, from the current [RowRuleSet].
 /// 2. [StableAttributeNames] renames attributes to their stable successors.

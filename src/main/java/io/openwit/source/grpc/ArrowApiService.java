@@ -25,7 +25,7 @@ import java.io.InputStream;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// The Arrow API for custom exporters, `openwit.bulk.v1.Bulk/Append`. `bulk.proto` documents its messages.
+/// The Arrow API, `openwit.bulk.v1.Bulk/Append`. `bulk.proto` documents its messages.
 /// Thread-safe; each stream has its own listener.
 final class ArrowApiService implements ServerCallHandler<InputStream, byte[]> {
     /// The label of this service in metrics.
@@ -34,13 +34,13 @@ final class ArrowApiService implements ServerCallHandler<InputStream, byte[]> {
     private static final Status STOPPING = Status.UNAVAILABLE.withDescription("the server is stopping");
 
     private final Gateway gateway;
-    private final SourceRejections refusals;
+    private final SourceRejections rejections;
     private final Set<ArrowClientStream> streams = ConcurrentHashMap.newKeySet();
     private volatile boolean stopping;
 
-    ArrowApiService(Gateway gateway, SourceRejections refusals) {
+    ArrowApiService(Gateway gateway, SourceRejections rejections) {
         this.gateway = gateway;
-        this.refusals = refusals;
+        this.rejections = rejections;
     }
 
     ServerServiceDefinition definition() {
@@ -77,7 +77,7 @@ final class ArrowApiService implements ServerCallHandler<InputStream, byte[]> {
                 }
             };
         } catch (RuntimeException | Error e) {
-            return refuse(call, refusals.internal("authentication", e));
+            return refuse(call, rejections.internal("authentication", e));
         }
     }
 
@@ -88,7 +88,7 @@ final class ArrowApiService implements ServerCallHandler<InputStream, byte[]> {
 
     private ArrowClientStream open(ServerCall<InputStream, byte[]> call, Peer peer, Caller caller) {
         ArrowClientStream stream =
-                new ArrowClientStream(call, gateway, peer, caller, MessageSizeLimiter.current(), refusals, streams::remove);
+                new ArrowClientStream(call, gateway, peer, caller, MessageSizeLimiter.current(), rejections, streams::remove);
         streams.add(stream);
         stream.begin();
         if (stopping) {

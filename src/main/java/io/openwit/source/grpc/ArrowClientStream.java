@@ -36,8 +36,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// One exporter's stream. Each request is copied into a [RequestBody] and submitted to the gateway, and is answered in
-/// the order of arrival.
+/// One Arrow client's stream. Each request is copied into a [RequestBody] and submitted to the gateway, and is answered
+/// in the order of arrival.
 ///
 /// gRPC calls the methods of the listener one after the other, each on a virtual thread. The gateway's threads send the
 /// answers. The methods of [MessageSizeLimiter.Excess] run on the connection's thread.
@@ -60,8 +60,8 @@ final class ArrowClientStream extends AnsweredStream<InputStream, byte[]> implem
     private final Gateway gateway;
     private final Peer peer;
     private final String streamKey;
-    private final MessageSizeLimiter reception;
-    private final SourceRejections refusals;
+    private final MessageSizeLimiter limiter;
+    private final SourceRejections rejections;
     private final Consumer<ArrowClientStream> onEnd;
     private final AtomicLong bytesInFlight = new AtomicLong();
     private final AtomicInteger requestsInFlight = new AtomicInteger();
@@ -89,8 +89,8 @@ final class ArrowClientStream extends AnsweredStream<InputStream, byte[]> implem
             Gateway gateway,
             Peer peer,
             Caller caller,
-            MessageSizeLimiter reception,
-            SourceRejections refusals,
+            MessageSizeLimiter limiter,
+            SourceRejections rejections,
             Consumer<ArrowClientStream> onEnd) {
         super(call);
         this.gateway = gateway;
@@ -98,14 +98,14 @@ final class ArrowClientStream extends AnsweredStream<InputStream, byte[]> implem
         this.caller = caller;
         // Requests without an idempotency key of their own have that of the stream.
         streamKey = Objects.requireNonNullElse(peer.header().apply(OtlpGrpcServer.IDEMPOTENCY_KEY), "");
-        this.reception = reception;
-        this.refusals = refusals;
+        this.limiter = limiter;
+        this.rejections = rejections;
         this.onEnd = onEnd;
     }
 
     void begin() {
-        reception.belongsTo(caller.tenant());
-        reception.onExcess(this);
+        limiter.belongsTo(caller.tenant());
+        limiter.onExcess(this);
         begin(null);
     }
 
@@ -118,8 +118,8 @@ final class ArrowClientStream extends AnsweredStream<InputStream, byte[]> implem
     @Override
     protected void onPause(boolean isPaused) {
         if (!isPaused) {
-            reception.resume();
-        } else if (!reception.pause()) {
+            limiter.resume();
+        } else if (!limiter.pause()) {
             tooMuchAtOnce();
         }
     }
@@ -131,9 +131,9 @@ final class ArrowClientStream extends AnsweredStream<InputStream, byte[]> implem
         hasRead = false;
         if (idleChecks == MAX_IDLE_CHECKS) {
             if (fail(IDLE, new Metadata())) {
-                refusals.of(caller.tenant()).count("overload");
+                rejections.of(caller.tenant()).count("overload");
             }
-            reception.reset();
+            limiter.reset();
         }
         if (isRevoked) {
             return;
@@ -159,9 +159,9 @@ final class ArrowClientStream extends AnsweredStream<InputStream, byte[]> implem
         } catch (IOException e) {
             settle(turn, refused(Refusal.MALFORMED, "the request cannot be read: " + e.getMessage()));
         } catch (RuntimeException | Error e) {
-            settle(turn, new Unavailable(refusals.of(caller.tenant()).internal("request", e).message()));
+            settle(turn, new Unavailable(rejections.of(caller.tenant()).internal("request", e).message()));
         } finally {
-            reception.taken();
+            limiter.taken();
         }
         copied();
     }
@@ -227,7 +227,7 @@ final class ArrowClientStream extends AnsweredStream<InputStream, byte[]> implem
 
     /// Counts a refusal that the gateway does not see.
     private Rejected refused(Refusal refusal, String detail) {
-        refusals.of(caller.tenant()).count(refusal.label());
+        rejections.of(caller.tenant()).count(refusal.label());
         return new Rejected(refusal, detail);
     }
 
@@ -237,7 +237,7 @@ final class ArrowClientStream extends AnsweredStream<InputStream, byte[]> implem
 
     /// @param onSent called when the answer is sent, which is after the answers to all earlier requests
     private void settle(Turn turn, Outcome outcome, Runnable onSent) {
-        // An exporter has only one thing to do in both cases: to send the request again later.
+        // An Arrow client has only one thing to do in both cases: to send the request again later.
         Outcome told = outcome instanceof Unavailable(String detail, _)
                 ? new Throttled(false, OtlpAnswers.RETRY_DELAY, detail)
                 : outcome;
@@ -251,21 +251,21 @@ final class ArrowClientStream extends AnsweredStream<InputStream, byte[]> implem
     /// The stream ends at once, because gRPC would keep the whole message in memory.
     @Override
     public void messageTooLarge() {
-        refusals.of(caller.tenant()).count(Refusal.TOO_LARGE.label());
+        rejections.of(caller.tenant()).count(Refusal.TOO_LARGE.label());
         fail(new RpcStatus(
                 RpcStatus.Code.RESOURCE_EXHAUSTED,
-                "a request is larger than " + reception.maxMessageBytes() + " bytes"));
+                "a request is larger than " + limiter.maxMessageBytes() + " bytes"));
     }
 
     @Override
     public void tooMuchAtOnce() {
-        refusals.of(caller.tenant()).count("overload");
+        rejections.of(caller.tenant()).count("overload");
         fail(MessageSizeLimiter.TOO_MUCH_AT_ONCE);
     }
 
     private void fail(RpcStatus refusal) {
         fail(GrpcStatuses.status(refusal), GrpcStatuses.trailers(refusal));
-        reception.reset();
+        limiter.reset();
     }
 
     /// The client sends the requests without an answer again, so that they have to be recognised.

@@ -85,9 +85,9 @@ final class ExportCall {
 
     /// What the calls of a server share.
     ///
-    /// @param patienceNanos a message that has been arriving for this long is refused if other requests need room
+    /// @param patienceNanos a message that has been arriving for this long is throttled if other requests need room
     record Source(
-            Gateway gateway, BodyReader bodies, SourceRejections refusals, Executor virtualThreads, long patienceNanos) {}
+            Gateway gateway, BodyReader bodies, SourceRejections rejections, Executor virtualThreads, long patienceNanos) {}
 
     ExportCall(Source source, ExportAnswers answers, CallTimer timer, int stream, ExportCallHeaders head) {
         this.source = source;
@@ -154,7 +154,8 @@ final class ExportCall {
         }
     }
 
-    /// Cancels the call at its deadline, and refuses a slow message if the gateway has lacked room for another request.
+    /// Cancels the call at its deadline, and throttles a slow message if the gateway has lacked room for another
+    /// request.
     ///
     /// @return when the call is due next
     long check(long nowNanos) {
@@ -277,13 +278,13 @@ final class ExportCall {
             case CorruptBodyException corrupt ->
                 refuse("malformed", new RpcStatus(Code.INVALID_ARGUMENT, corrupt.reason()));
             case FramingException framing -> refuse("malformed", framing.status());
-            default -> refuse(source.refusals.of(tenant).internal("signal=" + head.signal().label(), failure));
+            default -> refuse(source.rejections.of(tenant).internal("signal=" + head.signal().label(), failure));
         }
     }
 
     /// Refuses the call and counts that, as the gateway does not see this refusal.
     private void refuse(String reason, RpcStatus refusal) {
-        source.refusals.of(tenant).count(reason);
+        source.rejections.of(tenant).count(reason);
         refuse(refusal);
     }
 

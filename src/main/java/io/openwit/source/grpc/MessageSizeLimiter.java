@@ -38,7 +38,7 @@ final class MessageSizeLimiter extends ServerStreamTracer {
 
     private static final Context.Key<MessageSizeLimiter> KEY = Context.key("openwit-reception");
 
-    /// If other messages need room, a message that has been arriving for this long is refused.
+    /// If other messages need room, a message that has been arriving for this long is throttled.
     static final long MAX_NANOS = 30_000_000_000L;
 
     private final Factory server;
@@ -123,7 +123,7 @@ final class MessageSizeLimiter extends ServerStreamTracer {
         }
     }
 
-    /// The reception of the call that is being started.
+    /// The limiter of the call that is being started.
     static MessageSizeLimiter current() {
         return KEY.get();
     }

@@ -1,11 +1,19 @@
 package io.openwit.source.grpc;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.grpc.Server;
 import io.grpc.ServerCredentials;
 import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.epoll.EpollServerSocketChannel;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.FailureText;
@@ -26,7 +34,7 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 
-/// The OTLP/gRPC source: the three `Export` services, the Arrow API for exporters, and the health service.
+/// The OTLP/gRPC source: the three `Export` services, the Arrow API, and the health service.
 ///
 /// gRPC's server has the port and the connections. [ExportStreams] serves `Export` directly on their frames.
 ///
@@ -68,7 +76,7 @@ public final class OtlpGrpcServer implements OtlpSource {
     private final HostPort address;
     private final GrpcLoops loops = new GrpcLoops();
     private final Server server;
-    private final ArrowApiService bulk;
+    private final ArrowApiService arrowApi;
     private final HealthService health;
 
     /// @param virtualThreads runs the calls besides `Export`, and the decompression of large messages
@@ -113,12 +121,12 @@ public final class OtlpGrpcServer implements OtlpSource {
                 .maxConnectionAgeGrace(MAX_AGE_GRACE_SECONDS, SECONDS)
                 .decompressorRegistry(GrpcCompressions.decompressors(maxMessageBytes));
         loops.serve(builder);
-        bulk = new ArrowApiService(gateway, new SourceRejections(ArrowApiService.SOURCE, telemetry.metrics()));
+        arrowApi = new ArrowApiService(gateway, new SourceRejections(ArrowApiService.SOURCE, telemetry.metrics()));
         health = new HealthService(Stream.concat(
                 Arrays.stream(Signal.values()).map(signal -> GrpcMethod.export(signal).service()),
                 Stream.of(GrpcMethod.APPEND_ROWS.service()))
                 .toList());
-        server = builder.addService(bulk.definition()).addService(health.definition()).build();
+        server = builder.addService(arrowApi.definition()).addService(health.definition()).build();
     }
 
     /// Most memory for the messages that gRPC collects: all of them together may be as large as the largest one.
@@ -150,19 +158,19 @@ public final class OtlpGrpcServer implements OtlpSource {
     /// Ends the streams whose token has expired or was removed, and those of clients that read no answers. The caller
     /// repeats this once a second.
     public void checkStreams() {
-        bulk.checkStreams();
+        arrowApi.checkStreams();
     }
 
-    /// Number of open streams of exporters.
+    /// Number of open streams of Arrow clients.
     int exporters() {
-        return bulk.openStreams();
+        return arrowApi.openStreams();
     }
 
     @Override
     public void close(Duration drain) throws InterruptedException {
         server.shutdown();
         health.endWatches();
-        bulk.stop();
+        arrowApi.stop();
         try {
             server.awaitTermination(drain.toNanos(), NANOSECONDS);
         } finally {
@@ -181,6 +189,48 @@ public final class OtlpGrpcServer implements OtlpSource {
             Thread.currentThread().interrupt();
         } finally {
             loops.close();
+        }
+    }
+
+    /// The event loops of the gRPC source. Thread-safe.
+    ///
+    /// Design note: gRPC's own loops are two for each core, and each of them would wake for its few answers of a batch.
+    private static final class GrpcLoops implements AutoCloseable {
+        /// Up to this number there is one event loop for each core, because the loops also decrypt and decompress.
+        private static final int MAX_LOOPS = 16;
+
+        /// The loops take tasks for this long after the last one, because a call learns of its end on another thread.
+        private static final int QUIET_MILLIS = 100;
+
+        private static final int MAX_CLOSE_MILLIS = 5_000;
+
+        /// Accepts connections. A busy loop would accept only 16 in each of its rounds, and a storm of clients would
+        /// wait.
+        private final MultiThreadIoEventLoopGroup acceptor = loops(1, "otlp-grpc-accept");
+
+        private final MultiThreadIoEventLoopGroup group =
+                loops(Math.min(MAX_LOOPS, Runtime.getRuntime().availableProcessors()), "otlp-grpc");
+
+        private static MultiThreadIoEventLoopGroup loops(int count, String name) {
+            return new MultiThreadIoEventLoopGroup(
+                    count,
+                    new DefaultThreadFactory(name, true),
+                    Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+        }
+
+        /// Lets the server run on these loops.
+        void serve(NettyServerBuilder server) {
+            server.bossEventLoopGroup(acceptor)
+                    .workerEventLoopGroup(group)
+                    .channelType(Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class);
+        }
+
+        /// Returns before the threads have ended.
+        @Override
+        @SuppressWarnings("FutureReturnValueIgnored") // the server has closed its connections
+        public void close() {
+            acceptor.shutdownGracefully(0, MAX_CLOSE_MILLIS, MILLISECONDS);
+            group.shutdownGracefully(QUIET_MILLIS, MAX_CLOSE_MILLIS, MILLISECONDS);
         }
     }
 }

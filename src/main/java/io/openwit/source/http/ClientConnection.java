@@ -38,7 +38,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     private final ConnectionLoop loop;
     private final String address;
     private final CountedConnection counted = new CountedConnection();
-    private final PartialFrameCumulator leftovers = new PartialFrameCumulator();
+    private final PartialFrameCumulator partialFrames = new PartialFrameCumulator();
     private final RequestHeadDeadline headDeadline = new RequestHeadDeadline();
     private final long openedNanos;
     private long activeNanos;
@@ -70,7 +70,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         channel.pipeline().addLast(headDeadline, this);
         if (encryption.isPresent()) {
             tls = encryption.get().addTo(channel);
-            tls.setCumulator(leftovers);
+            tls.setCumulator(partialFrames);
             tls.handshakeFuture().addListener(_ -> headDeadline.atRest());
         }
         channel.pipeline().addLast(new Choice());
@@ -97,8 +97,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         return headDeadline;
     }
 
-    PartialFrameCumulator leftovers() {
-        return leftovers;
+    PartialFrameCumulator partialFrames() {
+        return partialFrames;
     }
 
     Peer peer(RequestHead head) {
@@ -152,7 +152,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
             context.fireChannelRead(PartialFrameCumulator.SHRINK);
         }
         context.fireChannelReadComplete();
-        loop.leftoverLimit().hold(this, leftovers.takeCount());
+        loop.partialFrameLimit().hold(this, partialFrames.takeCount());
     }
 
     /// Waits for the first bytes, and replaces itself by the handler of their protocol.

@@ -37,7 +37,7 @@ final class ConnectionLoop {
     private final HttpExportHandler exports;
     private final Clocks clocks;
     private final BooleanSupplier isCrowded;
-    private final PartialFrameLimit leftoverLimit;
+    private final PartialFrameLimit partialFrameLimit;
     private final long requestNanos;
     private final long idleNanos;
     private final Http1AnswerEncoder answers;
@@ -49,8 +49,8 @@ final class ConnectionLoop {
     ConnectionLoop(
             Config config,
             Duration idleTimeout, HttpExportHandler exports, Clocks clocks, BooleanSupplier isCrowded,
-            PartialFrameLimit leftoverLimit) {
-        this.leftoverLimit = leftoverLimit;
+            PartialFrameLimit partialFrameLimit) {
+        this.partialFrameLimit = partialFrameLimit;
         this.exports = exports;
         this.clocks = clocks;
         this.isCrowded = isCrowded;
@@ -70,7 +70,7 @@ final class ConnectionLoop {
         connections.add(connection);
         connection.channel().closeFuture().addListener(_ -> {
             connections.remove(connection);
-            leftoverLimit.release(connection);
+            partialFrameLimit.release(connection);
             connection.counted().close();
         });
     }
@@ -109,8 +109,8 @@ final class ConnectionLoop {
         lingeringStreams--;
     }
 
-    PartialFrameLimit leftoverLimit() {
-        return leftoverLimit;
+    PartialFrameLimit partialFrameLimit() {
+        return partialFrameLimit;
     }
 
     HttpExportHandler exports() {

@@ -38,7 +38,7 @@ final class Http2Codec extends Http2ConnectionHandler {
             Http2ConnectionDecoder decoder, Http2ConnectionEncoder encoder, Http2Settings settings,
             ClientConnection client) {
         super(decoder, encoder, settings);
-        setCumulator(client.leftovers());
+        setCumulator(client.partialFrames());
         this.client = client;
     }
 

@@ -11,7 +11,7 @@ import io.openwit.gateway.limits.RequestBody;
 
 /// Answers requests with what would be stored. The answer is JSON for every encoding, because people read it.
 /// Thread-safe.
-record HttpDryRuns(DryRun dryRun, HttpRejections refusals) {
+record HttpDryRuns(DryRun dryRun, HttpRejections rejections) {
     private static final AsciiString HEADER = AsciiString.cached("x-openwit-dry-run");
 
     /// Whether the client asks for a dry run. Rows of such a request must not reach storage.
@@ -19,18 +19,18 @@ record HttpDryRuns(DryRun dryRun, HttpRejections refusals) {
         return head.asksFor(HEADER);
     }
 
-    /// Blocks while other dry runs are under way.
+    /// Blocks while other dry runs are in progress.
     HttpAnswer answer(ExportRequest request) {
         RequestBody body = request.body();
         if (body.length() > DryRun.MAX_BYTES) {
-            return refusals.tooLarge("a dry run takes at most " + DryRun.MAX_BYTES + " bytes: send fewer rows", true);
+            return rejections.tooLarge("a dry run takes at most " + DryRun.MAX_BYTES + " bytes: send fewer rows", true);
         }
         try {
             return dryRun.run(
                     request.caller().tenant(), request::tried, body.array(), body.length(), _ -> {},
                     result -> shown(request.signal(), result));
         } catch (TooLargeToShowException e) {
-            return refusals.tooLarge(String.valueOf(e.getMessage()), true);
+            return rejections.tooLarge(String.valueOf(e.getMessage()), true);
         }
     }
 
@@ -38,7 +38,7 @@ record HttpDryRuns(DryRun dryRun, HttpRejections refusals) {
         if (result.outcome() instanceof Accepted accepted) {
             return HttpAnswer.ofJson(DryRunJson.all(signal, result, accepted));
         }
-        refusals.counts().count("dry_run");
+        rejections.counts().count("dry_run");
         return HttpAnswer.of(result.outcome(), signal, true);
     }
 }

@@ -60,12 +60,12 @@ final class HttpExport {
             Gateway gateway,
             BodyReader bodies,
             HttpDryRuns dryRuns,
-            HttpRejections refusals,
+            HttpRejections rejections,
             Executor virtualThreads,
             Consumer<ExportRequest> leave) {}
 
     /// @param request with an empty body
-    /// @param throttleWait how long the request may wait for room before it is refused
+    /// @param throttleWait how long the request may wait for room before it is throttled
     HttpExport(
             Source source,
             HttpExchange exchange,
@@ -206,7 +206,7 @@ final class HttpExport {
     /// The body did not arrive in time.
     void stalled() {
         // Not 408, after which OTLP clients drop the data.
-        finish(refusals().unavailable("timeout", "the body did not arrive in time", json).closing());
+        finish(rejections().unavailable("timeout", "the body did not arrive in time", json).closing());
     }
 
     /// The client cannot complete its request, or get the answer. The gateway hears of that at once, because the
@@ -215,7 +215,7 @@ final class HttpExport {
         hasClientGone = true;
         answerLeft();
         if (isReceiving) {
-            finish(refusals().malformed("the body did not arrive completely", json).closing());
+            finish(rejections().malformed("the body did not arrive completely", json).closing());
         } else if (pending != null) {
             pending.undelivered();
         }
@@ -232,10 +232,10 @@ final class HttpExport {
     private HttpAnswer refusal(Throwable failure) {
         return switch (failure) {
             case BodyRejectedException refused -> HttpAnswer.of(refused.outcome(), request.signal(), json);
-            case LargeBodyException _ -> refusals().bodyTooLarge(source.bodies.maxBytes(), json);
-            case CorruptBodyException corrupt -> refusals().malformed(corrupt.reason(), json);
-            case IOException _ -> refusals().malformed("the body cannot be decompressed", json);
-            default -> refusals().internal(request.signal(), failure, json);
+            case LargeBodyException _ -> rejections().bodyTooLarge(source.bodies.maxBytes(), json);
+            case CorruptBodyException corrupt -> rejections().malformed(corrupt.reason(), json);
+            case IOException _ -> rejections().malformed("the body cannot be decompressed", json);
+            default -> rejections().internal(request.signal(), failure, json);
         };
     }
 
@@ -250,7 +250,7 @@ final class HttpExport {
         exchange.answer(answer);
     }
 
-    private HttpRejections refusals() {
-        return source.refusals.of(request.caller());
+    private HttpRejections rejections() {
+        return source.rejections.of(request.caller());
     }
 }

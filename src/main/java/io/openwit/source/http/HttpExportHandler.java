@@ -58,8 +58,8 @@ final class HttpExportHandler {
     private final RpcStatus noSuchPath;
     private final int maxRequests;
     private final Gateway gateway;
-    private final CorsPolicy browsers;
-    private final HttpRejections refusals;
+    private final CorsPolicy cors;
+    private final HttpRejections rejections;
     private final UnknownPathLog unknownPaths = new UnknownPathLog();
     private final Duration throttleWait;
     private final HttpExport.Source source;
@@ -78,21 +78,21 @@ final class HttpExportHandler {
         maxRequests = config.get(HttpSettings.HTTP_MAX_REQUESTS);
         throttleWait = Duration.ofMillis(config.get(HttpSettings.THROTTLE_WAIT_MS));
         this.gateway = gateway;
-        browsers = new CorsPolicy(config.get(HttpSettings.HTTP_ALLOWED_ORIGINS));
-        refusals = new HttpRejections(new SourceRejections(SOURCE, telemetry.metrics()));
+        cors = new CorsPolicy(config.get(HttpSettings.HTTP_ALLOWED_ORIGINS));
+        rejections = new HttpRejections(new SourceRejections(SOURCE, telemetry.metrics()));
         slots = new Semaphore(maxRequests);
         shares = gateway.newShares();
         source = new HttpExport.Source(
                 gateway,
                 new BodyReader(HttpSettings.maxPayloadBytes(config)),
-                new HttpDryRuns(gateway.dryRun(), refusals),
-                refusals,
+                new HttpDryRuns(gateway.dryRun(), rejections),
+                rejections,
                 virtualThreads,
                 this::leave);
     }
 
-    /// Refuses further requests. Those in flight go on.
-    void refuseRequests() {
+    /// Admits no further requests. Those in flight go on.
+    void stopAdmitting() {
         closing = true;
     }
 
@@ -100,14 +100,14 @@ final class HttpExportHandler {
         return closing;
     }
 
-    /// Waits for the requests in flight, for at most `drain`. Call it after [#refuseRequests].
+    /// Waits for the requests in flight, for at most `drain`. Call it after [#stopAdmitting].
     void drain(Duration drain) throws InterruptedException {
         slots.tryAcquire(maxRequests, drain.toMillis(), MILLISECONDS);
     }
 
     /// Answers a request at once, or admits it.
     void serve(HttpExchange exchange, RequestHead head) {
-        exchange.addToAnswer(browsers.headers(head));
+        exchange.addToAnswer(cors.headers(head));
         HttpAnswer answer = route(exchange, head);
         if (answer != null) {
             exchange.answer(answer);
@@ -129,12 +129,12 @@ final class HttpExportHandler {
         if (head.expectsTheUnknown()) {
             return HttpAnswer.notHttp(EXPECTATION_FAILED);
         }
-        if (browsers.isPreflight(head)) {
+        if (cors.isPreflight(head)) {
             return CorsPolicy.PREFLIGHT;
         }
         if (target == null) {
             unknownPaths.log(head);
-            return refusals.refusal("not_found", NOT_FOUND, noSuchPath, !head.isProtobuf());
+            return rejections.refusal("not_found", NOT_FOUND, noSuchPath, !head.isProtobuf());
         }
         return check(exchange, head, target, target.protocol.hasJsonErrors(head));
     }
@@ -142,7 +142,7 @@ final class HttpExportHandler {
     /// A client that only reads loses nothing: shippers look for many paths that the node does not have.
     private void countUnknown(RequestHead head) {
         if (!head.onlyReads()) {
-            refusals.counts().count("not_found");
+            rejections.counts().count("not_found");
             unknownPaths.log(head);
         }
     }
@@ -158,15 +158,15 @@ final class HttpExportHandler {
         }
         if (!target.protocol.takes(head.method(), target.path)) {
             RpcStatus status = new RpcStatus(Code.UNIMPLEMENTED, "only POST is served here");
-            return refusals.refusal("method", METHOD_NOT_ALLOWED, status, json).with(Map.of("Allow", "POST"));
+            return rejections.refusal("method", METHOD_NOT_ALLOWED, status, json).with(Map.of("Allow", "POST"));
         }
         // Otherwise any page that an operator opens could write rows to a node without authentication.
-        if (browsers.isForeign(head) && UNASKED_TYPES.contains(head.contentType())) {
+        if (cors.isForeign(head) && UNASKED_TYPES.contains(head.contentType())) {
             RpcStatus status = new RpcStatus(
                     Code.PERMISSION_DENIED,
                     "pages of " + head.header(HttpHeaderNames.ORIGIN)
                             + " may not send: see ingestion.http.cors.allowed_origins");
-            return refusals.refusal("origin", FORBIDDEN, status, json);
+            return rejections.refusal("origin", FORBIDDEN, status, json);
         }
         return takeSlot(exchange, head, target, json);
     }
@@ -176,10 +176,10 @@ final class HttpExportHandler {
         Peer peer = target.protocol.peer(exchange.client().peer(head));
         exchange.trace(gateway.trace(SOURCE, peer.header()));
         if (closing) {
-            return refusals.unavailable("stopping", "the server is stopping", json).closing();
+            return rejections.unavailable("stopping", "the server is stopping", json).closing();
         }
         if (!slots.tryAcquire()) {
-            return refusals.unavailable("overload", "too many requests are in flight", json);
+            return rejections.unavailable("overload", "too many requests are in flight", json);
         }
         HttpAnswer refusal;
         try {
@@ -190,7 +190,7 @@ final class HttpExportHandler {
         } catch (BodyRejectedException e) {
             refusal = HttpAnswer.of(e.outcome(), signal, json);
         } catch (RuntimeException | Error e) {
-            refusal = refusals.internal(signal, e, json);
+            refusal = rejections.internal(signal, e, json);
         }
         if (refusal != null) {
             slots.release();
@@ -198,7 +198,7 @@ final class HttpExportHandler {
         return refusal;
     }
 
-    /// Refuses a request if its tenant has too many connections, or more than its share of the requests in flight.
+    /// Throttles a request if its tenant has too many connections, or more than its share of the requests in flight.
     private @Nullable HttpAnswer takeShare(
             HttpExchange exchange, RequestHead head, Target target, Caller caller, boolean json)
             throws BodyRejectedException {
@@ -207,7 +207,7 @@ final class HttpExportHandler {
             return HttpAnswer.of(overQuota, target.protocol.signal(), json).closing();
         }
         if (!shares.admits(caller.tenant(), 0, slots.availablePermits())) {
-            return refusals.of(caller).unavailable("overload", "the tenant has too many requests in flight", json);
+            return rejections.of(caller).unavailable("overload", "the tenant has too many requests in flight", json);
         }
         return admit(exchange, head, target, caller, json);
     }
@@ -217,7 +217,7 @@ final class HttpExportHandler {
             throws BodyRejectedException {
         BodyReader.Packing packing = ContentEncodings.packing(head.values(HttpHeaderNames.CONTENT_ENCODING));
         if (packing == null) {
-            return refusals.of(caller)
+            return rejections.of(caller)
                     .unsupported("Content-Encoding must be one of " + ContentEncodings.NAMES + ", identity", json)
                     .with(Map.of("Accept-Encoding", ContentEncodings.NAMES));
         }
@@ -225,16 +225,16 @@ final class HttpExportHandler {
         try {
             plan = target.protocol.plan(head, target.path, packing);
         } catch (HttpProtocol.UnsupportedTypeException e) {
-            return refusals.of(caller).unsupported(String.valueOf(e.getMessage()), true);
+            return rejections.of(caller).unsupported(String.valueOf(e.getMessage()), true);
         }
         if (head.length() > source.bodies().maxBytes()) {
-            return refusals.of(caller).bodyTooLarge(source.bodies().maxBytes(), json);
+            return rejections.of(caller).bodyTooLarge(source.bodies().maxBytes(), json);
         }
         Charset charset;
         try {
             charset = plan.isText() ? head.charset() : UTF_8;
         } catch (IllegalArgumentException e) {
-            return refusals.of(caller).unsupported("the charset " + e.getMessage() + " is unknown: send UTF-8", json);
+            return rejections.of(caller).unsupported("the charset " + e.getMessage() + " is unknown: send UTF-8", json);
         }
         Duration wait = target.protocol.waitsForRoom() && gateway.hasRoomToWait() ? throttleWait : Duration.ZERO;
         RequestBody body = wait.isZero()

@@ -109,7 +109,7 @@ public abstract class HttpProtocol {
         return method.equals("POST");
     }
 
-    /// Whether a throttled request waits for room, because some senders drop what is refused.
+    /// Whether a throttled request waits for room, because some senders do not retry.
     boolean waitsForRoom() {
         return true;
     }

@@ -120,8 +120,8 @@ public final class OtlpHttpServer implements OtlpSource {
     private ChannelHandler connections(MultiThreadIoEventLoopGroup group) {
         Map<EventExecutor, ConnectionLoop> byLoop = new HashMap<>();
         for (EventExecutor executor : group) {
-            PartialFrameLimit leftovers = new PartialFrameLimit(PartialFrameLimit.SOURCE_BYTES / group.executorCount());
-            ConnectionLoop loop = new ConnectionLoop(config, idleTimeout, exports, clocks, limit::isReached, leftovers);
+            PartialFrameLimit partialFrames = new PartialFrameLimit(PartialFrameLimit.SOURCE_BYTES / group.executorCount());
+            ConnectionLoop loop = new ConnectionLoop(config, idleTimeout, exports, clocks, limit::isReached, partialFrames);
             loop.checkOn(executor);
             byLoop.put(executor, loop);
         }
@@ -148,7 +148,7 @@ public final class OtlpHttpServer implements OtlpSource {
 
     @Override
     public void close(Duration drain) throws InterruptedException {
-        exports.refuseRequests();
+        exports.stopAdmitting();
         try {
             Channel socket = listening;
             if (socket != null && socket.isOpen()) {

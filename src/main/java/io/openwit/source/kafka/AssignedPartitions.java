@@ -26,7 +26,7 @@ final class AssignedPartitions {
     private final KafkaClient client;
     private final Clocks clocks;
     private final Telemetry telemetry;
-    private final Map<Partition, PartitionReader> works = new TreeMap<>();
+    private final Map<Partition, PartitionReader> readers = new TreeMap<>();
 
     /// The partitions with an alarm, and why they cannot be read. The alarm ends when a partition is read again.
     private final Map<Partition, String> unreadable = new TreeMap<>();
@@ -37,54 +37,54 @@ final class AssignedPartitions {
         this.telemetry = telemetry;
     }
 
-    void begin(PartitionReader work) {
-        works.put(work.partition(), work);
-        telemetry.metrics().kafkaPartitions.set(works.size());
+    void begin(PartitionReader reader) {
+        readers.put(reader.partition(), reader);
+        telemetry.metrics().kafkaPartitions.set(readers.size());
     }
 
     /// @return the state of the partition; null if it was not read
     @Nullable
     PartitionReader remove(Partition partition) {
-        PartitionReader work = works.remove(partition);
-        telemetry.metrics().kafkaPartitions.set(works.size());
+        PartitionReader reader = readers.remove(partition);
+        telemetry.metrics().kafkaPartitions.set(readers.size());
         telemetry.metrics().kafkaLag.remove(partition.topic(), Integer.toString(partition.number()));
         telemetry.alarms().clear(Alarm.KAFKA_PARTITION_STOPPED, partition.toString());
         readable(partition);
-        return work;
+        return reader;
     }
 
     /// @return null if the partition is not read, or not yet
     @Nullable
     PartitionReader find(Partition partition) {
-        return works.get(partition);
+        return readers.get(partition);
     }
 
     /// @return null if the partition is paused or not read, so that its records do not count
     @Nullable
     PartitionReader findReading(Partition partition) {
-        PartitionReader work = works.get(partition);
-        return work == null || work.paused() ? null : work;
+        PartitionReader reader = readers.get(partition);
+        return reader == null || reader.paused() ? null : reader;
     }
 
     Collection<PartitionReader> all() {
-        return works.values();
+        return readers.values();
     }
 
     // --- pauses
 
-    void pause(PartitionReader work, Duration time, String why) {
-        if (works.get(work.partition()) != work) {
+    void pause(PartitionReader reader, Duration time, String why) {
+        if (readers.get(reader.partition()) != reader) {
             return; // the partition has been revoked or placed anew
         }
-        if (!work.paused()) {
-            client.pause(work.partition());
-            telemetry.metrics().kafkaPauses.labelValues(work.partition().topic()).inc();
+        if (!reader.paused()) {
+            client.pause(reader.partition());
+            telemetry.metrics().kafkaPauses.labelValues(reader.partition().topic()).inc();
         }
-        work.pauseUntil(clocks.monotonicNanos() + time.toNanos(), why, clocks.wallNanos());
+        reader.pauseUntil(clocks.monotonicNanos() + time.toNanos(), why, clocks.wallNanos());
     }
 
     void pauseAll(Duration time, String why) {
-        works.values().forEach(work -> pause(work, time, why));
+        readers.values().forEach(reader -> pause(reader, time, why));
     }
 
     /// Resumes the partitions whose pause is over.
@@ -92,36 +92,36 @@ final class AssignedPartitions {
     /// @param hasRoom whether more records of a partition can be submitted
     void goOn(Predicate<PartitionReader> hasRoom) {
         long now = clocks.monotonicNanos();
-        for (PartitionReader work : works.values()) {
-            if (work.isDue(now) && hasRoom.test(work)) {
-                goOn(work);
+        for (PartitionReader reader : readers.values()) {
+            if (reader.isDue(now) && hasRoom.test(reader)) {
+                goOn(reader);
             }
         }
     }
 
     /// Makes the client drop what it has fetched of a partition and fetch it again, unless the partition is paused.
-    void fetchAgain(PartitionReader work) {
-        if (!work.paused()) {
-            goOn(work);
+    void fetchAgain(PartitionReader reader) {
+        if (!reader.paused()) {
+            goOn(reader);
         }
     }
 
-    private void goOn(PartitionReader work) {
+    private void goOn(PartitionReader reader) {
         try {
-            long from = work.toRead();
-            client.resume(work.partition(), from);
+            long from = reader.toRead();
+            client.resume(reader.partition(), from);
             // Marked as resumed only after the seek, because records that come before it have to be read again.
-            work.resumed(from, clocks.monotonicNanos());
+            reader.resumed(from, clocks.monotonicNanos());
         } catch (KafkaFailure e) {
-            unreadable(work, e.getMessage());
+            unreadable(reader, e.getMessage());
         }
     }
 
     /// Stops a partition at a record until the operator has dealt with it.
-    void stop(PartitionReader work, long offset, String reason) {
-        Partition partition = work.partition();
+    void stop(PartitionReader reader, long offset, String reason) {
+        Partition partition = reader.partition();
         client.pause(partition);
-        work.stop("on_error: stop: " + reason, clocks.wallNanos());
+        reader.stop("on_error: stop: " + reason, clocks.wallNanos());
         readable(partition);
         telemetry.alarms().raise(Alarm.KAFKA_PARTITION_STOPPED, partition.toString(), partition + " offset " + offset
                 + ": " + reason
@@ -132,13 +132,13 @@ final class AssignedPartitions {
     // --- trouble with reading
 
     /// Pauses a partition that cannot be read, and tries it again later.
-    void unreadable(PartitionReader work, @Nullable String why) {
-        Partition partition = work.partition();
-        pause(work, UNREADABLE_PAUSE, "it cannot be read: " + why);
+    void unreadable(PartitionReader reader, @Nullable String why) {
+        Partition partition = reader.partition();
+        pause(reader, UNREADABLE_PAUSE, "it cannot be read: " + why);
         unreadable.put(partition, partition + " cannot be read: " + why);
         telemetry.alarms()
                 .raise(Alarm.KAFKA_PARTITION_UNREADABLE, partition.toString(),
-                        partition + " cannot be read at offset " + work.toRead()
+                        partition + " cannot be read at offset " + reader.toRead()
                                 + ", and is tried again: " + why);
     }
 
@@ -146,10 +146,10 @@ final class AssignedPartitions {
     void lookAtUnreadable() {
         long now = clocks.monotonicNanos();
         for (Partition partition : Set.copyOf(unreadable.keySet())) {
-            PartitionReader work = findReading(partition);
-            if (work != null
-                    && work.damagedBatch() == null
-                    && now - work.resumedNanos() >= QUIET_NANOS
+            PartitionReader reader = findReading(partition);
+            if (reader != null
+                    && reader.damagedBatch() == null
+                    && now - reader.resumedNanos() >= QUIET_NANOS
                     && client.readsAgain(partition)) {
                 readable(partition);
             }
@@ -165,16 +165,16 @@ final class AssignedPartitions {
     /// Why nothing is read; null if at least one partition can be read, or none is assigned.
     @Nullable
     String failure() {
-        return works.isEmpty() || unreadable.size() < works.size() ? null : unreadable.values().iterator().next();
+        return readers.isEmpty() || unreadable.size() < readers.size() ? null : unreadable.values().iterator().next();
     }
 
     // --- status
 
     /// @param end empty if it is not known, which removes the lag
-    void showLag(PartitionReader work, OptionalLong end) {
-        String[] labels = {work.partition().topic(), Integer.toString(work.partition().number())};
+    void showLag(PartitionReader reader, OptionalLong end) {
+        String[] labels = {reader.partition().topic(), Integer.toString(reader.partition().number())};
         end.ifPresentOrElse(
-                its -> telemetry.metrics().kafkaLag.labelValues(labels).set(Math.max(0, its - work.next())),
+                its -> telemetry.metrics().kafkaLag.labelValues(labels).set(Math.max(0, its - reader.next())),
                 () -> telemetry.metrics().kafkaLag.remove(labels));
     }
 }

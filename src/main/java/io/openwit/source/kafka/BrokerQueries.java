@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /// Asks the brokers what a consumer cannot ask: the ids of topics, whether the node may see them, high watermarks, and
 /// the assignments of the group.
 ///
-/// It uses Apache's admin client, which connects with the first question. Not thread-safe.
+/// It uses Apache's admin client, which connects with the first query. Not thread-safe.
 final class BrokerQueries implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(BrokerQueries.class.getName());
 
@@ -58,12 +58,12 @@ final class BrokerQueries implements AutoCloseable {
 
     private final Map<String, String> properties;
 
-    /// Null until the first question.
+    /// Null until the first query.
     private @Nullable Admin admin;
 
     private boolean hasComplained;
 
-    /// Set when a question for ids had no answer. The next question opens a new admin client, in case the brokers have
+    /// Set when a query for ids had no answer. The next query opens a new admin client, in case the brokers have
     /// moved.
     private volatile boolean isStale;
 
@@ -212,7 +212,7 @@ final class BrokerQueries implements AutoCloseable {
         }
     }
 
-    /// Completes when each question has an answer or a failure, with what `read` makes of them.
+    /// Completes when each query has an answer or a failure, with what `read` makes of them.
     private static <K, A, V> CompletableFuture<Map<K, V>> gather(
             Collection<K> asked, Function<K, KafkaFuture<A>> answers,
             BiFunction<Optional<A>, Optional<Throwable>, Optional<V>> read) {

@@ -31,60 +31,60 @@ final class DamagedBatchFetcher {
     /// Handles a partition whose next batch is damaged.
     ///
     /// @param batch as in [KafkaClient.Receiver#damaged]
-    void add(PartitionReader work, long batch, String why) {
-        DamagedBatch damaged = work.damagedBatch();
+    void add(PartitionReader reader, long batch, String why) {
+        DamagedBatch damaged = reader.damagedBatch();
         if (damaged != null) {
             damaged.damaged(batch);
-            goOn(work, damaged);
-        } else if (work.damaged() < MAX_TRIES) {
-            partitions.unreadable(work, why);
-        } else if (work.rule().stopsOnError()) {
-            partitions.stop(work, work.next(), "damaged at the broker: " + why);
+            goOn(reader, damaged);
+        } else if (reader.damaged() < MAX_TRIES) {
+            partitions.unreadable(reader, why);
+        } else if (reader.rule().stopsOnError()) {
+            partitions.stop(reader, reader.next(), "damaged at the broker: " + why);
         } else {
-            goPast(work, batch, why);
+            goPast(reader, batch, why);
         }
     }
 
-    private void goPast(PartitionReader work, long batch, String why) {
+    private void goPast(PartitionReader reader, long batch, String why) {
         try {
-            Range range = requireNonNull(client.ranges(List.of(work.partition())).get(work.partition()));
-            DamagedBatch damaged = new DamagedBatch(batch, why, work.next(), range.end());
-            work.search(damaged);
-            goOn(work, damaged);
+            Range range = requireNonNull(client.ranges(List.of(reader.partition())).get(reader.partition()));
+            DamagedBatch damaged = new DamagedBatch(batch, why, reader.next(), range.end());
+            reader.search(damaged);
+            goOn(reader, damaged);
         } catch (KafkaFailure e) {
-            partitions.unreadable(work, e.getMessage());
+            partitions.unreadable(reader, e.getMessage());
         }
     }
 
     /// Notes that a record has come.
     ///
     /// @return whether the record only helps to find the end of a damaged batch, and is read again later
-    boolean hear(PartitionReader work) {
-        DamagedBatch damaged = work.damagedBatch();
+    boolean hear(PartitionReader reader) {
+        DamagedBatch damaged = reader.damagedBatch();
         if (damaged == null) {
             return false;
         }
         damaged.isBehind();
-        goOn(work, damaged);
+        goOn(reader, damaged);
         return true;
     }
 
     /// Treats silence like a record, because nothing comes after the last batch.
     void step() {
         long now = clocks.monotonicNanos();
-        for (PartitionReader work : partitions.all()) {
-            if (work.damagedBatch() != null && !work.paused() && now - work.resumedNanos() >= SILENCE_NANOS) {
-                hear(work);
+        for (PartitionReader reader : partitions.all()) {
+            if (reader.damagedBatch() != null && !reader.paused() && now - reader.resumedNanos() >= SILENCE_NANOS) {
+                hear(reader);
             }
         }
     }
 
-    private void goOn(PartitionReader work, DamagedBatch damaged) {
+    private void goOn(PartitionReader reader, DamagedBatch damaged) {
         if (damaged.isFound()) {
-            work.lose(damaged);
-            partitions.readable(work.partition());
-            lost.add(work.partition(), damaged.first(), damaged.end() - 1, "damaged at the broker: " + damaged.why());
+            reader.lose(damaged);
+            partitions.readable(reader.partition());
+            lost.add(reader.partition(), damaged.first(), damaged.end() - 1, "damaged at the broker: " + damaged.why());
         }
-        partitions.pause(work, Duration.ZERO, "it skips a damaged batch");
+        partitions.pause(reader, Duration.ZERO, "it skips a damaged batch");
     }
 }

@@ -22,7 +22,7 @@ final class InFlightRecords {
     private long records;
 
     /// The gateway's answer to a record.
-    record Answer(PartitionReader work, long offset, int bytes, Outcome outcome) {}
+    record Answer(PartitionReader reader, long offset, int bytes, Outcome outcome) {}
 
     /// @param maxBytes the last record may exceed it
     InFlightRecords(Gateway gateway, long maxBytes) {
@@ -31,22 +31,22 @@ final class InFlightRecords {
     }
 
     /// @param request its body is closed when the gateway has answered
-    void submit(PartitionReader work, long offset, ExportRequest request) {
+    void submit(PartitionReader reader, long offset, ExportRequest request) {
         int length = request.body().length();
         CompletableFuture<Outcome> answer = gateway.submit(request).outcome();
-        work.submitted(offset, length);
+        reader.submitted(offset, length);
         bytes += length;
         records++;
         answer.thenAccept(outcome -> {
             request.body().close();
             request.trace().end(outcome);
-            answers.add(new Answer(work, offset, length, outcome));
+            answers.add(new Answer(reader, offset, length, outcome));
         });
     }
 
     void takeAnswers(Consumer<Answer> to) {
         for (Answer answer = answers.poll(); answer != null; answer = answers.poll()) {
-            answer.work.answered(answer.offset, answer.bytes);
+            answer.reader.answered(answer.offset, answer.bytes);
             bytes -= answer.bytes;
             records--;
             to.accept(answer);
@@ -60,14 +60,14 @@ final class InFlightRecords {
     /// Whether a partition has to pause.
     ///
     /// @param partitions the number of partitions
-    boolean isFull(PartitionReader work, int partitions) {
+    boolean isFull(PartitionReader reader, int partitions) {
         long share = maxBytes / 2 / partitions;
-        return bytes >= maxBytes || work.bytesUnderWay() >= share && bytes >= maxBytes - share * (partitions - 1);
+        return bytes >= maxBytes || reader.bytesInFlight() >= share && bytes >= maxBytes - share * (partitions - 1);
     }
 
     /// Whether a paused partition may resume. Its limit is lower than that of [#isFull], because each resume costs a
     /// fetch.
-    boolean hasRoom(PartitionReader work, int partitions) {
-        return bytes < maxBytes / 4 || bytes < maxBytes && work.bytesUnderWay() < maxBytes / 4 / partitions;
+    boolean hasRoom(PartitionReader reader, int partitions) {
+        return bytes < maxBytes / 4 || bytes < maxBytes && reader.bytesInFlight() < maxBytes / 4 / partitions;
     }
 }

@@ -443,9 +443,9 @@ final class JavaKafkaClient implements KafkaClient {
         return new KafkaFailure(words(e), e, e instanceof OffsetMetadataTooLarge);
     }
 
-    private static <T> T ask(Supplier<T> question) throws KafkaFailure {
+    private static <T> T ask(Supplier<T> query) throws KafkaFailure {
         try {
-            return question.get();
+            return query.get();
         } catch (KafkaException e) {
             throw failure(e);
         }

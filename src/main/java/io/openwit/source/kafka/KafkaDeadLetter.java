@@ -12,10 +12,10 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Turns a refused record into a dead letter.
+/// Turns a rejected record into a dead letter.
 ///
 /// A broker limits only the compressed size, so a record may be larger than the heap. Parts that exceed the limits here
-/// stay at the broker only, and the letter says so.
+/// stay at the broker only, and the dead letter says so.
 final class KafkaDeadLetter {
     /// Larger values are not kept.
     static final int MAX_VALUE_BYTES = 4 << 20;
@@ -56,27 +56,27 @@ final class KafkaDeadLetter {
                         isLarge ? null : copy(value, MAX_VALUE_BYTES)));
     }
 
-    /// Returns a letter without the secrets in its value.
-    static InputDeadLetter redacted(InputDeadLetter letter, Gateway gateway) {
-        InputDeadLetter.Payload sent = letter.payload();
+    /// Returns a dead letter without the secrets in its value.
+    static InputDeadLetter redacted(InputDeadLetter deadLetter, Gateway gateway) {
+        InputDeadLetter.Payload sent = deadLetter.payload();
         return Optional.ofNullable(sent.value())
                 .flatMap(gateway::redact)
                 .map(copy -> new InputDeadLetter(
-                        letter.at(),
-                        letter.source(),
-                        letter.tenant(),
-                        letter.signal(),
-                        letter.reason() + (copy.value().length > 0 ? ""
+                        deadLetter.at(),
+                        deadLetter.source(),
+                        deadLetter.tenant(),
+                        deadLetter.signal(),
+                        deadLetter.reason() + (copy.value().length > 0 ? ""
                                 : " (too large to keep, or not searchable for secrets; the broker has it)"),
-                        letter.rows(),
-                        letter.record(),
-                        letter.recordMillis(),
+                        deadLetter.rows(),
+                        deadLetter.record(),
+                        deadLetter.recordMillis(),
                         new InputDeadLetter.Payload(
                                 copy.encoding().name().toLowerCase(Locale.ROOT),
                                 sent.key(),
                                 sent.headers(),
                                 copy.value().length > 0 ? copy.value() : null)))
-                .orElse(letter);
+                .orElse(deadLetter);
     }
 
     private static List<Map.Entry<String, byte[]>> small(List<KafkaRecord.Header> headers) {

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// [#record] checks whether a record is new, and [#take] submits it to the gateway, which answers on its own threads.
 /// [#hear] settles the record. If the gateway had no room, the partition pauses and reads the record again, because
-/// nothing keeps its bytes. A refused record is read again, too, to become a dead letter ([RejectedRecords]).
+/// nothing keeps its bytes. A rejected record is read again, too, to become a dead letter ([RejectedRecords]).
 ///
 /// Records are settled in any order, but committed in the order of their offsets. A record that is read again after a
 /// crash is dropped as a duplicate, because topic, partition and offset identify it.
@@ -63,7 +63,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private static final Duration END_LIMIT = Duration.ofSeconds(10);
 
     /// Limits the wait for dead letters in a rebalance, because the whole group waits for it.
-    private static final Duration LETTERS_LIMIT = Duration.ofSeconds(2);
+    private static final Duration DEAD_LETTERS_LIMIT = Duration.ofSeconds(2);
 
     /// How often a record on which our own code fails is tried before `on_error` decides.
     private static final int MAX_TRIES = 4;
@@ -77,10 +77,10 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private final Telemetry telemetry;
     private final BrokerHealth brokers;
     private final AssignedPartitions partitions;
-    private final StartOffsetChooser placement;
+    private final StartOffsetChooser startOffsets;
     private final DamagedBatchFetcher damagedBatches;
-    private final RejectedRecords refusedRecords;
-    private final InFlightRecords underWay;
+    private final RejectedRecords rejectedRecords;
+    private final InFlightRecords inFlight;
     private final OffsetCommitter commits;
     private final RecreatedTopics recreatedTopics;
     private final PartitionWatch watch;
@@ -106,7 +106,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             List<TopicRule> topics,
             KafkaClient client,
             Gateway gateway,
-            InputDeadLetterStore letters,
+            InputDeadLetterStore deadLetters,
             KnownTopics knownTopics,
             Clocks clocks,
             Telemetry telemetry,
@@ -118,13 +118,13 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         LostRecords lost = new LostRecords(telemetry);
         brokers = new BrokerHealth(client, topics, clocks, telemetry);
         partitions = new AssignedPartitions(client, clocks, telemetry);
-        placement = new StartOffsetChooser(keys, topics, client, lost, clocks, telemetry);
+        startOffsets = new StartOffsetChooser(keys, topics, client, lost, clocks, telemetry);
         damagedBatches = new DamagedBatchFetcher(client, partitions, lost, clocks);
-        refusedRecords = new RejectedRecords(partitions, gateway, letters, clocks, telemetry, virtualThreads);
-        underWay = new InFlightRecords(gateway, keys.get(GatewaySettings.BUFFER_BYTES) / BUFFER_SHARE);
+        rejectedRecords = new RejectedRecords(partitions, gateway, deadLetters, clocks, telemetry, virtualThreads);
+        inFlight = new InFlightRecords(gateway, keys.get(GatewaySettings.BUFFER_BYTES) / BUFFER_SHARE);
         commits = new OffsetCommitter(client, KafkaSettings.commitInterval(keys), clocks, telemetry);
         nextStatusNanos = clocks.monotonicNanos();
-        recreatedTopics = new RecreatedTopics(client, partitions, placement, knownTopics, lost, nextStatusNanos);
+        recreatedTopics = new RecreatedTopics(client, partitions, startOffsets, knownTopics, lost, nextStatusNanos);
         watch = new PartitionWatch(client, partitions, telemetry);
         status = new KafkaStatus(client.name(), null, List.of());
     }
@@ -140,11 +140,11 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         long now = clocks.monotonicNanos();
         try {
             // Polls first, and even if everything else fails: the group removes a member that does not poll.
-            poll(underWay.isEmpty() && !refusedRecords.isWriting() ? IDLE_POLL : BUSY_POLL);
-            refusedRecords.keep();
+            poll(inFlight.isEmpty() && !rejectedRecords.isWriting() ? IDLE_POLL : BUSY_POLL);
+            rejectedRecords.keep();
             hearAnswers();
             damagedBatches.step();
-            placement.place(partitions::begin);
+            startOffsets.place(partitions::begin);
             holdOrGoOn();
             commits.look(now);
             if (commits.isDue(now)) {
@@ -171,8 +171,8 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private void poll(Duration limit) throws KafkaFailure {
         boolean whole = false;
         try {
-            // The poll waits for records, or for the answers to those under way. [#record] ends the wait.
-            telemetry.loopTimes().enter(underWay.isEmpty() && !isHeldBack() ? State.IDLE : State.BLOCKED);
+            // The poll waits for records, or for the answers to those in flight. [#record] ends the wait.
+            telemetry.loopTimes().enter(inFlight.isEmpty() && !isHeldBack() ? State.IDLE : State.BLOCKED);
             client.poll(limit, this);
             whole = true;
         } finally {
@@ -205,8 +205,8 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         if (now - nextStatusNanos >= 0) {
             nextStatusNanos = now + STATUS_NANOS;
             watch.look(now);
-            List<PartitionStatus> all = new ArrayList<>(placement.statuses());
-            partitions.all().forEach(work -> all.add(work.status(watch.end(work.partition()))));
+            List<PartitionStatus> all = new ArrayList<>(startOffsets.statuses());
+            partitions.all().forEach(reader -> all.add(reader.status(watch.end(reader.partition()))));
             String failure = brokers.failure() == null ? partitions.failure() : brokers.failure();
             status = new KafkaStatus(client.name(), failure, all);
         }
@@ -217,80 +217,80 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     @Override
     public void record(KafkaRecord record) {
         telemetry.loopTimes().enter(State.BUSY);
-        PartitionReader work = partitions.findReading(record.partition());
-        if (work == null) {
+        PartitionReader reader = partitions.findReading(record.partition());
+        if (reader == null) {
             return; // the record is read again when the partition resumes
         }
         brokers.heard();
-        if (damagedBatches.hear(work)) {
+        if (damagedBatches.hear(reader)) {
             return;
         }
-        if (record.offset() < work.position()) {
+        if (record.offset() < reader.position()) {
             // The brokers have lost the partition's end, so the offsets from here on belong to new records.
-            client.pause(work.partition());
-            partitions.remove(work.partition());
-            placement.goBack(work, record.offset());
+            client.pause(reader.partition());
+            partitions.remove(reader.partition());
+            startOffsets.goBack(reader, record.offset());
             return;
         }
-        if (underWay.isFull(work, partitions.all().size())) {
-            partitions.pause(work, Duration.ZERO, FULL); // one poll may bring many times the limit
+        if (inFlight.isFull(reader, partitions.all().size())) {
+            partitions.pause(reader, Duration.ZERO, FULL); // one poll may bring many times the limit
             return;
         }
-        partitions.readable(work.partition());
-        work.came(record.offset());
+        partitions.readable(reader.partition());
+        reader.came(record.offset());
         try {
-            sort(work, record);
+            sort(reader, record);
         } catch (RuntimeException e) {
-            hearMistake(work, record.offset(), e);
+            hearMistake(reader, record.offset(), e);
         }
     }
 
     @Override
     public void reached(Partition partition, long offset) {
-        PartitionReader work = partitions.findReading(partition);
-        if (work != null && work.damagedBatch() == null) {
-            work.reached(offset);
+        PartitionReader reader = partitions.findReading(partition);
+        if (reader != null && reader.damagedBatch() == null) {
+            reader.reached(offset);
         }
     }
 
-    private void sort(PartitionReader work, KafkaRecord record) {
+    private void sort(PartitionReader reader, KafkaRecord record) {
         long offset = record.offset();
-        switch (work.stateOf(offset)) {
-            case SETTLED, UNDER_WAY -> {
+        switch (reader.stateOf(offset)) {
+            case SETTLED, IN_FLIGHT -> {
             }
-            case REFUSED -> refusedRecords.add(work, record, work.refusal(offset));
-            case WAITING -> take(work, record);
+            case REJECTED -> rejectedRecords.add(reader, record, reader.rejection(offset));
+            case WAITING -> take(reader, record);
             case NEW -> {
-                if (work.isTooFar(offset)) {
-                    partitions.pause(work, TOO_FAR_PAUSE, "too many records wait behind an unsettled one");
+                if (reader.isTooFar(offset)) {
+                    partitions.pause(reader, TOO_FAR_PAUSE, "too many records wait behind an unsettled one");
                 } else {
-                    take(work, record);
+                    take(reader, record);
                 }
             }
         }
     }
 
-    private void take(PartitionReader work, KafkaRecord record) {
+    private void take(PartitionReader reader, KafkaRecord record) {
         long offset = record.offset();
         ByteBuffer value = record.value();
         if (value == null || !value.hasRemaining()) {
-            settle(work, offset, "empty");
+            settle(reader, offset, "empty");
             return;
         }
         TopicRule.Stream stream;
         try {
-            stream = work.rule().streamOf(work.partition().topic(), record.headers());
+            stream = reader.rule().streamOf(reader.partition().topic(), record.headers());
         } catch (IllegalArgumentException e) {
-            refusedRecords.add(work, record, String.valueOf(e.getMessage()));
+            rejectedRecords.add(reader, record, String.valueOf(e.getMessage()));
             return;
         }
         try {
-            submit(work, record, stream, body(stream.tenant(), value));
+            submit(reader, record, stream, body(stream.tenant(), value));
         } catch (BodyRejectedException e) {
             if (e.outcome() instanceof Rejected(_, String detail)) {
-                refusedRecords.add(work, record, detail);
+                rejectedRecords.add(reader, record, detail);
             } else {
-                hear(work, offset, e.outcome());
+                hear(reader, offset, e.outcome());
             }
         }
     }
@@ -308,70 +308,70 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         }
     }
 
-    private void submit(PartitionReader work, KafkaRecord record, TopicRule.Stream stream, RequestBody body) {
+    private void submit(PartitionReader reader, KafkaRecord record, TopicRule.Stream stream, RequestBody body) {
         long offset = record.offset();
-        Partition partition = work.partition();
+        Partition partition = reader.partition();
         SourceRange place = new SourceRange(partition.topic(), partition.number(), offset, offset);
-        // A record that has failed before gets a batch of its own, so that no record is refused because of another.
-        boolean apart = work.hasFailed(offset);
-        ExportRequest request = work.rule().request(stream, body, place, record.timeMillis(), apart);
-        underWay.submit(work, offset, request.traced(gateway.trace(SOURCE, record::header)));
+        // A record that has failed before gets a batch of its own, so that no record is rejected because of another.
+        boolean apart = reader.hasFailed(offset);
+        ExportRequest request = reader.rule().request(stream, body, place, record.timeMillis(), apart);
+        inFlight.submit(reader, offset, request.traced(gateway.trace(SOURCE, record::header)));
     }
 
     private void hearAnswers() {
-        underWay.takeAnswers(answer -> hear(answer.work(), answer.offset(), answer.outcome()));
+        inFlight.takeAnswers(answer -> hear(answer.reader(), answer.offset(), answer.outcome()));
     }
 
-    private void hear(PartitionReader work, long offset, Outcome outcome) {
+    private void hear(PartitionReader reader, long offset, Outcome outcome) {
         switch (outcome) {
-            case Accepted accepted -> settle(work, offset, "accepted");
+            case Accepted accepted -> settle(reader, offset, "accepted");
             case Rejected rejected -> {
                 // The bytes of the record are gone. It is read again to be kept as a dead letter.
-                work.refused(offset, rejected.detail());
-                partitions.pause(work, Duration.ZERO, "a rejected record is read again");
+                reader.rejected(offset, rejected.detail());
+                partitions.pause(reader, Duration.ZERO, "a rejected record is read again");
             }
             case Throttled throttled -> {
-                work.waits(offset);
-                partitions.pause(work, throttled.retryAfter(), throttled.detail());
+                reader.waits(offset);
+                partitions.pause(reader, throttled.retryAfter(), throttled.detail());
             }
-            case Unavailable(_, Throwable mistake) when mistake != null -> hearMistake(work, offset, mistake);
+            case Unavailable(_, Throwable mistake) when mistake != null -> hearMistake(reader, offset, mistake);
             case Unavailable unavailable -> {
-                work.waits(offset);
-                partitions.pause(work, UNAVAILABLE_PAUSE, unavailable.detail());
+                reader.waits(offset);
+                partitions.pause(reader, UNAVAILABLE_PAUSE, unavailable.detail());
             }
         }
     }
 
-    /// Tries a record again on which our own code has failed. After [#MAX_TRIES] the record counts as refused.
-    private void hearMistake(PartitionReader work, long offset, Throwable mistake) {
-        int tries = work.failed(offset);
+    /// Tries a record again on which our own code has failed. After [#MAX_TRIES] the record counts as rejected.
+    private void hearMistake(PartitionReader reader, long offset, Throwable mistake) {
+        int tries = reader.failed(offset);
         if (tries == 1 && mistake != loggedMistake) {
             loggedMistake = mistake;
-            String what = "internal error, record not accepted: " + work.partition() + " offset " + offset;
+            String what = "internal error, record not accepted: " + reader.partition() + " offset " + offset;
             LOG.log(Level.SEVERE, what, mistake);
         }
         String reason = "internal error in OpenWit: " + FailureText.of(mistake);
         if (tries < MAX_TRIES) {
-            work.waits(offset);
+            reader.waits(offset);
         } else {
-            work.refused(offset, reason);
+            reader.rejected(offset, reason);
         }
-        partitions.pause(work, UNAVAILABLE_PAUSE, reason);
+        partitions.pause(reader, UNAVAILABLE_PAUSE, reason);
     }
 
-    private void settle(PartitionReader work, long offset, String result) {
-        telemetry.metrics().kafkaRecords.labelValues(work.partition().topic(), result).inc();
-        work.settled(offset);
+    private void settle(PartitionReader reader, long offset, String result) {
+        telemetry.metrics().kafkaRecords.labelValues(reader.partition().topic(), result).inc();
+        reader.settled(offset);
     }
 
     private void holdOrGoOn() {
         int count = partitions.all().size();
-        for (PartitionReader work : partitions.all()) {
-            if (underWay.isFull(work, count)) {
-                partitions.pause(work, Duration.ZERO, FULL);
+        for (PartitionReader reader : partitions.all()) {
+            if (inFlight.isFull(reader, count)) {
+                partitions.pause(reader, Duration.ZERO, FULL);
             }
         }
-        partitions.goOn(work -> underWay.hasRoom(work, count));
+        partitions.goOn(reader -> inFlight.hasRoom(reader, count));
     }
 
     // --- partitions
@@ -379,7 +379,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     @Override
     public void assigned(Partition partition) {
         rebalanced = true;
-        placement.add(partition);
+        startOffsets.add(partition);
         watch.assigned(partition);
     }
 
@@ -387,18 +387,18 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     public void revoked(Collection<Partition> gone, boolean lost) {
         rebalanced = true;
         hearAnswers();
-        refusedRecords.keepAll(LETTERS_LIMIT);
-        gone.forEach(placement::remove);
+        rejectedRecords.keepAll(DEAD_LETTERS_LIMIT);
+        gone.forEach(startOffsets::remove);
         recreatedTopics.forget(gone);
         watch.revoked(gone);
-        List<PartitionReader> works = gone.stream().map(partitions::remove).filter(Objects::nonNull).toList();
-        works.forEach(placement::left);
+        List<PartitionReader> readers = gone.stream().map(partitions::remove).filter(Objects::nonNull).toList();
+        readers.forEach(startOffsets::left);
         LOG.log(Level.INFO, "partitions revoked: {0}", gone);
         if (lost) {
             return;
         }
         try {
-            commits.tell(works, true);
+            commits.tell(readers, true);
         } catch (KafkaFailure e) {
             LOG.log(
                     Level.WARNING,
@@ -411,9 +411,9 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     @Override
     public void committed(Partition partition, CommittedProgress progress) {
-        PartitionReader work = partitions.find(partition);
-        if (work != null) {
-            commits.confirmed(work, progress);
+        PartitionReader reader = partitions.find(partition);
+        if (reader != null) {
+            commits.confirmed(reader, progress);
         }
     }
 
@@ -424,27 +424,27 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     @Override
     public void unreadable(Partition partition, @Nullable String why) {
-        PartitionReader work = partitions.findReading(partition);
-        if (work != null) {
-            partitions.unreadable(work, why);
+        PartitionReader reader = partitions.findReading(partition);
+        if (reader != null) {
+            partitions.unreadable(reader, why);
         }
     }
 
     @Override
     public void damaged(Partition partition, long batch, String why) {
-        PartitionReader work = partitions.findReading(partition);
-        if (work != null) {
-            damagedBatches.add(work, batch, why);
+        PartitionReader reader = partitions.findReading(partition);
+        if (reader != null) {
+            damagedBatches.add(reader, batch, why);
         }
     }
 
     @Override
     public void outOfRange(Partition partition) {
-        PartitionReader work = partitions.findReading(partition);
-        if (work != null) {
+        PartitionReader reader = partitions.findReading(partition);
+        if (reader != null) {
             partitions.remove(partition);
-            placement.left(work);
-            placement.add(partition, work.progress());
+            startOffsets.left(reader);
+            startOffsets.add(partition, reader.progress());
         }
     }
 
@@ -455,18 +455,18 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         long end = clocks.monotonicNanos() + END_LIMIT.toNanos();
         partitions.pauseAll(END_LIMIT, "the node is stopping");
         try {
-            while (!underWay.isEmpty() && clocks.monotonicNanos() - end < 0) {
+            while (!inFlight.isEmpty() && clocks.monotonicNanos() - end < 0) {
                 poll(BUSY_POLL);
                 hearAnswers();
             }
-            refusedRecords.keepAll(Duration.ofNanos(Math.max(0, end - clocks.monotonicNanos())));
+            rejectedRecords.keepAll(Duration.ofNanos(Math.max(0, end - clocks.monotonicNanos())));
             throwIfBroken();
             commits.tell(partitions.all(), true);
         } catch (KafkaFailure e) {
             LOG.log(Level.WARNING, "the last records are not committed, and will be read again: {0}", e.getMessage());
         } finally {
             // The partitions are removed first, so that [#revoked] does not commit them a second time.
-            List.copyOf(partitions.all()).forEach(work -> partitions.remove(work.partition()));
+            List.copyOf(partitions.all()).forEach(reader -> partitions.remove(reader.partition()));
             watch.close();
             client.close();
         }

@@ -372,18 +372,18 @@ final class LibrdkafkaClient implements KafkaClient {
 
     /// Asks the brokers for an offset of each partition.
     ///
-    /// @param question takes the client, a list of partitions and a limit, and writes the answers into the list
+    /// @param query takes the client, a list of partitions and a limit, and writes the answers into the list
     /// @param offset value of each partition in the list before the call
     /// @param what names the request in messages
     /// @return in the order of the partitions
     private List<Element> ask(
-            MemorySegment client, CFunction question, Collection<Partition> partitions, long offset, String what)
+            MemorySegment client, CFunction query, Collection<Partition> partitions, long offset, String what)
             throws KafkaFailure {
         if (partitions.isEmpty()) {
             return List.of();
         }
         try (LibrdkafkaPartitionList list = list(partitions, offset)) {
-            check((int) question.call(client, list.handle, ANSWER_LIMIT_MILLIS), what + " of " + partitions);
+            check((int) query.call(client, list.handle, ANSWER_LIMIT_MILLIS), what + " of " + partitions);
             List<Element> answers = list.elements();
             for (Element element : answers) {
                 check(element.error(), what + " of " + element.partition());

@@ -58,22 +58,22 @@ final class OffsetCommitter {
     ///
     /// @param wait whether to return only when the broker has confirmed it
     /// @throws Invariant.Broken a partition's progress fails [PartitionReader#checkCommit], and is not sent
-    void tell(Collection<PartitionReader> works, boolean wait) throws KafkaFailure {
+    void tell(Collection<PartitionReader> readers, boolean wait) throws KafkaFailure {
         Map<PartitionReader, CommittedProgress> together = new HashMap<>();
         int chars = 0;
-        for (PartitionReader work : works) {
-            CommittedProgress progress = brief ? work.progress().alone() : work.progress();
-            if (progress.equals(work.committed())) {
+        for (PartitionReader reader : readers) {
+            CommittedProgress progress = brief ? reader.progress().alone() : reader.progress();
+            if (progress.equals(reader.committed())) {
                 continue;
             }
-            work.checkCommit(progress);
+            reader.checkCommit(progress);
             int its = PARTITION_CHARS + progress.behind().length();
             if (chars + its > MAX_CHARS) {
                 commit(together, wait);
                 together.clear();
                 chars = 0;
             }
-            together.put(work, progress);
+            together.put(reader, progress);
             chars += its;
         }
         if (!together.isEmpty()) {
@@ -83,13 +83,13 @@ final class OffsetCommitter {
         }
     }
 
-    private void commit(Map<PartitionReader, CommittedProgress> works, boolean wait) throws KafkaFailure {
+    private void commit(Map<PartitionReader, CommittedProgress> readers, boolean wait) throws KafkaFailure {
         if (!awaited) {
             awaited = true;
             toldNanos = clocks.monotonicNanos();
         }
         Map<Partition, CommittedProgress> news = new HashMap<>();
-        works.forEach((work, progress) -> news.put(work.partition(), progress));
+        readers.forEach((reader, progress) -> news.put(reader.partition(), progress));
         try {
             client.commit(news, wait);
         } catch (KafkaFailure e) {
@@ -97,18 +97,18 @@ final class OffsetCommitter {
                 throw e;
             }
             brief = true;
-            works.replaceAll((_, progress) -> progress.alone());
-            commit(works, wait);
+            readers.replaceAll((_, progress) -> progress.alone());
+            commit(readers, wait);
             return;
         }
         if (wait) {
-            works.forEach(this::confirmed);
+            readers.forEach(this::confirmed);
         }
     }
 
     /// Notes that the broker has confirmed the progress of a partition.
-    void confirmed(PartitionReader work, CommittedProgress progress) {
-        work.committed(progress);
+    void confirmed(PartitionReader reader, CommittedProgress progress) {
+        reader.committed(progress);
         if (awaited) {
             telemetry.metrics().kafkaCommitSeconds.observe((clocks.monotonicNanos() - toldNanos) / 1e9);
             answered();

@@ -11,11 +11,11 @@ final class PartitionOffsets {
         /// The record has not come yet.
         NEW,
         /// The record is on its way to the WAL, or to the dead letters.
-        UNDER_WAY,
+        IN_FLIGHT,
         /// The gateway had no room for the record. It has to be read again.
         WAITING,
-        /// The record was refused for its content. It has to be read again to be kept as a dead letter.
-        REFUSED,
+        /// The record was rejected for its content. It has to be read again to be kept as a dead letter.
+        REJECTED,
         /// The record is in the WAL or in the dead letters, or it was empty.
         SETTLED
     }
@@ -36,7 +36,7 @@ final class PartitionOffsets {
     private BitSet open = new BitSet();
 
     private BitSet toReadAgain = new BitSet();
-    private BitSet refused = new BitSet();
+    private BitSet rejected = new BitSet();
 
     /// The settled records. Those from [#end] on were settled before the partition was assigned.
     private BitSet settled;
@@ -90,10 +90,10 @@ final class PartitionOffsets {
         if (!has(open, offset)) {
             return State.SETTLED;
         }
-        if (has(refused, offset)) {
-            return State.REFUSED;
+        if (has(rejected, offset)) {
+            return State.REJECTED;
         }
-        return has(toReadAgain, offset) ? State.WAITING : State.UNDER_WAY;
+        return has(toReadAgain, offset) ? State.WAITING : State.IN_FLIGHT;
     }
 
     /// Sets the state of a record. A new record is added after all others; the caller has checked [#isTooFar].
@@ -124,8 +124,8 @@ final class PartitionOffsets {
 
     private void mark(int index, State state) {
         open.set(index, state != State.SETTLED);
-        toReadAgain.set(index, state == State.WAITING || state == State.REFUSED);
-        refused.set(index, state == State.REFUSED);
+        toReadAgain.set(index, state == State.WAITING || state == State.REJECTED);
+        rejected.set(index, state == State.REJECTED);
         settled.set(index, state == State.SETTLED);
     }
 
@@ -150,7 +150,7 @@ final class PartitionOffsets {
         if (next - base >= SHIFT_OFFSETS) {
             open = fromNext(open);
             toReadAgain = fromNext(toReadAgain);
-            refused = fromNext(refused);
+            rejected = fromNext(rejected);
             settled = fromNext(settled);
             base = next;
         }

@@ -24,8 +24,8 @@ final class PartitionReader {
 
     private final PartitionOffsets offsets;
 
-    /// Why each refused record was refused, by its offset. Kept until the record has been read again.
-    private final Map<Long, String> refusals = new HashMap<>();
+    /// Why each rejected record was rejected, by its offset. Kept until the record has been read again.
+    private final Map<Long, String> rejections = new HashMap<>();
 
     /// How often our own code has failed on a record, by its offset.
     private final Map<Long, Integer> mistakes = new HashMap<>();
@@ -41,7 +41,7 @@ final class PartitionReader {
     private long position;
 
     /// Bytes of the records that the gateway has not answered yet.
-    private long bytesUnderWay;
+    private long bytesInFlight;
 
     /// How many fetches in a row found the next batch damaged.
     private int damages;
@@ -135,7 +135,7 @@ final class PartitionReader {
     /// Continues at `to`, because no record before it can be read again.
     private void pass(long to) {
         offsets.pass(position, to);
-        refusals.keySet().removeIf(each -> each >= position && each < to);
+        rejections.keySet().removeIf(each -> each >= position && each < to);
         mistakes.keySet().removeIf(each -> each >= position && each < to);
         position = to;
     }
@@ -145,31 +145,31 @@ final class PartitionReader {
         return offsets.stateOf(offset);
     }
 
-    void underWay(long offset) {
-        offsets.set(offset, State.UNDER_WAY);
+    void inFlight(long offset) {
+        offsets.set(offset, State.IN_FLIGHT);
     }
 
-    long bytesUnderWay() {
-        return bytesUnderWay;
+    long bytesInFlight() {
+        return bytesInFlight;
     }
 
     /// Notes that the gateway or the writer of dead letters has got a record.
     ///
     /// @param bytes what the record takes of the gateway's buffer
     void submitted(long offset, int bytes) {
-        underWay(offset);
+        inFlight(offset);
         unanswered.add(offset);
-        bytesUnderWay += bytes;
+        bytesInFlight += bytes;
     }
 
     /// Ends what [#submitted] began. The caller sets the record's next state.
     void answered(long offset, int bytes) {
         unanswered.remove(offset);
-        bytesUnderWay -= bytes;
+        bytesInFlight -= bytes;
     }
 
     void settled(long offset) {
-        refusals.remove(offset);
+        rejections.remove(offset);
         mistakes.remove(offset);
         offsets.set(offset, State.SETTLED);
     }
@@ -217,13 +217,13 @@ final class PartitionReader {
     }
 
     /// Notes that the record has to be read again, to be kept as a dead letter.
-    void refused(long offset, String reason) {
-        refusals.put(offset, reason);
-        offsets.set(offset, State.REFUSED);
+    void rejected(long offset, String reason) {
+        rejections.put(offset, reason);
+        offsets.set(offset, State.REJECTED);
     }
 
-    String refusal(long offset) {
-        return refusals.getOrDefault(offset, "it was rejected");
+    String rejection(long offset) {
+        return rejections.getOrDefault(offset, "it was rejected");
     }
 
     /// Whether a record has to wait until an earlier one is settled.

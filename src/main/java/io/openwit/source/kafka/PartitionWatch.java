@@ -67,7 +67,7 @@ final class PartitionWatch {
         private long readNanos;
 
         /// The state in which the partition was read at the last look; null before it has begun.
-        private @Nullable PartitionReader work;
+        private @Nullable PartitionReader reader;
 
         /// The first unsettled record at the last look.
         private long next = -1;
@@ -118,16 +118,16 @@ final class PartitionWatch {
 
         Map<String, List<Partition>> stalled = new LinkedHashMap<>();
         watched.forEach((partition, evidence) -> {
-            PartitionReader work = partitions.find(partition);
+            PartitionReader reader = partitions.find(partition);
             if (now - evidence.fetchedNanos >= LIMIT_NANOS) {
                 evidence.fetchedEnd = -1;
             }
-            if (work != null) {
-                gather(work, evidence, now);
-                partitions.showLag(work, end(partition));
+            if (reader != null) {
+                gather(reader, evidence, now);
+                partitions.showLag(reader, end(partition));
             }
             if (now - evidence.readNanos >= LIMIT_NANOS && !hasOtherAlarm(partition)) {
-                stalled.computeIfAbsent(cause(partition, work), _ -> new ArrayList<>()).add(partition);
+                stalled.computeIfAbsent(cause(partition, reader), _ -> new ArrayList<>()).add(partition);
             }
         });
         telemetry.alarms().set(Alarm.KAFKA_PARTITION_STALLED, "", describe(stalled));
@@ -153,36 +153,36 @@ final class PartitionWatch {
         }
     }
 
-    private void gather(PartitionReader work, Evidence evidence, long now) {
-        Partition partition = work.partition();
-        if (evidence.work != null && evidence.work != work) {
+    private void gather(PartitionReader reader, Evidence evidence, long now) {
+        Partition partition = reader.partition();
+        if (evidence.reader != null && evidence.reader != reader) {
             // The topic was recreated or the partition truncated, so the known ends are wrong.
             evidence.fetchedEnd = -1;
             survey = Survey.NONE;
             needsSurvey = true;
         }
-        evidence.work = work;
+        evidence.reader = reader;
         OptionalLong fetched = client.end(partition);
-        fetched.ifPresent(work::sawEnd);
-        boolean hasFetchedEnd = work.takeFetched() && fetched.isPresent();
+        fetched.ifPresent(reader::sawEnd);
+        boolean hasFetchedEnd = reader.takeFetched() && fetched.isPresent();
         if (hasFetchedEnd) {
             evidence.fetchedEnd = fetched.getAsLong();
             evidence.fetchedNanos = now;
         }
         boolean hasNewEnd = hasFetchedEnd || (surveyNanos == now && survey.ends().containsKey(partition));
-        if (work.next() != evidence.next || (hasNewEnd && work.next() >= end(partition).orElseThrow())) {
-            evidence.next = work.next();
+        if (reader.next() != evidence.next || (hasNewEnd && reader.next() >= end(partition).orElseThrow())) {
+            evidence.next = reader.next();
             evidence.readNanos = now;
         }
         if (hasNewEnd) {
             evidence.quietSinceNanos = now;
         } else if (now - evidence.quietSinceNanos >= FETCH_AGAIN_NANOS) {
             evidence.quietSinceNanos = now;
-            partitions.fetchAgain(work);
+            partitions.fetchAgain(reader);
         }
     }
 
-    private String cause(Partition partition, @Nullable PartitionReader work) {
+    private String cause(Partition partition, @Nullable PartitionReader reader) {
         if (!assigned.contains(partition)) {
             return "not assigned to any member of the group";
         }
@@ -190,12 +190,12 @@ final class PartitionWatch {
         if (end(partition).isEmpty()) {
             return leader.map(its -> "no answer from the leader (" + its + ")").orElse("no leader");
         }
-        if (work == null) {
+        if (reader == null) {
             return "not begun; the log says why";
         }
-        return work.status(OptionalLong.empty()).pause()
+        return reader.status(OptionalLong.empty()).pause()
                 .map(pause -> "paused: " + pause.why())
-                .orElse(work.bytesUnderWay() > 0
+                .orElse(reader.bytesInFlight() > 0
                         ? "records wait for the WAL"
                         : "no records come from the leader (" + leader.orElse("none") + "); a transaction may be open");
     }

@@ -19,7 +19,7 @@ final class RecreatedTopics {
 
     private final KafkaClient client;
     private final AssignedPartitions partitions;
-    private final StartOffsetChooser placement;
+    private final StartOffsetChooser startOffsets;
     private final KnownTopics knownTopics;
     private final LostRecords lost;
 
@@ -39,10 +39,10 @@ final class RecreatedTopics {
     /// The unread records of each partition when the ids were asked for.
     private Map<Partition, Range> asked = Map.of();
 
-    /// The unread records of each partition when the last answered question was asked.
+    /// The unread records of each partition when the last answered query was asked.
     private Map<Partition, Range> known = Map.of();
 
-    /// The pending answer; null if no question is open.
+    /// The pending answer; null if no query is open.
     private @Nullable CompletableFuture<Map<String, TopicId>> answer;
 
     private long nextNanos;
@@ -52,11 +52,11 @@ final class RecreatedTopics {
     private record Known(TopicId now, @Nullable TopicId before) {}
 
     RecreatedTopics(
-            KafkaClient client, AssignedPartitions partitions, StartOffsetChooser placement, KnownTopics knownTopics, LostRecords lost,
+            KafkaClient client, AssignedPartitions partitions, StartOffsetChooser startOffsets, KnownTopics knownTopics, LostRecords lost,
             long now) {
         this.client = client;
         this.partitions = partitions;
-        this.placement = placement;
+        this.startOffsets = startOffsets;
         this.knownTopics = knownTopics;
         this.lost = lost;
         nextNanos = now;
@@ -83,8 +83,8 @@ final class RecreatedTopics {
     }
 
     private Set<Partition> assigned() {
-        Set<Partition> all = new HashSet<>(placement.unplaced());
-        partitions.all().forEach(work -> all.add(work.partition()));
+        Set<Partition> all = new HashSet<>(startOffsets.unplaced());
+        partitions.all().forEach(reader -> all.add(reader.partition()));
         return all;
     }
 
@@ -94,15 +94,15 @@ final class RecreatedTopics {
             return;
         }
         nextNanos = now + LOOK_NANOS;
-        readAnew.addAll(placement.takeReadAnew());
+        readAnew.addAll(startOffsets.takeReadAnew());
         readAnewBefore = Set.copyOf(readAnew);
         asked = new HashMap<>();
-        partitions.all().forEach(work -> work.unread().ifPresent(range -> asked.put(work.partition(), range)));
+        partitions.all().forEach(reader -> reader.unread().ifPresent(range -> asked.put(reader.partition(), range)));
         answer = client.topicIds(topics);
     }
 
     private void hear(Map<String, TopicId> theirs) throws KafkaFailure {
-        readAnew.addAll(placement.takeReadAnew());
+        readAnew.addAll(startOffsets.takeReadAnew());
         compareWithLastRun(theirs);
         Map<Partition, CommittedProgress> restarted = new HashMap<>();
         for (Partition partition : assigned()) {
@@ -110,8 +110,8 @@ final class RecreatedTopics {
             if (id == null) {
                 continue;
             }
-            PartitionReader work = partitions.find(partition);
-            Known its = lastKnown(partition, work, id);
+            PartitionReader reader = partitions.find(partition);
+            Known its = lastKnown(partition, reader, id);
             if (its == null) {
                 continue;
             }
@@ -128,8 +128,8 @@ final class RecreatedTopics {
                 }
             }
             ids.put(partition, its);
-            if (work != null) {
-                work.topic(its.now);
+            if (reader != null) {
+                reader.topic(its.now);
             }
         }
         known = asked;
@@ -143,13 +143,13 @@ final class RecreatedTopics {
     /// Reports the topics that were recreated while the node was down, unless the group has committed the new id. In
     /// that case another member has seen the change.
     private void compareWithLastRun(Map<String, TopicId> theirs) {
-        partitions.all().stream().collect(Collectors.groupingBy(work -> work.partition().topic()))
-                .forEach((topic, works) -> {
+        partitions.all().stream().collect(Collectors.groupingBy(reader -> reader.partition().topic()))
+                .forEach((topic, readers) -> {
                     TopicId id = theirs.get(topic);
                     if (id != null && knownTopics.update(topic, id)
-                            && works.stream().noneMatch(work -> id.equals(work.topic()))) {
+                            && readers.stream().noneMatch(reader -> id.equals(reader.topic()))) {
                         lost.addUnknown(topic, "was deleted and created again while this node did not read it");
-                        works.stream().map(PartitionReader::partition).filter(placement::hasSkipped)
+                        readers.stream().map(PartitionReader::partition).filter(startOffsets::hasSkipped)
                                 .forEach(partition -> restart(partition, null));
                     }
                 });
@@ -159,14 +159,14 @@ final class RecreatedTopics {
     private void restart(Partition partition, @Nullable Range unread) {
         client.pause(partition);
         partitions.remove(partition);
-        placement.restart(partition, unread);
+        startOffsets.restart(partition, unread);
     }
 
     /// The id that was known until now. For a partition that was just assigned, it is the id that the previous member
     /// committed. Null if the brokers contradict that id for the first time, because a broker may lag behind.
-    private @Nullable Known lastKnown(Partition partition, @Nullable PartitionReader work, TopicId id) {
+    private @Nullable Known lastKnown(Partition partition, @Nullable PartitionReader reader, TopicId id) {
         Known its = ids.get(partition);
-        TopicId said = work == null ? null : work.topic();
+        TopicId said = reader == null ? null : reader.topic();
         if (said == null || its != null && (said.equals(its.now) || said.equals(its.before))) {
             return its == null ? new Known(id, null) : its;
         }

@@ -23,13 +23,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/// Keeps refused records as dead letters, or stops their partition. The records of one poll are written together. Not
+/// Keeps rejected records as dead letters, or stops their partition. The records of one poll are written together. Not
 /// thread-safe.
 ///
 /// A virtual thread does the writing. If the thread that polls Kafka waited for the disk, the group would take its
 /// partitions away.
 final class RejectedRecords {
-    private static final Duration NO_LETTERS_PAUSE = Duration.ofSeconds(10);
+    private static final Duration NO_ROOM_PAUSE = Duration.ofSeconds(10);
     private static final Duration WAIT_FOR_OTHERS = Duration.ofSeconds(1);
     private static final Duration WAIT_FOR_DISK = Duration.ofMillis(100);
 
@@ -38,7 +38,7 @@ final class RejectedRecords {
 
     private final AssignedPartitions partitions;
     private final Gateway gateway;
-    private final InputDeadLetterStore letters;
+    private final InputDeadLetterStore deadLetters;
     private final Clocks clocks;
     private final Telemetry telemetry;
     private final Executor virtualThreads;
@@ -50,7 +50,7 @@ final class RejectedRecords {
     /// that record.
     private final Map<Partition, Long> withoutRoom = new HashMap<>();
 
-    private record Waiting(PartitionReader work, long offset, String reason, InputDeadLetter letter) {}
+    private record Waiting(PartitionReader reader, long offset, String reason, InputDeadLetter deadLetter) {}
 
     /// @param kept indexes in `records` of those that there was room for; completes when they are forced
     private record Write(List<Waiting> records, Future<BitSet> kept) {}
@@ -58,42 +58,42 @@ final class RejectedRecords {
     RejectedRecords(
             AssignedPartitions partitions,
             Gateway gateway,
-            InputDeadLetterStore letters,
+            InputDeadLetterStore deadLetters,
             Clocks clocks,
             Telemetry telemetry,
             Executor virtualThreads) {
         this.gateway = gateway;
         this.partitions = partitions;
-        this.letters = letters;
+        this.deadLetters = deadLetters;
         this.clocks = clocks;
         this.telemetry = telemetry;
         this.virtualThreads = virtualThreads;
     }
 
     /// @param record copied within the limits of [KafkaDeadLetter]
-    void add(PartitionReader work, KafkaRecord record, String reason) {
+    void add(PartitionReader reader, KafkaRecord record, String reason) {
         long offset = record.offset();
-        if (work.rule().stopsOnError()) {
-            work.refused(offset, reason);
-            if (work.next() == offset) {
-                partitions.stop(work, offset, reason);
+        if (reader.rule().stopsOnError()) {
+            reader.rejected(offset, reason);
+            if (reader.next() == offset) {
+                partitions.stop(reader, offset, reason);
             } else {
                 // The operator may move the group past this record, so all earlier records have to be settled first.
-                partitions.pause(work, WAIT_FOR_OTHERS, "records before a rejected one are in flight");
+                partitions.pause(reader, WAIT_FOR_OTHERS, "records before a rejected one are in flight");
             }
             return;
         }
         if (waitingBytes >= MAX_BYTES) {
-            work.refused(offset, reason);
-            partitions.pause(work, WAIT_FOR_DISK, "dead letters wait for the disk");
+            reader.rejected(offset, reason);
+            partitions.pause(reader, WAIT_FOR_DISK, "dead letters wait for the disk");
             return;
         }
-        InputDeadLetter asSent = KafkaDeadLetter.of(record, work.rule(), reason, clocks.wallNanos());
-        // After a failure of our own, some rows may be stored. Only the unchanged record is recognised as their repeat.
-        InputDeadLetter letter = work.hasFailed(offset) ? asSent : KafkaDeadLetter.redacted(asSent, gateway);
-        work.submitted(offset, 0);
-        waiting.add(new Waiting(work, offset, reason, letter));
-        waitingBytes += letter.payload().bytes();
+        InputDeadLetter asSent = KafkaDeadLetter.of(record, reader.rule(), reason, clocks.wallNanos());
+        // After a failure of our own, some rows may be stored. Only the unchanged record is recognised as their retry.
+        InputDeadLetter deadLetter = reader.hasFailed(offset) ? asSent : KafkaDeadLetter.redacted(asSent, gateway);
+        reader.submitted(offset, 0);
+        waiting.add(new Waiting(reader, offset, reason, deadLetter));
+        waitingBytes += deadLetter.payload().bytes();
     }
 
     /// Whether a write is in progress.
@@ -120,8 +120,8 @@ final class RejectedRecords {
         }
     }
 
-    /// Settles the records whose letters are forced, and starts the next write. If there is no room for a letter, its
-    /// partition pauses.
+    /// Settles the records whose dead letters are forced, and starts the next write. If there is no room for a dead
+    /// letter, its partition pauses.
     void keep() {
         Write done = write;
         if (done != null && done.kept.isDone()) {
@@ -137,8 +137,8 @@ final class RejectedRecords {
     }
 
     private Write begin(List<Waiting> records) {
-        List<InputDeadLetter> written = records.stream().map(Waiting::letter).toList();
-        FutureTask<BitSet> kept = new FutureTask<>(() -> letters.keep(written, true));
+        List<InputDeadLetter> written = records.stream().map(Waiting::deadLetter).toList();
+        FutureTask<BitSet> kept = new FutureTask<>(() -> deadLetters.keep(written, true));
         try {
             virtualThreads.execute(kept);
             return new Write(records, kept);
@@ -156,10 +156,10 @@ final class RejectedRecords {
                         + " of them";
         for (int i = 0; i < done.records.size(); i++) {
             Waiting each = done.records.get(i);
-            each.work.answered(each.offset, 0);
+            each.reader.answered(each.offset, 0);
             if (kept.get(i)) {
-                each.work.settled(each.offset);
-                telemetry.metrics().kafkaRecords.labelValues(each.work.partition().topic(), "dead_letter").inc();
+                each.reader.settled(each.offset);
+                telemetry.metrics().kafkaRecords.labelValues(each.reader.partition().topic(), "dead_letter").inc();
             } else {
                 putOff(each, trouble);
             }
@@ -167,18 +167,18 @@ final class RejectedRecords {
     }
 
     private void putOff(Waiting each, String trouble) {
-        Partition partition = each.work.partition();
-        each.work.refused(each.offset, each.reason);
-        partitions.pause(each.work, NO_LETTERS_PAUSE, "a record cannot be kept as a dead letter");
+        Partition partition = each.reader.partition();
+        each.reader.rejected(each.offset, each.reason);
+        partitions.pause(each.reader, NO_ROOM_PAUSE, "a record cannot be kept as a dead letter");
         if (withoutRoom.putIfAbsent(partition, each.offset) == null) {
-            String what = partition + " offset " + each.offset + ": " + each.letter.reason();
+            String what = partition + " offset " + each.offset + ": " + each.deadLetter.reason();
             telemetry.alarms().raise(Alarm.KAFKA_DEAD_LETTERS_FULL, partition.toString(), trouble + ": " + what);
         }
     }
 
     private boolean isOver(Partition partition, long offset) {
-        PartitionReader work = partitions.find(partition);
-        boolean isOver = work == null || work.next() > offset;
+        PartitionReader reader = partitions.find(partition);
+        boolean isOver = reader == null || reader.next() > offset;
         if (isOver) {
             telemetry.alarms().clear(Alarm.KAFKA_DEAD_LETTERS_FULL, partition.toString());
         }

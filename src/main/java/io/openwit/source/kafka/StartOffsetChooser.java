@@ -98,26 +98,26 @@ final class StartOffsetChooser {
     }
 
     /// Remembers what was not read of a partition that the node reads no more.
-    void left(PartitionReader work) {
-        skipped.remove(work.partition());
-        if (work.committed() != null) {
-            work.unread().ifPresent(range -> unread.put(work.partition(), range));
+    void left(PartitionReader reader) {
+        skipped.remove(reader.partition());
+        if (reader.committed() != null) {
+            reader.unread().ifPresent(range -> unread.put(reader.partition(), range));
         }
     }
 
     /// Reads a partition again from `offset`, because the brokers have lost its end and given the offsets to new
     /// records.
-    void goBack(PartitionReader work, long offset) {
-        Partition partition = work.partition();
+    void goBack(PartitionReader reader, long offset) {
+        Partition partition = reader.partition();
         LOG.log(Level.WARNING, "the brokers have lost the end of a partition: {0} read again from={1}", new Object[] {
             partition, Long.toString(offset)
         });
-        long unsettled = Math.max(offset, work.next());
-        if (unsettled < work.position()) {
+        long unsettled = Math.max(offset, reader.next());
+        if (unsettled < reader.position()) {
             String why = "the brokers have lost the partition's end; some of these records may be stored nevertheless";
-            lost.add(partition, unsettled, work.position() - 1, why);
+            lost.add(partition, unsettled, reader.position() - 1, why);
         }
-        unplaced.put(partition, new CommittedProgress(offset, "").in(work.topic()));
+        unplaced.put(partition, new CommittedProgress(offset, "").in(reader.topic()));
     }
 
     /// Reads a partition of a recreated topic from its beginning, whatever the group has committed.
@@ -201,12 +201,12 @@ final class StartOffsetChooser {
             for (Partition partition : due) {
                 Range range = requireNonNull(ranges.get(partition));
                 long end = ends.getOrDefault(partition, range.end());
-                PartitionReader work = begin(partition, range, end, committed.get(partition));
+                PartitionReader reader = begin(partition, range, end, committed.get(partition));
                 if (retries.containsKey(partition)) {
                     retries.clear(); // the same broker may answer for the others again
                 }
                 remove(partition);
-                begun.accept(work);
+                begun.accept(reader);
             }
             together = Math.min(MAX_TOGETHER, 2 * together);
         } catch (KafkaFailure e) {

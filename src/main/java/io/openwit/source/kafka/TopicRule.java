@@ -42,7 +42,7 @@ public final class TopicRule {
     /// @param signal null if the topic's name or a header tells it
     /// @param tenant null if the topic's name or a header tells it; `default` if neither does
     /// @param fromHeader whether to read the record's headers
-    /// @param stopsOnError whether a refused record stops its partition instead of becoming a dead letter
+    /// @param stopsOnError whether a rejected record stops its partition instead of becoming a dead letter
     /// @throws IllegalArgumentException the rule leaves a record's signal open, or the pattern cannot be a topic's name
     public TopicRule(
             String pattern,

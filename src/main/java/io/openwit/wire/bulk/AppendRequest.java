@@ -18,7 +18,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 
 /// The protobuf message that carries one batch: `header = 1`, `rows = 2`, `stored_elsewhere = 6`, as `bulk.proto` says.
-/// A question has only the header.
+/// A duplicate lookup has only the header.
 ///
 /// Design note: this is no generated class, because such a class would copy the rows once more.
 final class AppendRequest {
@@ -49,8 +49,8 @@ final class AppendRequest {
                 elsewhere);
     }
 
-    /// The bytes of the question about this header, made like those of [#encode].
-    static InputStream encodeQuestion(BatchHeader header) {
+    /// The bytes of the lookup about this header, made like those of [#encode].
+    static InputStream encodeLookup(BatchHeader header) {
         return new Pieces(prefix(HEADER, header.encodedBytes()), header.encoded());
     }
 
@@ -88,10 +88,10 @@ final class AppendRequest {
         return batch;
     }
 
-    /// Reads the header from a question. It is a view of the message's bytes.
+    /// Reads the header from a lookup. It is a view of the message's bytes.
     ///
     /// @throws MalformedBatchException as for [#decode]
-    static BatchHeader decodeQuestion(byte[] message) throws MalformedBatchException {
+    static BatchHeader decodeLookup(byte[] message) throws MalformedBatchException {
         return fields(message).header();
     }
 

@@ -31,7 +31,7 @@ sealed interface AppendResponse {
 
     record Answer(Outcome outcome) implements AppendResponse {}
 
-    /// The answer to a question.
+    /// The answer to a duplicate lookup.
     ///
     /// @param mask an encoded [io.openwit.base.model.RowMask]
     record Recognised(ByteBuffer mask) implements AppendResponse {}

@@ -13,7 +13,7 @@ import java.io.InputStream;
 import java.util.Arrays;
 import java.util.Optional;
 
-/// What an exporter sends besides its rows, as `bulk.proto` says.
+/// What an Arrow client sends besides its rows, as `bulk.proto` says.
 ///
 /// @param signal empty if the request names none, or one that this release does not know
 /// @param idempotencyKey empty if the request has none
@@ -57,7 +57,7 @@ public record ArrowClientRequest(Optional<Signal> signal, String idempotencyKey,
                 }
                 case ARROW << 3 | WIRETYPE_LENGTH_DELIMITED -> {
                     for (int left = in.readRawVarint32(); left != 0;) {
-                        // A negative length is refused by the read.
+                        // A negative length is rejected by the read.
                         byte[] chunk = in.readRawBytes(Math.min(left, CHUNK_BYTES));
                         arrow.write(chunk, 0, chunk.length);
                         left -= chunk.length;

@@ -41,7 +41,7 @@ import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Sends batches to one ingest node over one gRPC stream, and questions over another.
+/// Sends batches to one ingest node over one gRPC stream, and duplicate lookups over another.
 ///
 /// When the stream has ended, the next batch or the next [#step] opens another one. Between attempts there is a random
 /// pause, which doubles with every failure. During the pause each batch is answered *Unavailable* at once.
@@ -73,8 +73,8 @@ public final class BulkClient implements BatchConsumer, DuplicateLookup, Stepper
     private final RandomGenerator random;
     private final ManagedChannel channel;
     private final NodeHealth health;
-    private final HungNodeDetector batchWatch;
-    private final HungNodeDetector questionWatch;
+    private final HungNodeDetector hungBatches;
+    private final HungNodeDetector hungLookups;
     private final Wakeup wakeup = new Wakeup();
     private final ReentrantLock connecting = new ReentrantLock();
     private volatile @Nullable ClientStream stream;
@@ -95,8 +95,8 @@ public final class BulkClient implements BatchConsumer, DuplicateLookup, Stepper
     private volatile int failures;
     private long firstFailureNanos;
 
-    /// Null until the first question after a connect. Guarded by `this`.
-    private @Nullable DuplicateLookupStream questions;
+    /// Null until the first lookup after a connect. Guarded by `this`.
+    private @Nullable DuplicateLookupStream lookups;
 
     /// The metadata, with the token, with which the node has accepted the stream of batches. Guarded by `this`.
     private Metadata acceptedHeaders = new Metadata();
@@ -113,8 +113,8 @@ public final class BulkClient implements BatchConsumer, DuplicateLookup, Stepper
         this.telemetry = telemetry;
         this.random = random;
         health = new NodeHealth(clocks);
-        batchWatch = new HungNodeDetector(clocks);
-        questionWatch = new HungNodeDetector(clocks);
+        hungBatches = new HungNodeDetector(clocks);
+        hungLookups = new HungNodeDetector(clocks);
         retryNanos = clocks.monotonicNanos();
         ChannelCredentials credentials = config.tls()
                 .map(tls -> NettySslContextChannelCredentials.create(tls.forGrpc()))
@@ -132,22 +132,22 @@ public final class BulkClient implements BatchConsumer, DuplicateLookup, Stepper
     /// Gives no answer while the node is not connected.
     @Override
     public Future<Optional<RowMask>> recognise(BatchHeader header) {
-        return connected() ? questions().recognise(header) : NO_ANSWER;
+        return connected() ? lookups().recognise(header) : NO_ANSWER;
     }
 
-    private synchronized DuplicateLookupStream questions() {
-        if (questions == null || questions.needsSuccessor()) {
-            questions = DuplicateLookupStream.start(channel, acceptedHeaders, config.address());
+    private synchronized DuplicateLookupStream lookups() {
+        if (lookups == null || lookups.needsSuccessor()) {
+            lookups = DuplicateLookupStream.start(channel, acceptedHeaders, config.address());
         }
-        return questions;
+        return lookups;
     }
 
     /// The node has accepted a new stream of batches. It may have been upgraded meanwhile.
-    private synchronized void restartQuestions(Metadata headers) {
+    private synchronized void restartLookups(Metadata headers) {
         acceptedHeaders = headers;
-        if (questions != null) {
-            questions.giveUp("the gateway has connected again");
-            questions = null;
+        if (lookups != null) {
+            lookups.giveUp("the gateway has connected again");
+            lookups = null;
         }
     }
 
@@ -193,17 +193,17 @@ public final class BulkClient implements BatchConsumer, DuplicateLookup, Stepper
         }
         try {
             Outcome outcome = live.send(batch, config.answerTimeout());
-            judge(live, outcome);
+            noteHealth(live, outcome);
             return outcome;
         } finally {
-            judge(live);
+            noteHealth(live);
             if (isTry) {
                 trying.set(false);
             }
         }
     }
 
-    private void judge(ClientStream used, Outcome outcome) {
+    private void noteHealth(ClientStream used, Outcome outcome) {
         switch (outcome) {
             case Accepted _,Rejected _ -> health.answered();
             case Throttled throttled -> {
@@ -217,7 +217,7 @@ public final class BulkClient implements BatchConsumer, DuplicateLookup, Stepper
         }
     }
 
-    private void judge(ClientStream used) {
+    private void noteHealth(ClientStream used) {
         if (used != stream) {
             return; // a late answer of an earlier stream says nothing about this one
         }
@@ -275,15 +275,15 @@ public final class BulkClient implements BatchConsumer, DuplicateLookup, Stepper
         return liveStream() != null;
     }
 
-    /// A question counts too: while batches for other nodes wait for it, this node may get no batch.
+    /// A lookup counts too: while batches for other nodes wait for it, this node may get no batch.
     private boolean isOverdue(ClientStream present) {
-        boolean batchIsDue = batchWatch.isDue(present.oldest());
-        boolean questionIsDue = questionWatch.isDue(present.alive() ? oldestQuestion() : null);
-        return batchIsDue || questionIsDue;
+        boolean batchIsDue = hungBatches.isDue(present.oldest());
+        boolean lookupIsDue = hungLookups.isDue(present.alive() ? oldestLookup() : null);
+        return batchIsDue || lookupIsDue;
     }
 
-    private synchronized @Nullable Object oldestQuestion() {
-        return questions == null ? null : questions.oldest();
+    private synchronized @Nullable Object oldestLookup() {
+        return lookups == null ? null : lookups.oldest();
     }
 
     @Override
@@ -393,7 +393,7 @@ public final class BulkClient implements BatchConsumer, DuplicateLookup, Stepper
                 fresh.giveUp(why);
                 throw new IOException(why);
             }
-            restartQuestions(headers);
+            restartLookups(headers);
             connected(fresh, said);
             return fresh;
         } catch (IOException | UncheckedIOException e) {

@@ -34,9 +34,9 @@ final class BulkMethod {
             method(GrpcMethod.APPEND_BATCHES, GrpcMarshalling.sending(AppendRequest::encode));
     static final MethodDescriptor<byte[], AppendResponse> SERVER = method(GrpcMethod.APPEND_BATCHES, BYTES);
 
-    static final MethodDescriptor<BatchHeader, AppendResponse> QUESTIONS_CLIENT =
-            method(GrpcMethod.RECOGNISE_ROWS, GrpcMarshalling.sending(AppendRequest::encodeQuestion));
-    static final MethodDescriptor<byte[], AppendResponse> QUESTIONS_SERVER = method(GrpcMethod.RECOGNISE_ROWS, BYTES);
+    static final MethodDescriptor<BatchHeader, AppendResponse> LOOKUPS_CLIENT =
+            method(GrpcMethod.RECOGNISE_ROWS, GrpcMarshalling.sending(AppendRequest::encodeLookup));
+    static final MethodDescriptor<byte[], AppendResponse> LOOKUPS_SERVER = method(GrpcMethod.RECOGNISE_ROWS, BYTES);
 
     private BulkMethod() {}
 

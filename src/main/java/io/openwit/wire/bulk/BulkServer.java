@@ -21,6 +21,7 @@ import io.openwit.base.model.RowMask;
 import io.openwit.base.model.UnknownVersionException;
 import io.openwit.base.net.GrpcServerLimits;
 import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.ServerTls;
 import io.openwit.wire.bulk.AnsweredStream.Slot;
@@ -39,11 +40,12 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// Takes sealed batches from gateways over gRPC, and passes them to a [BatchConsumer]. Their questions go to a
+/// Takes sealed batches from gateways over gRPC, and passes them to a [BatchConsumer]. Their duplicate lookups go to a
 /// [DuplicateLookup]. Thread-safe.
 ///
 /// Only nodes may send sealed batches, so the certificate of the connection, or the token in the metadata, is checked
@@ -67,7 +69,7 @@ public final class BulkServer implements AutoCloseable {
     private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration LAST_WAIT = Duration.ofSeconds(1);
     private static final int MAX_STREAMS_PER_CONNECTION = 16;
-    private static final long MAX_QUESTION_BYTES = 8 << 20;
+    private static final long MAX_LOOKUP_BYTES = 8 << 20;
 
     private final Predicate<String> nodeToken;
     private final Executor virtualThreads;
@@ -99,14 +101,14 @@ public final class BulkServer implements AutoCloseable {
         hello = new Hello(node, key);
         ServerCallHandler<byte[], AppendResponse> batches = serving(
                 message -> new Answer(consumer.consume(AppendRequest.decode(message))), maxQueuedBytes);
-        // Questions have room of their own, because resources move away from a node when its queue is full.
-        ServerCallHandler<byte[], AppendResponse> questions = serving(
-                message -> await(duplicateLookup.recognise(AppendRequest.decodeQuestion(message))), MAX_QUESTION_BYTES);
+        // Lookups have room of their own, because resources move away from a node when its queue is full.
+        ServerCallHandler<byte[], AppendResponse> lookups = serving(
+                message -> await(duplicateLookup.recognise(AppendRequest.decodeLookup(message))), MAX_LOOKUP_BYTES);
         ServerCredentials credentials = ServerTls.forGrpc(tls, PORT_NAME, telemetry.audit());
         server = GrpcServerLimits.builder(new InetSocketAddress(address.host(), address.port()), credentials)
                 .addService(ServerServiceDefinition.builder(BulkMethod.SERVICE)
                         .addMethod(BulkMethod.SERVER, batches)
-                        .addMethod(BulkMethod.QUESTIONS_SERVER, questions)
+                        .addMethod(BulkMethod.LOOKUPS_SERVER, lookups)
                         .build())
                 .executor(virtualThreads)
                 .flowControlWindow(BulkMethod.WINDOW_BYTES)
@@ -159,9 +161,9 @@ public final class BulkServer implements AutoCloseable {
         return (call, headers) -> open(call, new ServerStream(call, headers, service, budget));
     }
 
-    private static AppendResponse await(Future<Optional<RowMask>> question) {
+    private static AppendResponse await(Future<Optional<RowMask>> lookup) {
         try {
-            return question.get()
+            return lookup.get()
                     .<AppendResponse>map(rows -> new Recognised(ByteBuffer.wrap(rows.encoded())))
                     .orElse(NO_ANSWER);
         } catch (InterruptedException e) {
@@ -211,7 +213,7 @@ public final class BulkServer implements AutoCloseable {
         AppendResponse respond(byte[] message) throws MalformedBatchException;
     }
 
-    /// One gateway's stream. Its batches or questions are served in parallel, and answered in the order in which they
+    /// One gateway's stream. Its batches or lookups are served in parallel, and answered in the order in which they
     /// arrived. No more are read while the [ReadBudget] has no room.
     private final class ServerStream extends AnsweredStream<byte[], AppendResponse> {
         private final Runnable onRoom = this::readOn;
@@ -278,6 +280,49 @@ public final class BulkServer implements AutoCloseable {
                 // The gateway waits for an answer to this batch and to those after it, so a failure needs one too.
                 LOG.log(Level.SEVERE, "batch not taken: bytes=" + message.length, e);
                 return new Answer(new Unavailable("the ingest node failed to take the batch"));
+            }
+        }
+    }
+
+    /// Limits the size of batches without an answer, over all streams of a server. A stream that finds no room is
+    /// remembered, and reads on when there is room again. Thread-safe.
+    private static final class ReadBudget {
+        private final long maxBytes;
+        private final Metrics metrics;
+        private final AtomicLong usedBytes = new AtomicLong();
+        private final Set<Runnable> waiting = ConcurrentHashMap.newKeySet();
+
+        ReadBudget(long maxBytes, Metrics metrics) {
+            this.maxBytes = maxBytes;
+            this.metrics = metrics;
+        }
+
+        /// Whether a stream may read one more message. If not, `readOn` runs when there is room.
+        boolean admits(Runnable readOn) {
+            if (usedBytes.get() < maxBytes) {
+                return true;
+            }
+            waiting.add(readOn);
+            // Bytes may have come back after the first check, when this stream was not in the set yet.
+            return usedBytes.get() < maxBytes && waiting.remove(readOn);
+        }
+
+        void take(long bytes) {
+            usedBytes.addAndGet(bytes);
+            metrics.bulkQueuedBytes.inc(bytes);
+        }
+
+        /// Gives bytes back. The caller holds no stream's lock, because this may take the lock of another stream.
+        void give(long bytes) {
+            usedBytes.addAndGet(-bytes);
+            metrics.bulkQueuedBytes.dec(bytes);
+            for (Runnable readOn : waiting) {
+                if (usedBytes.get() >= maxBytes) {
+                    return;
+                }
+                if (waiting.remove(readOn)) {
+                    readOn.run();
+                }
             }
         }
     }

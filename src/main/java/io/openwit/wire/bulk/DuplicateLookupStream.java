@@ -22,16 +22,17 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// The gateway's end of one stream of questions to an ingest node. Questions that are open when it ends get no answer.
+/// The gateway's end of one stream of duplicate lookups to an ingest node. Lookups that are open when it ends get no
+/// answer.
 ///
 /// Synchronised on itself, which keeps the order of [#open] equal to that on the wire. No method waits for the node.
 ///
-/// Design note: questions have a stream of their own, so that their answers do not wait behind those of batches.
+/// Design note: lookups have a stream of their own, so that their answers do not wait behind those of batches.
 final class DuplicateLookupStream extends ClientCall.Listener<AppendResponse> implements DuplicateLookup {
-    /// The most questions without an answer. A further one is not sent.
+    /// The most lookups without an answer. A further one is not sent.
     static final int MAX_OPEN = 4096;
 
-    /// The most bytes of headers without an answer. A larger header is sent only if no question is open.
+    /// The most bytes of headers without an answer. A larger header is sent only if no lookup is open.
     static final long MAX_OPEN_BYTES = 8 << 20;
 
     /// A mask for the largest batch, and the fields around it.
@@ -43,13 +44,13 @@ final class DuplicateLookupStream extends ClientCall.Listener<AppendResponse> im
     private final String node;
 
     /// In the order of sending. The next response is for the first one.
-    private final ArrayDeque<Question> open = new ArrayDeque<>();
+    private final ArrayDeque<Lookup> open = new ArrayDeque<>();
 
     private long openBytes;
     private boolean ended;
     private boolean unimplemented;
 
-    private record Question(int rows, int bytes, CompletableFuture<Optional<RowMask>> answer) {}
+    private record Lookup(int rows, int bytes, CompletableFuture<Optional<RowMask>> answer) {}
 
     private DuplicateLookupStream(ClientCall<BatchHeader, AppendResponse> call, String node) {
         this.call = call;
@@ -61,7 +62,7 @@ final class DuplicateLookupStream extends ClientCall.Listener<AppendResponse> im
     /// @param node the node's address, for the log
     static DuplicateLookupStream start(Channel channel, Metadata headers, String node) {
         ClientCall<BatchHeader, AppendResponse> call = channel.newCall(
-                BulkMethod.QUESTIONS_CLIENT, CallOptions.DEFAULT.withMaxInboundMessageSize(MAX_RESPONSE_BYTES));
+                BulkMethod.LOOKUPS_CLIENT, CallOptions.DEFAULT.withMaxInboundMessageSize(MAX_RESPONSE_BYTES));
         DuplicateLookupStream stream = new DuplicateLookupStream(call, node);
         call.start(stream, BulkMethod.copy(headers));
         call.request(1);
@@ -74,25 +75,25 @@ final class DuplicateLookupStream extends ClientCall.Listener<AppendResponse> im
         if (ended || open.size() == MAX_OPEN || (!open.isEmpty() && openBytes + bytes > MAX_OPEN_BYTES)) {
             return NO_ANSWER;
         }
-        Question question = new Question(header.rows(), bytes, new CompletableFuture<>());
-        open.add(question);
+        Lookup lookup = new Lookup(header.rows(), bytes, new CompletableFuture<>());
+        open.add(lookup);
         openBytes += bytes;
         try {
             call.sendMessage(header);
         } catch (RuntimeException e) {
-            // It is unknown whether the question was sent, so the next response may be for this one or for another.
+            // It is unknown whether the lookup was sent, so the next response may be for this one or for another.
             fail("sending failed: " + FailureText.of(e));
         }
-        return question.answer();
+        return lookup.answer();
     }
 
-    /// The first question without an answer; null if there is none.
+    /// The first lookup without an answer; null if there is none.
     synchronized @Nullable Object oldest() {
         return open.peek();
     }
 
     /// Whether the stream has ended, and another one may do better. That is not so if the node is of a release that
-    /// takes no questions.
+    /// takes no lookups.
     synchronized boolean needsSuccessor() {
         return ended && !unimplemented;
     }
@@ -116,8 +117,8 @@ final class DuplicateLookupStream extends ClientCall.Listener<AppendResponse> im
                 } // The stream of batches has checked the node.
                 case Answer _ -> answer(first(), Optional.empty());
                 case Recognised(ByteBuffer mask) -> {
-                    Question question = first();
-                    answer(question, Optional.of(RowMask.decode(mask, question.rows())));
+                    Lookup lookup = first();
+                    answer(lookup, Optional.of(RowMask.decode(mask, lookup.rows())));
                 }
             }
             call.request(1);
@@ -126,15 +127,15 @@ final class DuplicateLookupStream extends ClientCall.Listener<AppendResponse> im
         }
     }
 
-    private Question first() throws MalformedBatchException {
-        Question question = open.peek();
-        if (question == null) {
+    private Lookup first() throws MalformedBatchException {
+        Lookup lookup = open.peek();
+        if (lookup == null) {
             throw new MalformedBatchException("an answer to nothing");
         }
-        return question;
+        return lookup;
     }
 
-    private void answer(Question first, Optional<RowMask> answer) {
+    private void answer(Lookup first, Optional<RowMask> answer) {
         open.remove();
         openBytes -= first.bytes();
         first.answer().complete(answer);
@@ -156,7 +157,7 @@ final class DuplicateLookupStream extends ClientCall.Listener<AppendResponse> im
 
     private void end() {
         ended = true;
-        open.forEach(question -> question.answer().complete(Optional.empty()));
+        open.forEach(lookup -> lookup.answer().complete(Optional.empty()));
         open.clear();
         openBytes = 0;
     }

@@ -66,9 +66,9 @@ public final class BatchSealer {
     private IntBuffer scratchInts = IntBuffer.allocate(0);
     private LongBuffer scratchLongs = LongBuffer.allocate(0);
 
-    final RepeatedValueWriter expander = new RepeatedValueWriter(this);
+    final RepeatedValueWriter repeatedValueWriter = new RepeatedValueWriter(this);
     private final MessageMetadata metadata;
-    private final IncompressibleBuffers poorBuffers = new IncompressibleBuffers();
+    private final IncompressibleBuffers incompressible = new IncompressibleBuffers();
 
     /// Number of buffers in the open batch, without those of [#noBuffer].
     private int buffers;
@@ -96,7 +96,7 @@ public final class BatchSealer {
 
     /// Begins a batch that is probably like the last one, if it has the same tenant and signal.
     void begin(@Nullable TenantId tenant, @Nullable Signal signal) {
-        poorBuffers.begin(tenant, signal);
+        incompressible.begin(tenant, signal);
         buffers = 0;
         heads.truncate(0);
         bodies.truncate(0);
@@ -184,7 +184,7 @@ public final class BatchSealer {
     private void compress(byte[] bytes, int from, int length) {
         bodies.putLong(length);
         int at = bodies.size();
-        if (length >= MIN_COMPRESSED_BYTES && !poorBuffers.skip(buffers, length)) {
+        if (length >= MIN_COMPRESSED_BYTES && !incompressible.skip(buffers, length)) {
             if (codec == Codec.ZSTD) {
                 int room = Math.toIntExact(Zstd.compressBound(length));
                 bodies.room(room);
@@ -196,7 +196,7 @@ public final class BatchSealer {
             } else {
                 lz4.compress(bytes, from, length, bodies);
             }
-            poorBuffers.compressed(buffers, length, bodies.size() - at);
+            incompressible.compressed(buffers, length, bodies.size() - at);
         }
         int compressed = bodies.size() - at;
         if (compressed == 0 || compressed >= length) {

@@ -160,7 +160,7 @@ public final class DictColumn extends Column {
 
     @Override
     void layOut(BatchSealer out) {
-        out.expander.layOut(indices, validity, repeats, null);
+        out.repeatedValueWriter.layOut(indices, validity, repeats, null);
     }
 
     @Override

@@ -54,7 +54,7 @@ public final class IntColumn extends Column {
 
     @Override
     void layOut(BatchSealer out) {
-        out.expander.layOut(values, validity, repeats, null);
+        out.repeatedValueWriter.layOut(values, validity, repeats, null);
     }
 
     @Override

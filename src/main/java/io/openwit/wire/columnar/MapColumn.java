@@ -194,12 +194,12 @@ public final class MapColumn extends Column {
 
     @Override
     void layOut(BatchSealer out) {
-        int entries = out.expander.layOutMaps(offsets, validity, repeats);
+        int entries = out.repeatedValueWriter.layOutMaps(offsets, validity, repeats);
         // The struct of an entry is never null.
         out.node(entries, 0);
         out.noBuffer();
-        out.expander.layOut(keys.indices, keys.validity, repeats, offsets);
-        out.expander.layOut(values.indices, values.validity, repeats, offsets);
+        out.repeatedValueWriter.layOut(keys.indices, keys.validity, repeats, offsets);
+        out.repeatedValueWriter.layOut(values.indices, values.validity, repeats, offsets);
     }
 
     @Override

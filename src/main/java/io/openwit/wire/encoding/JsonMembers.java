@@ -122,7 +122,7 @@ public final class JsonMembers {
     /// @param entered result of [#enterObject]
     public void unknownName(int entered) throws MalformedRequestException {
         long hash = nameHash();
-        // Two different names with the same 64-bit hash would refuse a valid request. That happens only to a client
+        // Two different names with the same 64-bit hash would reject a valid request. That happens only to a client
         // that constructs such names.
         for (int i = entered; i < unknownCount; i++) {
             if (unknownNames[i] == hash) {

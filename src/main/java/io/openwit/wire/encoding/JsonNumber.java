@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
 
 /// Parses JSON numbers into 64 bits. The time is bounded, whatever the number says.
 public final class JsonNumber {
-    /// Longer numbers are refused: no field needs them.
+    /// Longer numbers are rejected: no field needs them.
     static final int MAX_BYTES = 1000;
 
     private static final BigInteger MIN_SIGNED = BigInteger.valueOf(Long.MIN_VALUE);

@@ -8,16 +8,16 @@ import io.openwit.wire.encoding.OtlpMessages.MessageType;
 /// Checks that a message is well formed, without storing any of it. Not thread-safe.
 ///
 /// It serves messages that leave no row. Protobuf replaces an earlier member of a oneof by a later one, but still
-/// refuses a request in which the replaced member is broken. And each part of a split submessage must be complete.
+/// rejects a request in which the replaced member is broken. And each part of a split submessage must be complete.
 public final class ProtobufValidator {
-    private final ProtobufReader wire;
+    private final ProtobufReader protobuf;
     private final int maxDepth;
 
     /// Unknown fields of the messages that were checked.
     private final UnknownFields unknown = new UnknownFields();
 
-    public ProtobufValidator(ProtobufReader wire, int maxDepth) {
-        this.wire = wire;
+    public ProtobufValidator(ProtobufReader protobuf, int maxDepth) {
+        this.protobuf = protobuf;
         this.maxDepth = maxDepth;
     }
 
@@ -34,11 +34,11 @@ public final class ProtobufValidator {
         if (first == 0) {
             return second;
         }
-        if (!wire.isMerged(first)) {
+        if (!protobuf.isMerged(first)) {
             message(type, first, depth);
         }
         message(type, second, depth);
-        return wire.merge(first, second);
+        return protobuf.merge(first, second);
     }
 
     /// Whether a request is well formed.
@@ -63,11 +63,11 @@ public final class ProtobufValidator {
     private void message(MessageType type, int from, int end, int depth) throws MalformedRequestException {
         int inside = type == OtlpMessages.ANY_VALUE ? depth + 1 : depth;
         if (inside > maxDepth) {
-            throw wire.malformed("values are nested deeper than " + maxDepth, from);
+            throw protobuf.malformed("values are nested deeper than " + maxDepth, from);
         }
         int at = from;
         while (at < end) {
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             at = ProtobufReader.behind(head);
             int tag = ProtobufReader.tag(head);
             Field field = type.field(tag >>> 3);
@@ -75,10 +75,10 @@ public final class ProtobufValidator {
                 if (field == null || (tag & 7) != field.kind().wireType) {
                     unknown.add(tag >>> 3);
                 }
-                at = wire.skip(head, end);
+                at = protobuf.skip(head, end);
                 continue;
             }
-            long content = wire.slice(at, end);
+            long content = protobuf.slice(at, end);
             at = Slice.end(content);
             if (field.message() != null) {
                 message(field.message(), Slice.at(content), at, inside);
@@ -93,7 +93,7 @@ public final class ProtobufValidator {
     private void packed(Field field, int from, int end) throws MalformedRequestException {
         int at = from;
         while (at < end) {
-            at = wire.skipValue(field.kind().wireType, at, end);
+            at = protobuf.skipValue(field.kind().wireType, at, end);
         }
     }
 }

@@ -34,44 +34,44 @@ public final class LokiTranscoder implements Transcoder {
     @Override
     public void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, ReadResult result)
             throws MalformedRequestException {
-        ProtobufReader wire = new ProtobufReader("a Loki push");
-        wire.open(body, length, length);
+        ProtobufReader protobuf = new ProtobufReader("a Loki push");
+        protobuf.open(body, length, length);
         LokiStreams streams = new LokiStreams(rules, out);
         LokiLabels labels = new LokiLabels(body);
         long request = Slice.of(0, length);
-        if (length > 0 && wire.first(STREAMS, request) == 0) {
-            throw wire.malformed("it has no streams", 0);
+        if (length > 0 && protobuf.first(STREAMS, request) == 0) {
+            throw protobuf.malformed("it has no streams", 0);
         }
-        for (long stream = wire.first(STREAMS, request); stream != 0; stream = wire.after(stream, STREAMS, request)) {
+        for (long stream = protobuf.first(STREAMS, request); stream != 0; stream = protobuf.after(stream, STREAMS, request)) {
             streams.beginStream();
-            long text = wire.first(LABELS, stream);
+            long text = protobuf.first(LABELS, stream);
             if (!labels.read(text, streams)) {
                 streams.unreadLabels(body, text);
             }
             streams.beginEntries();
-            for (long entry = wire.first(ENTRIES, stream); entry != 0; entry = wire.after(entry, ENTRIES, stream)) {
-                entry(wire, entry, streams, out);
+            for (long entry = protobuf.first(ENTRIES, stream); entry != 0; entry = protobuf.after(entry, ENTRIES, stream)) {
+                entry(protobuf, entry, streams, out);
             }
             streams.endStream();
         }
     }
 
-    private static void entry(ProtobufReader wire, long entry, LokiStreams streams, ByteSink out)
+    private static void entry(ProtobufReader protobuf, long entry, LokiStreams streams, ByteSink out)
             throws MalformedRequestException {
-        wire.prefetch(Slice.at(entry));
-        streams.beginEntry(nanos(wire, wire.first(TIME, entry)));
-        TextFields.value(LogTag.BODY, wire.bytes(), wire.first(LINE, entry), out);
-        for (long pair = wire.first(METADATA, entry); pair != 0; pair = wire.after(pair, METADATA, entry)) {
-            streams.metadata(wire.bytes(), wire.first(NAME, pair), wire.first(VALUE, pair));
+        protobuf.prefetch(Slice.at(entry));
+        streams.beginEntry(nanos(protobuf, protobuf.first(TIME, entry)));
+        TextFields.value(LogTag.BODY, protobuf.bytes(), protobuf.first(LINE, entry), out);
+        for (long pair = protobuf.first(METADATA, entry); pair != 0; pair = protobuf.after(pair, METADATA, entry)) {
+            streams.metadata(protobuf.bytes(), protobuf.first(NAME, pair), protobuf.first(VALUE, pair));
         }
         streams.endEntry();
     }
 
     /// A time that OTLP cannot express becomes its latest one, which the decoder finds out of range.
-    private static long nanos(ProtobufReader wire, long timestamp) throws MalformedRequestException {
+    private static long nanos(ProtobufReader protobuf, long timestamp) throws MalformedRequestException {
         long seconds = 0;
         int nanos = 0;
-        for (ProtoFields field = new ProtoFields(wire, timestamp); field.next();) {
+        for (ProtoFields field = new ProtoFields(protobuf, timestamp); field.next();) {
             seconds = field.tag() == SECONDS ? field.value() : seconds;
             nanos = field.tag() == NANOS ? (int) field.value() : nanos;
         }

@@ -63,7 +63,7 @@ public final class AnyValues {
     private static final int HASH_BYTES = 16;
 
     private final RowState row;
-    private final ProtobufReader wire;
+    private final ProtobufReader protobuf;
     private final Fingerprint fingerprint;
     private final DecimalWriter decimals = new DecimalWriter();
 
@@ -91,7 +91,7 @@ public final class AnyValues {
 
     AnyValues(RowState row) {
         this.row = row;
-        wire = row.wire;
+        protobuf = row.protobuf;
         fingerprint = row.fingerprint;
     }
 
@@ -101,20 +101,20 @@ public final class AnyValues {
     /// @param depth nesting depth of this value; a plain body has depth 1
     void open(long value, int depth) throws MalformedRequestException {
         if (depth > row.limits.maxDepth()) {
-            throw wire.malformed("values are nested deeper than " + row.limits.maxDepth(), Slice.at(value));
+            throw protobuf.malformed("values are nested deeper than " + row.limits.maxDepth(), Slice.at(value));
         }
         int end = Slice.end(value);
         int p = Slice.at(value);
         // Fast path for the most common value, a string and nothing else.
-        if (end - p > 1 && wire.bytes()[p] == ValueTag.STRING_VALUE && wire.pass(p + 1, end) == end) {
+        if (end - p > 1 && protobuf.bytes()[p] == ValueTag.STRING_VALUE && protobuf.pass(p + 1, end) == end) {
             letter = 's';
-            content = wire.content(end);
+            content = protobuf.content(end);
             return;
         }
         byte found = 'n';
         long foundContent = 0;
         while (p < end) {
-            long head = wire.head(p, end);
+            long head = protobuf.head(p, end);
             p = ProtobufReader.behind(head);
             int tag = ProtobufReader.tag(head);
             switch (tag) {
@@ -122,12 +122,12 @@ public final class AnyValues {
                     byte member = (byte) (tag == ValueTag.STRING_VALUE ? 's'
                             : tag == ValueTag.ARRAY_VALUE ? 'a'
                                     : tag == ValueTag.KVLIST_VALUE ? 'k' : 'x');
-                    long part = wire.slice(p, end);
+                    long part = protobuf.slice(p, end);
                     p = Slice.end(part);
                     checkNested(found, foundContent, depth);
                     if (found == member && (member == 'a' || member == 'k')) {
                         checkNested(member, part, depth);
-                        foundContent = wire.merge(foundContent, part);
+                        foundContent = protobuf.merge(foundContent, part);
                     } else {
                         foundContent = part;
                     }
@@ -135,15 +135,15 @@ public final class AnyValues {
                 }
                 case ValueTag.BOOL_VALUE, ValueTag.INT_VALUE, ValueTag.DOUBLE_VALUE, ValueTag.STRING_VALUE_STRINDEX -> {
                     checkNested(found, foundContent, depth);
-                    long number = tag == ValueTag.DOUBLE_VALUE ? wire.fixed64(p, end) : wire.varint(p, end);
-                    p = tag == ValueTag.DOUBLE_VALUE ? p + 8 : wire.next;
+                    long number = tag == ValueTag.DOUBLE_VALUE ? protobuf.fixed64(p, end) : protobuf.varint(p, end);
+                    p = tag == ValueTag.DOUBLE_VALUE ? p + 8 : protobuf.next;
                     found = (byte) (tag == ValueTag.BOOL_VALUE ? 'b'
                             : tag == ValueTag.INT_VALUE ? 'i'
                                     : tag == ValueTag.DOUBLE_VALUE ? 'd' : 'n');
                     foundContent = tag == ValueTag.STRING_VALUE_STRINDEX ? 0
                             : tag == ValueTag.BOOL_VALUE && number != 0 ? 1 : number;
                 }
-                default -> p = wire.skip(head, end);
+                default -> p = protobuf.skip(head, end);
             }
         }
         letter = found;
@@ -154,7 +154,7 @@ public final class AnyValues {
     /// formed.
     private void checkNested(byte nested, long value, int depth) throws MalformedRequestException {
         // The parts of a merged value have been checked one by one.
-        if (isNested(nested) && !wire.isMerged(value)) {
+        if (isNested(nested) && !protobuf.isMerged(value)) {
             int tag = nested == 'a' ? ValueTag.ARRAY_VALUE : ValueTag.KVLIST_VALUE;
             row.check.message(OtlpMessages.ANY_VALUE.inside(tag), value, depth);
         }
@@ -182,19 +182,19 @@ public final class AnyValues {
         int end = Slice.end(entry);
         int p = Slice.at(entry);
         while (p < end) {
-            long head = wire.head(p, end);
+            long head = protobuf.head(p, end);
             p = ProtobufReader.behind(head);
             switch (ProtobufReader.tag(head)) {
                 case KeyValueTag.KEY -> {
-                    foundKey = wire.slice(p, end);
+                    foundKey = protobuf.slice(p, end);
                     p = Slice.end(foundKey);
                 }
                 case KeyValueTag.VALUE -> {
-                    long part = wire.slice(p, end);
+                    long part = protobuf.slice(p, end);
                     p = Slice.end(part);
                     value = row.check.merge(OtlpMessages.ANY_VALUE, value, part, depth - 1);
                 }
-                default -> p = wire.skip(head, end);
+                default -> p = protobuf.skip(head, end);
             }
         }
         key = foundKey;
@@ -236,7 +236,7 @@ public final class AnyValues {
 
     /// Whether two values of one type are equal. They are given as for [#add].
     boolean areEqual(byte kind, long one, long other, Bytes texts) {
-        byte[] in = isNested(kind) ? texts.array() : wire.bytes();
+        byte[] in = isNested(kind) ? texts.array() : protobuf.bytes();
         return isSized(kind)
                 ? Arrays.equals(in, Slice.at(one), Slice.end(one), in, Slice.at(other), Slice.end(other))
                 : one == other;
@@ -267,16 +267,16 @@ public final class AnyValues {
     private void array(long value, int depth, Bytes text, @Nullable Verdict owner) throws MalformedRequestException {
         fingerprint.add((long) (VALUE_TAG | 'a') << 32, 0);
         text.put((byte) '[');
-        long first = wire.first(ArrayTag.VALUES, value);
+        long first = protobuf.first(ArrayTag.VALUES, value);
         long previous = 0;
         int count = 0;
         for (long element = first, next; element != 0; element = next) {
             if (element != first) {
                 text.put((byte) ',');
             }
-            next = wire.after(element, ArrayTag.VALUES, value);
+            next = protobuf.after(element, ArrayTag.VALUES, value);
             boolean isPair = ++count == 2 && next == 0;
-            Verdict verdict = owner == null ? null : row.namedValues.ofElement(owner, previous, isPair);
+            Verdict verdict = owner == null ? null : row.secretMasker.ofElement(owner, previous, isPair);
             previous = render(element, depth + 1, text, verdict) == 's' ? content : 0;
             text.truncate(Math.min(text.size(), textEnd));
         }
@@ -319,7 +319,7 @@ public final class AnyValues {
 
     /// Writes the open value as JSON. It is neither an array nor a kvlist.
     private void plain(Bytes text, @Nullable Verdict owner) {
-        Bytes masked = letter == 's' ? null : row.namedValues.masked(letter, content, owner);
+        Bytes masked = letter == 's' ? null : row.secretMasker.masked(letter, content, owner);
         if (masked != null) {
             escaped(masked.array(), 0, masked.size(), text);
             return;
@@ -351,12 +351,12 @@ public final class AnyValues {
         int first = entryCount;
         int tag = KvlistTag.VALUES;
         KeyHint ofNames = KeyHint.NONE;
-        for (long entry = wire.first(tag, value); entry != 0; entry = wire.after(entry, tag, value)) {
+        for (long entry = protobuf.first(tag, value); entry != 0; entry = protobuf.after(entry, tag, value)) {
             findEntry(entry, depth + 1);
             push();
-            if (owner != null && row.namedValues.isNameKey(key)) {
+            if (owner != null && row.secretMasker.isNameKey(key)) {
                 open(content, depth + 1);
-                ofNames = ofNames.or(row.namedValues.hintOfName(letter, content));
+                ofNames = ofNames.or(row.secretMasker.hintOfName(letter, content));
             }
         }
         // Keys may be equal after their replacements.
@@ -396,13 +396,13 @@ public final class AnyValues {
     ///
     /// @param ofNames as for [SecretValueMasker#ofEntry]
     Verdict ofMember(Verdict owner, long member, KeyHint ofNames) {
-        Verdict verdict = row.rules.secrets().ofMember(owner, KeyNames.text(wire.bytes(), member));
-        return row.namedValues.ofEntry(verdict, member, ofNames);
+        Verdict verdict = row.rules.secrets().ofMember(owner, KeyNames.text(protobuf.bytes(), member));
+        return row.secretMasker.ofEntry(verdict, member, ofNames);
     }
 
     private boolean findsInKeys(int first) {
         for (int i = first; i < entryCount && row.redactor.isOn(); i++) {
-            if (row.redactor.finds(wire.bytes(), entries[2 * i], KeyHint.NONE)) {
+            if (row.redactor.finds(protobuf.bytes(), entries[2 * i], KeyHint.NONE)) {
                 return true;
             }
         }
@@ -437,7 +437,7 @@ public final class AnyValues {
         for (int i = 0; i < count; i++) {
             order.add(entries[2 * (first + i)]);
         }
-        byte[] bytes = wire.bytes();
+        byte[] bytes = protobuf.bytes();
         boolean repeats = order.sort(bytes);
         if (sorted.length < 2 * count) {
             sorted = new long[4 * count];
@@ -461,7 +461,7 @@ public final class AnyValues {
     ///
     /// @param limit limit of the whole text that contains this string
     void quoted(long value, int limit, Bytes text) {
-        quoted(wire.bytes(), value, limit, text);
+        quoted(protobuf.bytes(), value, limit, text);
     }
 
     private void quoted(byte[] source, long value, int limit, Bytes text) {
@@ -536,7 +536,7 @@ public final class AnyValues {
     }
 
     private void base64(long value, Bytes text) {
-        byte[] source = wire.bytes();
+        byte[] source = protobuf.bytes();
         int from = Slice.at(value);
         int bytes = Slice.length(value);
         for (int i = 0; i < bytes; i += 3) {

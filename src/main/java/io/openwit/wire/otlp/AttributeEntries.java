@@ -12,7 +12,7 @@ final class AttributeEntries {
     private static final int SHORT_HEAD = 0x80ff;
 
     private final RowState row;
-    private final ProtobufReader wire;
+    private final ProtobufReader protobuf;
 
     /// Number of KeyValues in all lists, and their slices in the order received.
     private int entries;
@@ -24,7 +24,7 @@ final class AttributeEntries {
 
     AttributeEntries(RowState row) {
         this.row = row;
-        wire = row.wire;
+        protobuf = row.protobuf;
     }
 
     /// Makes room for more lists.
@@ -49,7 +49,7 @@ final class AttributeEntries {
     ///
     /// @return the position after them
     int addShort(int tag, int from, int end) {
-        byte[] bytes = wire.bytes();
+        byte[] bytes = protobuf.bytes();
         long[] to = sources;
         int count = entries;
         int at = from;
@@ -113,15 +113,15 @@ final class AttributeEntries {
         int count = keys.count();
         return count > 0
                 && last - first == count - 1
-                && keys.prefix(0).beginsAt(wire.bytes(), Slice.at(sources[first]))
-                && keys.prefix(count - 1).beginsAt(wire.bytes(), Slice.at(sources[last]));
+                && keys.prefix(0).beginsAt(protobuf.bytes(), Slice.at(sources[first]))
+                && keys.prefix(count - 1).beginsAt(protobuf.bytes(), Slice.at(sources[last]));
     }
 
     /// Hash that lists with the same keys share. Other lists seldom have the same hash.
     int signature(int list) {
         int first = firsts[list];
         int count = firsts[list + 1] - first;
-        byte[] bytes = wire.bytes();
+        byte[] bytes = protobuf.bytes();
         long hash = head(bytes, sources[first]) * 31 + head(bytes, sources[first + count - 1]) + count;
         hash *= 0x9E3779B97F4A7C15L;
         return (int) (hash >>> 32);

@@ -95,7 +95,7 @@ final class AttributeKeyList {
     /// Copies the keys of `source`, which is sorted.
     ///
     /// @param kept whether the list will be looked up again and so needs its [#prefix]
-    AttributeKeyList(KeyOrder source, byte[] wire, Fingerprint fingerprint, KeyRules rules, KeyNames names, boolean kept) {
+    AttributeKeyList(KeyOrder source, byte[] protobuf, Fingerprint fingerprint, KeyRules rules, KeyNames names, boolean kept) {
         this.rules = rules;
         this.names = names;
         int count = source.count();
@@ -115,7 +115,7 @@ final class AttributeKeyList {
         int end = 0;
         for (int i = 0; i < count; i++) {
             int length = Slice.length(source.key(i));
-            System.arraycopy(wire, Slice.at(source.key(i)), bytes, end, length);
+            System.arraycopy(protobuf, Slice.at(source.key(i)), bytes, end, length);
             keys[i] = Slice.of(end, length);
             if (kept) {
                 prefixes[i] = new KeyPrefix(bytes, end, length);
@@ -178,12 +178,12 @@ final class AttributeKeyList {
     }
 
     /// Whether the `i`th key in the order received has these bytes. False if there is no `i`th key.
-    boolean has(int i, byte[] wire, int keyAt, int keyLength) {
+    boolean has(int i, byte[] protobuf, int keyAt, int keyLength) {
         if (i >= keys.length) {
             return false;
         }
         long key = keys[i];
-        return Slice.length(key) == keyLength && LittleEndian.equal(bytes, Slice.at(key), wire, keyAt, keyLength);
+        return Slice.length(key) == keyLength && LittleEndian.equal(bytes, Slice.at(key), protobuf, keyAt, keyLength);
     }
 
     /// The first bytes of a KeyValue that has the `i`th key.

@@ -20,14 +20,14 @@ final class AttributeListReader {
     private static final BitSet NONE = new BitSet(0);
 
     private final RowState row;
-    private final ProtobufReader wire;
+    private final ProtobufReader protobuf;
     private final AnyValues values;
     private final AttributeEntries entries;
     private final AttributeValues table;
     private final KeyListCache known;
     private final int maxEntries;
 
-    /// Whether these are the attributes of rows, which are judged by the operator's schema.
+    /// Whether these are the attributes of rows, which are checked against the operator's schema.
     private final boolean areOfRows;
 
     /// Longest string that is stored whole and whose AnyValue has a length of one byte.
@@ -56,7 +56,7 @@ final class AttributeListReader {
         this.known = known;
         this.maxEntries = maxEntries;
         this.areOfRows = areOfRows;
-        wire = row.wire;
+        protobuf = row.protobuf;
         values = row.values;
         longestShort = Math.min(row.limits.maxValueBytes(), ShortValueReader.LONGEST_TEXT);
     }
@@ -93,7 +93,7 @@ final class AttributeListReader {
             table.corrections[list] |= keysOf[list].names().corrections();
         }
         for (int g = firstGroup; g < table.groupCount && areOfRows; g++) {
-            row.judge.see(table.groups[g], table.members, table.letters, table.contents);
+            row.validator.see(table.groups[g], table.members, table.letters, table.contents);
         }
     }
 
@@ -152,7 +152,7 @@ final class AttributeListReader {
         boolean all = true;
         int at = from;
         while (at < end) {
-            int same = prefix.findOther(wire.bytes(), table.contents, at, end);
+            int same = prefix.findOther(protobuf.bytes(), table.contents, at, end);
             while (at < same) {
                 at = readUsual(letter, prefix.length, at, same);
                 if (at < same) {
@@ -178,9 +178,9 @@ final class AttributeListReader {
     /// Reads values as long as they have the same type as in the list before and the usual encoding.
     private int readUsual(byte letter, int head, int from, int end) {
         return switch (letter) {
-            case 's' -> ShortValueReader.texts(wire.bytes(), table.contents, from, end, head, longestShort);
-            case 'i' -> ShortValueReader.ints(wire.bytes(), table.contents, from, end, head);
-            case 'd' -> ShortValueReader.doubles(wire.bytes(), table.contents, from, end, head);
+            case 's' -> ShortValueReader.texts(protobuf.bytes(), table.contents, from, end, head, longestShort);
+            case 'i' -> ShortValueReader.ints(protobuf.bytes(), table.contents, from, end, head);
+            case 'd' -> ShortValueReader.doubles(protobuf.bytes(), table.contents, from, end, head);
             default -> from;
         };
     }
@@ -190,7 +190,7 @@ final class AttributeListReader {
     /// @return whether the value ends its KeyValue and can be read here
     private boolean readOther(int list, int i, int head, int at, AttributeKeyList keys) throws MalformedRequestException {
         int end = Slice.end(table.contents[at]);
-        long value = wire.slice(Slice.at(table.contents[at]) + head, end);
+        long value = protobuf.slice(Slice.at(table.contents[at]) + head, end);
         if (Slice.end(value) != end) {
             return false;
         }
@@ -253,8 +253,8 @@ final class AttributeListReader {
             keyBytes += Slice.length(key);
             if (AnyValues.isNested(letter)) {
                 SecretKeyRules secrets = rules.secrets();
-                Verdict owner = secrets.reachesIntoValues() ? secrets.inside(KeyNames.text(wire.bytes(), key)) : null;
-                if (owner != null && row.namedValues.isValueKey(key)) {
+                Verdict owner = secrets.reachesIntoValues() ? secrets.inside(KeyNames.text(protobuf.bytes(), key)) : null;
+                if (owner != null && row.secretMasker.isValueKey(key)) {
                     ofNames = ofNames == null ? hintOfNames(first, count) : ofNames;
                     owner = owner.or(ofNames);
                 }
@@ -276,7 +276,7 @@ final class AttributeListReader {
         KeyHint hint = KeyHint.NONE;
         for (int i = 0; i < count; i++) {
             values.openEntry(entries.slice(first + i), 1);
-            hint = hint.or(row.namedValues.hintOfOpenEntry());
+            hint = hint.or(row.secretMasker.hintOfOpenEntry());
         }
         return hint;
     }
@@ -291,7 +291,7 @@ final class AttributeListReader {
                 && (!candidate.names().hasTwins() || candidate.names().fit(equality(list)))) {
             return candidate;
         }
-        byte[] bytes = wire.bytes();
+        byte[] bytes = protobuf.bytes();
         boolean repeats = order.sort(bytes);
         KeyNames names = KeyNames.of(order, bytes, repeats, unstorable, maxEntries, rules, equality(list));
         boolean kept = unstorable.isEmpty() && KeyListCache.keeps(count, keyBytes);
@@ -307,7 +307,7 @@ final class AttributeListReader {
             return false;
         }
         for (int i = 0; i < count; i++) {
-            if (!list.has(i, wire.bytes(), Slice.at(order.key(i)), Slice.length(order.key(i)))) {
+            if (!list.has(i, protobuf.bytes(), Slice.at(order.key(i)), Slice.length(order.key(i)))) {
                 return false;
             }
         }

@@ -101,7 +101,7 @@ final class AttributeLists {
     /// @param at position after the tag of the first KeyValue
     /// @return the position after the last one
     int addRun(int tag, int at, int end) throws MalformedRequestException {
-        long first = row.wire.slice(at, end);
+        long first = row.protobuf.slice(at, end);
         entries.add(first);
         return entries.addShort(tag, Slice.end(first), end);
     }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class AttributeStore {
     private final RowState row;
     private final AttributeValues table;
-    private final ProtobufReader wire;
+    private final ProtobufReader protobuf;
     private final AnyValues values;
     private final Fingerprint fingerprint;
     private final NumberTextCache scalars;
@@ -64,7 +64,7 @@ final class AttributeStore {
         this.row = row;
         this.table = table;
         texts = table.texts;
-        wire = row.wire;
+        protobuf = row.protobuf;
         values = row.values;
         fingerprint = row.fingerprint;
         scalars = new NumberTextCache(row.values);
@@ -146,7 +146,7 @@ final class AttributeStore {
         for (int name : group.keys.namesOfPair()) {
             int at = group.valuesAt(name);
             for (int a = 0; a < group.size; a++) {
-                ofNames[a] = ofNames[a].or(row.namedValues.hintOfName(table.letters[at + a], table.contents[at + a]));
+                ofNames[a] = ofNames[a].or(row.secretMasker.hintOfName(table.letters[at + a], table.contents[at + a]));
             }
         }
     }
@@ -212,7 +212,7 @@ final class AttributeStore {
             long text = table.contents[at + i];
             KeyHint hint = isOfPair ? owner.hint().or(ofNames[i]) : owner.hint();
             boolean mayHaveSecret = isStoredAsString(letter, target)
-                    ? row.mayHaveKeys(text) || row.redactor.finds(wire.bytes(), text, hint)
+                    ? row.mayHaveKeys(text) || row.redactor.finds(protobuf.bytes(), text, hint)
                     : SecretValueMasker.mayBeSecret(letter, hint);
             if (mayHaveSecret) {
                 return true;
@@ -234,7 +234,7 @@ final class AttributeStore {
     /// Adds values that are not stored to the fingerprints.
     private void addOnly(byte letter, long[] contents, int at, int count) {
         if (letter == 's') {
-            fingerprint.add(AnyValues.TEXT_TAG, wire.bytes(), contents, at, 0, count, highs, lows, textKeys);
+            fingerprint.add(AnyValues.TEXT_TAG, protobuf.bytes(), contents, at, 0, count, highs, lows, textKeys);
         } else {
             values.addNumbers(letter, contents, at, count, highs, lows);
         }
@@ -249,7 +249,7 @@ final class AttributeStore {
     }
 
     private void storeTexts(long[] contents, int at, int count, boolean expectsNew, Dictionary known) {
-        byte[] bytes = wire.bytes();
+        byte[] bytes = protobuf.bytes();
         if (isShared(contents, at, count)) {
             int from = Slice.at(contents[at]);
             int length = Slice.length(contents[at]);
@@ -269,7 +269,7 @@ final class AttributeStore {
 
     /// Whether all strings are equal, as they often are for a host or a process.
     private boolean isShared(long[] contents, int at, int count) {
-        byte[] bytes = wire.bytes();
+        byte[] bytes = protobuf.bytes();
         int length = Slice.length(contents[at]);
         if (count == 1 || !haveSameEnds(bytes, contents, at, count)) {
             return false;
@@ -321,7 +321,7 @@ final class AttributeStore {
             }
             Verdict verdict = owner != null && isOfPair ? owner.or(ofNames[i]) : owner;
             boolean isString = isStoredAsString(letter, target);
-            Bytes mask = isString ? null : row.namedValues.masked(letter, content, verdict);
+            Bytes mask = isString ? null : row.secretMasker.masked(letter, content, verdict);
             if (mask != null) {
                 map.value(mapsFrom[i] + entry, map.texts().index(mask.array(), 0, row.kept(mask)));
                 masked.set(at + i);
@@ -329,7 +329,7 @@ final class AttributeStore {
             }
             byte type = KeyRule.type(target);
             if (TypeConversions.changeText(letter, type) && !row.hashedValues.isKept(letter, content)) {
-                content = TypeConversions.converted(letter, content, type, wire.bytes());
+                content = TypeConversions.converted(letter, content, type, protobuf.bytes());
                 letter = type;
             }
             if (KeyRule.isHashed(target) && letter != 'n') {
@@ -349,7 +349,7 @@ final class AttributeStore {
         } else if (letter == 'n') {
             map.noValue(at);
         } else if (letter == 's') {
-            map.value(at, known.index(wire.bytes(), Slice.at(content), row.kept(letter, content)));
+            map.value(at, known.index(protobuf.bytes(), Slice.at(content), row.kept(letter, content)));
         } else {
             long text = row.storedText(letter, content, texts);
             map.value(at, known.index(texts.array(), Slice.at(text), Slice.length(text)));

@@ -32,7 +32,7 @@ final class DataPointReader {
     private static final int MAX_EXPONENT = 1024;
 
     private final RowState row;
-    private final ProtobufReader wire;
+    private final ProtobufReader protobuf;
     private final PointFields points;
     private final AttributeLists attributes;
     private final Exemplars exemplars;
@@ -45,7 +45,7 @@ final class DataPointReader {
         this.points = points;
         this.attributes = attributes;
         this.exemplars = exemplars;
-        wire = row.wire;
+        protobuf = row.protobuf;
     }
 
     /// Reads the point between `from` and `end`, and applies the checks of its kind.
@@ -65,25 +65,25 @@ final class DataPointReader {
         long value = 0;
         int at = from;
         while (at < end) {
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             at = ProtobufReader.behind(head);
             switch (ProtobufReader.tag(head)) {
-                case NumberTag.START_TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.start, i);
-                case NumberTag.TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.time, i);
+                case NumberTag.START_TIME_UNIX_NANO -> at = protobuf.fixed64(at, end, points.start, i);
+                case NumberTag.TIME_UNIX_NANO -> at = protobuf.fixed64(at, end, points.time, i);
                 case NumberTag.AS_DOUBLE -> {
-                    value = wire.fixed64(at, end);
+                    value = protobuf.fixed64(at, end);
                     valueKind = PointValues.DOUBLE;
                     at += 8;
                 }
-                case NumberTag.EXEMPLARS -> at = exemplars.read(wire.slice(at, end));
+                case NumberTag.EXEMPLARS -> at = exemplars.read(protobuf.slice(at, end));
                 case NumberTag.AS_INT -> {
-                    value = wire.fixed64(at, end);
+                    value = protobuf.fixed64(at, end);
                     valueKind = PointValues.INT;
                     at += 8;
                 }
                 case NumberTag.ATTRIBUTES -> at = attributes.addRun(NumberTag.ATTRIBUTES, at, end);
-                case NumberTag.FLAGS -> at = wire.varint(at, end, points.flags, i);
-                default -> at = wire.skip(head, end);
+                case NumberTag.FLAGS -> at = protobuf.varint(at, end, points.flags, i);
+                default -> at = protobuf.skip(head, end);
             }
         }
         points.value.set(i, valueKind, value);
@@ -95,29 +95,29 @@ final class DataPointReader {
     private void readHistogram(int i, int from, int end) throws MalformedRequestException {
         int at = from;
         while (at < end) {
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             at = ProtobufReader.behind(head);
             switch (ProtobufReader.tag(head)) {
-                case HistogramTag.START_TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.start, i);
-                case HistogramTag.TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.time, i);
-                case HistogramTag.COUNT -> at = wire.fixed64(at, end, points.count, i);
+                case HistogramTag.START_TIME_UNIX_NANO -> at = protobuf.fixed64(at, end, points.start, i);
+                case HistogramTag.TIME_UNIX_NANO -> at = protobuf.fixed64(at, end, points.time, i);
+                case HistogramTag.COUNT -> at = protobuf.fixed64(at, end, points.count, i);
                 case HistogramTag.SUM -> at = optional(at, end, points.sum, i, PointFields.SUM);
                 case HistogramTag.BUCKET_COUNTS -> {
-                    points.bucketCounts.add(wire.fixed64(at, end));
+                    points.bucketCounts.add(protobuf.fixed64(at, end));
                     at += 8;
                 }
-                case HistogramTag.PACKED_BUCKET_COUNTS -> at = points.bucketCounts.addFixed(wire, at, end);
+                case HistogramTag.PACKED_BUCKET_COUNTS -> at = points.bucketCounts.addFixed(protobuf, at, end);
                 case HistogramTag.EXPLICIT_BOUNDS -> {
-                    points.bounds.add(wire.fixed64(at, end));
+                    points.bounds.add(protobuf.fixed64(at, end));
                     at += 8;
                 }
-                case HistogramTag.PACKED_EXPLICIT_BOUNDS -> at = points.bounds.addFixed(wire, at, end);
-                case HistogramTag.EXEMPLARS -> at = exemplars.read(wire.slice(at, end));
+                case HistogramTag.PACKED_EXPLICIT_BOUNDS -> at = points.bounds.addFixed(protobuf, at, end);
+                case HistogramTag.EXEMPLARS -> at = exemplars.read(protobuf.slice(at, end));
                 case HistogramTag.ATTRIBUTES -> at = attributes.addRun(HistogramTag.ATTRIBUTES, at, end);
-                case HistogramTag.FLAGS -> at = wire.varint(at, end, points.flags, i);
+                case HistogramTag.FLAGS -> at = protobuf.varint(at, end, points.flags, i);
                 case HistogramTag.MIN -> at = optional(at, end, points.min, i, PointFields.MIN);
                 case HistogramTag.MAX -> at = optional(at, end, points.max, i, PointFields.MAX);
-                default -> at = wire.skip(head, end);
+                default -> at = protobuf.skip(head, end);
             }
         }
         int counts = points.bucketCounts.count();
@@ -136,42 +136,42 @@ final class DataPointReader {
         long negativeBuckets = 0;
         int at = from;
         while (at < end) {
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             at = ProtobufReader.behind(head);
             switch (ProtobufReader.tag(head)) {
                 case ExponentialTag.ATTRIBUTES -> at = attributes.addRun(ExponentialTag.ATTRIBUTES, at, end);
-                case ExponentialTag.START_TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.start, i);
-                case ExponentialTag.TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.time, i);
-                case ExponentialTag.COUNT -> at = wire.fixed64(at, end, points.count, i);
+                case ExponentialTag.START_TIME_UNIX_NANO -> at = protobuf.fixed64(at, end, points.start, i);
+                case ExponentialTag.TIME_UNIX_NANO -> at = protobuf.fixed64(at, end, points.time, i);
+                case ExponentialTag.COUNT -> at = protobuf.fixed64(at, end, points.count, i);
                 case ExponentialTag.SUM -> at = optional(at, end, points.sum, i, PointFields.SUM);
                 case ExponentialTag.SCALE -> {
-                    points.scale[i] = ProtobufReader.zigZag(wire.varint(at, end));
-                    at = wire.next;
+                    points.scale[i] = ProtobufReader.zigZag(protobuf.varint(at, end));
+                    at = protobuf.next;
                 }
-                case ExponentialTag.ZERO_COUNT -> at = wire.fixed64(at, end, points.zeroCount, i);
+                case ExponentialTag.ZERO_COUNT -> at = protobuf.fixed64(at, end, points.zeroCount, i);
                 case ExponentialTag.POSITIVE -> {
-                    long part = wire.slice(at, end);
+                    long part = protobuf.slice(at, end);
                     at = Slice.end(part);
                     positiveBuckets = row.check.merge(OtlpMessages.BUCKETS, positiveBuckets, part, 0);
                 }
                 case ExponentialTag.NEGATIVE -> {
-                    long part = wire.slice(at, end);
+                    long part = protobuf.slice(at, end);
                     at = Slice.end(part);
                     negativeBuckets = row.check.merge(OtlpMessages.BUCKETS, negativeBuckets, part, 0);
                 }
-                case ExponentialTag.FLAGS -> at = wire.varint(at, end, points.flags, i);
-                case ExponentialTag.EXEMPLARS -> at = exemplars.read(wire.slice(at, end));
+                case ExponentialTag.FLAGS -> at = protobuf.varint(at, end, points.flags, i);
+                case ExponentialTag.EXEMPLARS -> at = exemplars.read(protobuf.slice(at, end));
                 case ExponentialTag.MIN -> at = optional(at, end, points.min, i, PointFields.MIN);
                 case ExponentialTag.MAX -> at = optional(at, end, points.max, i, PointFields.MAX);
-                case ExponentialTag.ZERO_THRESHOLD -> at = wire.fixed64(at, end, points.zeroThreshold, i);
-                default -> at = wire.skip(head, end);
+                case ExponentialTag.ZERO_THRESHOLD -> at = protobuf.fixed64(at, end, points.zeroThreshold, i);
+                default -> at = protobuf.skip(head, end);
             }
         }
         points.positiveOffset[i] = readBuckets(positiveBuckets, points.positive);
         points.negativeOffset[i] = readBuckets(negativeBuckets, points.negative);
         points.has[i] |= (positiveBuckets == 0 ? 0 : PointFields.POSITIVE)
                 | (negativeBuckets == 0 ? 0 : PointFields.NEGATIVE);
-        judgeExponential(i);
+        checkExponential(i);
     }
 
     /// Reads a Buckets message.
@@ -182,25 +182,25 @@ final class DataPointReader {
         int end = Slice.end(buckets);
         int at = Slice.at(buckets);
         while (at < end) {
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             at = ProtobufReader.behind(head);
             switch (ProtobufReader.tag(head)) {
                 case BucketsTag.OFFSET -> {
-                    offset = ProtobufReader.zigZag(wire.varint(at, end));
-                    at = wire.next;
+                    offset = ProtobufReader.zigZag(protobuf.varint(at, end));
+                    at = protobuf.next;
                 }
                 case BucketsTag.BUCKET_COUNTS -> {
-                    counts.add(wire.varint(at, end));
-                    at = wire.next;
+                    counts.add(protobuf.varint(at, end));
+                    at = protobuf.next;
                 }
-                case BucketsTag.PACKED_BUCKET_COUNTS -> at = counts.addVarints(wire, at, end);
-                default -> at = wire.skip(head, end);
+                case BucketsTag.PACKED_BUCKET_COUNTS -> at = counts.addVarints(protobuf, at, end);
+                default -> at = protobuf.skip(head, end);
             }
         }
         return offset;
     }
 
-    private void judgeExponential(int i) {
+    private void checkExponential(int i) {
         int scale = points.scale[i];
         if (scale < MIN_SCALE
                 || scale > MAX_SCALE
@@ -236,21 +236,21 @@ final class DataPointReader {
     private void readSummary(int i, int from, int end) throws MalformedRequestException {
         int at = from;
         while (at < end) {
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             at = ProtobufReader.behind(head);
             switch (ProtobufReader.tag(head)) {
-                case SummaryTag.START_TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.start, i);
-                case SummaryTag.TIME_UNIX_NANO -> at = wire.fixed64(at, end, points.time, i);
-                case SummaryTag.COUNT -> at = wire.fixed64(at, end, points.count, i);
+                case SummaryTag.START_TIME_UNIX_NANO -> at = protobuf.fixed64(at, end, points.start, i);
+                case SummaryTag.TIME_UNIX_NANO -> at = protobuf.fixed64(at, end, points.time, i);
+                case SummaryTag.COUNT -> at = protobuf.fixed64(at, end, points.count, i);
                 case SummaryTag.SUM -> at = optional(at, end, points.sum, i, PointFields.SUM);
                 case SummaryTag.QUANTILE_VALUES -> {
-                    long quantile = wire.slice(at, end);
+                    long quantile = protobuf.slice(at, end);
                     at = Slice.end(quantile);
                     readQuantile(Slice.at(quantile), at);
                 }
                 case SummaryTag.ATTRIBUTES -> at = attributes.addRun(SummaryTag.ATTRIBUTES, at, end);
-                case SummaryTag.FLAGS -> at = wire.varint(at, end, points.flags, i);
-                default -> at = wire.skip(head, end);
+                case SummaryTag.FLAGS -> at = protobuf.varint(at, end, points.flags, i);
+                default -> at = protobuf.skip(head, end);
             }
         }
         // The sum of a summary is not an optional field, so an absent sum is 0.
@@ -262,18 +262,18 @@ final class DataPointReader {
         long value = 0;
         int at = from;
         while (at < end) {
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             at = ProtobufReader.behind(head);
             switch (ProtobufReader.tag(head)) {
                 case QuantileTag.QUANTILE -> {
-                    quantile = wire.fixed64(at, end);
+                    quantile = protobuf.fixed64(at, end);
                     at += 8;
                 }
                 case QuantileTag.VALUE -> {
-                    value = wire.fixed64(at, end);
+                    value = protobuf.fixed64(at, end);
                     at += 8;
                 }
-                default -> at = wire.skip(head, end);
+                default -> at = protobuf.skip(head, end);
             }
         }
         points.quantiles.add(quantile);
@@ -283,6 +283,6 @@ final class DataPointReader {
     /// Reads a field whose presence is noted by a bit of [PointFields#has].
     private int optional(int at, int end, long[] to, int i, int bit) throws MalformedRequestException {
         points.has[i] |= bit;
-        return wire.fixed64(at, end, to, i);
+        return protobuf.fixed64(at, end, to, i);
     }
 }

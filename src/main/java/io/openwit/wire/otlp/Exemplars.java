@@ -42,23 +42,23 @@ final class Exemplars extends NestedRows {
         int at = Slice.at(exemplar);
         int end = Slice.end(exemplar);
         while (at < end) {
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             at = ProtobufReader.behind(head);
             switch (ProtobufReader.tag(head)) {
-                case ExemplarTag.TIME_UNIX_NANO -> at = wire.fixed64(at, end, time, i);
+                case ExemplarTag.TIME_UNIX_NANO -> at = protobuf.fixed64(at, end, time, i);
                 case ExemplarTag.AS_DOUBLE -> {
-                    value.set(i, PointValues.DOUBLE, wire.fixed64(at, end));
+                    value.set(i, PointValues.DOUBLE, protobuf.fixed64(at, end));
                     at += 8;
                 }
-                case ExemplarTag.SPAN_ID -> at = wire.slice(at, end, span, i);
-                case ExemplarTag.TRACE_ID -> at = wire.slice(at, end, trace, i);
+                case ExemplarTag.SPAN_ID -> at = protobuf.slice(at, end, span, i);
+                case ExemplarTag.TRACE_ID -> at = protobuf.slice(at, end, trace, i);
                 case ExemplarTag.AS_INT -> {
-                    value.set(i, PointValues.INT, wire.fixed64(at, end));
+                    value.set(i, PointValues.INT, protobuf.fixed64(at, end));
                     at += 8;
                 }
                 case ExemplarTag.FILTERED_ATTRIBUTES ->
                     at = attributes.addRun(ExemplarTag.FILTERED_ATTRIBUTES, at, end);
-                default -> at = wire.skip(head, end);
+                default -> at = protobuf.skip(head, end);
             }
         }
         attributes.end();
@@ -79,7 +79,7 @@ final class Exemplars extends NestedRows {
             time[i] = RowState.innerTime(time[i]);
         }
         attributes.store(out.attributes, out.types, high, low);
-        byte[] bytes = wire.bytes();
+        byte[] bytes = protobuf.bytes();
         for (int from = 0; from < count; from += Column.BLOCK) {
             int some = Math.min(Column.BLOCK, count - from);
             out.time.appendTimes(time, from, some);

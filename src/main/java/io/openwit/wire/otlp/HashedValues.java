@@ -17,7 +17,7 @@ final class HashedValues {
 
     /// Whether a value is a hash that is kept.
     boolean isKept(byte letter, long content) {
-        return letter == 's' && hashes.isKept(row.wire.bytes(), content);
+        return letter == 's' && hashes.isKept(row.protobuf.bytes(), content);
     }
 
     /// Returns the hash of a value's text, as it would be stored without the rule.
@@ -28,10 +28,10 @@ final class HashedValues {
     byte[] of(byte letter, long content, Bytes texts) {
         if (isKept(letter, content)) {
             int at = Slice.at(content);
-            return Arrays.copyOfRange(row.wire.bytes(), at, at + TextHashes.LENGTH + Bytes.SLACK);
+            return Arrays.copyOfRange(row.protobuf.bytes(), at, at + TextHashes.LENGTH + Bytes.SLACK);
         }
         if (letter == 's') {
-            return hashes.of(row.wire.bytes(), Slice.at(content), row.kept(letter, content));
+            return hashes.of(row.protobuf.bytes(), Slice.at(content), row.kept(letter, content));
         }
         long text = row.storedText(letter, content, texts);
         return hashes.of(texts.array(), Slice.at(text), Slice.length(text));

@@ -27,7 +27,7 @@ final class KeyChecks {
 
     private final KeyRules rules;
     private final SeenKeys seen;
-    private final AttributeKeyCounter tally;
+    private final AttributeKeyCounter keyCounter;
     private final String[] keys;
 
     /// Null for a key that is not declared.
@@ -45,7 +45,7 @@ final class KeyChecks {
     /// The message for [#fault].
     private final String faultText;
 
-    /// Whether all rows with the types in [#tally] fit.
+    /// Whether all rows with the types in [#keyCounter] fit.
     private boolean allFit;
 
     KeyChecks(AttributeKeyList list, KeyRules rules, SeenKeys seen) {
@@ -63,14 +63,14 @@ final class KeyChecks {
             expected[i] = declaration == null ? 0 : KeyRule.letter(declaration);
             allowed[i] = declaration == null ? new byte[0][] : texts(declaration);
         }
-        tally = new AttributeKeyCounter(keys, seen);
+        keyCounter = new AttributeKeyCounter(keys, seen);
         String missing = schema == null ? "" : missing(schema);
         String unknown = schema == null ? "" : unknown(schema);
         fault = !missing.isEmpty()
                 ? RejectReason.ATTRIBUTE_MISSING
                 : !unknown.isEmpty() ? RejectReason.ATTRIBUTE_UNKNOWN : null;
         faultText = !missing.isEmpty() ? missing : unknown;
-        judgeTypes();
+        checkTypes();
     }
 
     /// The allowed values as they are stored.
@@ -125,8 +125,8 @@ final class KeyChecks {
         return keys.length;
     }
 
-    AttributeKeyCounter tally() {
-        return tally;
+    AttributeKeyCounter keyCounter() {
+        return keyCounter;
     }
 
     @Nullable
@@ -138,16 +138,16 @@ final class KeyChecks {
         return faultText;
     }
 
-    /// Whether all rows with the types in [#tally] fit, so that their values need not be checked.
+    /// Whether all rows with the types in [#keyCounter] fit, so that their values need not be checked.
     boolean allFit() {
         return allFit;
     }
 
-    /// Computes [#allFit]. Call it when the types in [#tally] have changed.
-    void judgeTypes() {
+    /// Computes [#allFit]. Call it when the types in [#keyCounter] have changed.
+    void checkTypes() {
         allFit = fault == null;
         for (int i = 0; i < keys.length; i++) {
-            allFit &= fits(i, tally.letter(i));
+            allFit &= fits(i, keyCounter.letter(i));
         }
     }
 
@@ -157,7 +157,7 @@ final class KeyChecks {
         if (declaration != null) {
             return letter == expected[i] && allowed[i].length == 0 || letter == 'n' && !declaration.required();
         }
-        return !rules.rejectsConflicts() || letter == 'n' || tally.firstType(i, letter) == letter;
+        return !rules.rejectsConflicts() || letter == 'n' || keyCounter.firstType(i, letter) == letter;
     }
 
     /// The type letter that the `i`th value must have, or be converted to; 0 if the key is not declared.
@@ -183,7 +183,7 @@ final class KeyChecks {
                 switch (reason) {
                     case ATTRIBUTE_VALUE -> "one of "
                             + shown(String.join(", ", declaration == null ? List.of() : declaration.values()));
-                    case TYPE_CONFLICT -> TypeNames.of(tally.firstType(i, found)) + " as before";
+                    case TYPE_CONFLICT -> TypeNames.of(keyCounter.firstType(i, found)) + " as before";
                     default -> TypeNames.of(expected[i]);
                 };
         String another = reason == RejectReason.ATTRIBUTE_VALUE ? "another " : "";

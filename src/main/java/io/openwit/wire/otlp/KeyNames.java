@@ -73,28 +73,28 @@ final class KeyNames {
     /// @param maxEntries most entries in the map
     static KeyNames of(
             KeyOrder keys,
-            byte[] wire,
+            byte[] protobuf,
             boolean repeats,
             BitSet tooLong,
             int maxEntries,
             KeyRules rules,
             Equality values) {
         return rules.isPlain()
-                ? ofPlain(keys, wire, repeats, tooLong, maxEntries)
-                : ofRuled(keys, wire, tooLong, maxEntries, rules, values);
+                ? ofPlain(keys, protobuf, repeats, tooLong, maxEntries)
+                : ofRuled(keys, protobuf, tooLong, maxEntries, rules, values);
     }
 
     private static KeyNames ofPlain(
-            KeyOrder keys, byte[] wire, boolean repeats, BitSet tooLong, int maxEntries) {
+            KeyOrder keys, byte[] protobuf, boolean repeats, BitSet tooLong, int maxEntries) {
         KeyNames names = new KeyNames(keys.count());
         boolean plain = !repeats;
         for (int i = 0; i < keys.count(); i++) {
-            plain &= Utf8.isValid(wire, Slice.at(keys.key(i)), Slice.length(keys.key(i)));
+            plain &= Utf8.isValid(protobuf, Slice.at(keys.key(i)), Slice.length(keys.key(i)));
         }
         Texts texts = new Texts();
         Bytes out = new Bytes(32 * Math.min(keys.count(), maxEntries));
         for (int i = 0; i < keys.count() && !plain; i++) {
-            texts.note(text(wire, keys.key(i)));
+            texts.note(text(protobuf, keys.key(i)));
         }
         for (int place = 0; place < keys.count(); place++) {
             int i = keys.at(place);
@@ -108,9 +108,9 @@ final class KeyNames {
             } else {
                 int from = out.size();
                 if (plain) {
-                    out.put(wire, Slice.at(key), Slice.length(key));
+                    out.put(protobuf, Slice.at(key), Slice.length(key));
                 } else {
-                    names.correct(place, wire, key, texts, out);
+                    names.correct(place, protobuf, key, texts, out);
                 }
                 names.names[names.count] = Slice.of(from, out.size() - from);
                 names.entries[place] = names.count++;
@@ -132,7 +132,7 @@ final class KeyNames {
     /// Names the keys as the operator's rules say. The entries are stored in the order of their names. If two keys get
     /// the same name, the one that already had it keeps it.
     private static KeyNames ofRuled(
-            KeyOrder keys, byte[] wire, BitSet tooLong, int maxEntries, KeyRules rules, Equality values) {
+            KeyOrder keys, byte[] protobuf, BitSet tooLong, int maxEntries, KeyRules rules, Equality values) {
         KeyNames names = new KeyNames(keys.count());
         List<Named> stored = new ArrayList<>();
         for (int place = 0; place < keys.count(); place++) {
@@ -143,7 +143,7 @@ final class KeyNames {
                 names.corrections |= CorrectionReason.EMPTY_KEY.bit();
                 continue;
             }
-            String text = text(wire, key);
+            String text = text(protobuf, key);
             KeyRule rule = rules.of(text);
             if (rule.isDropped()) {
                 continue;
@@ -153,7 +153,7 @@ final class KeyNames {
                 names.corrections |= CorrectionReason.TRUNCATED.bit();
                 continue;
             }
-            if (!Utf8.isValid(wire, Slice.at(key), Slice.length(key))) {
+            if (!Utf8.isValid(protobuf, Slice.at(key), Slice.length(key))) {
                 names.corrections |= CorrectionReason.UTF8.bit();
             }
             names.targets[place] = rule.target();
@@ -225,10 +225,10 @@ final class KeyNames {
                 .toArray();
     }
 
-    private void correct(int place, byte[] wire, long key, Texts texts, Bytes out) {
-        String text = text(wire, key);
+    private void correct(int place, byte[] protobuf, long key, Texts texts, Bytes out) {
+        String text = text(protobuf, key);
         String name = texts.name(text);
-        if (!Utf8.isValid(wire, Slice.at(key), Slice.length(key))) {
+        if (!Utf8.isValid(protobuf, Slice.at(key), Slice.length(key))) {
             corrections |= CorrectionReason.UTF8.bit();
         }
         if (!name.equals(text)) {
@@ -240,8 +240,8 @@ final class KeyNames {
     }
 
     /// A key as text. Invalid UTF-8 is corrected.
-    static String text(byte[] wire, long key) {
-        return new String(wire, Slice.at(key), Slice.length(key), UTF_8);
+    static String text(byte[] protobuf, long key) {
+        return new String(protobuf, Slice.at(key), Slice.length(key), UTF_8);
     }
 
     /// The entry of the stored map for the key at `place` in the canonical order, or [AttributeKeyList#LEFT_OUT].

@@ -48,31 +48,31 @@ final class KeyPrefix {
     }
 
     /// Whether the bytes at `at` begin with the first word of the prefix.
-    boolean beginsAt(byte[] wire, int at) {
-        return ((LittleEndian.getLong(wire, at) ^ first) & mask) == 0;
+    boolean beginsAt(byte[] protobuf, int at) {
+        return ((LittleEndian.getLong(protobuf, at) ^ first) & mask) == 0;
     }
 
     /// Finds the first KeyValue that does not begin with this prefix.
     ///
     /// @param entries slices of the KeyValues
     /// @return its index, from `from` on, or `end` if there is none
-    int findOther(byte[] wire, long[] entries, int from, int end) {
-        int found = other(wire, entries, from, end, length, first, last, mask);
+    int findOther(byte[] protobuf, long[] entries, int from, int end) {
+        int found = other(protobuf, entries, from, end, length, first, last, mask);
         for (int i = 0; i < middle.length; i++) {
-            found = other(wire, entries, from, found, WORD * (i + 1), middle[i]);
+            found = other(protobuf, entries, from, found, WORD * (i + 1), middle[i]);
         }
         return found;
     }
 
     private static int other(
-            byte[] wire, long[] entries, int from, int end, int length, long first, long last, long mask) {
+            byte[] protobuf, long[] entries, int from, int end, int length, long first, long last, long mask) {
         int lastAt = Math.max(0, length - WORD);
         for (int i = from; i < end; i++) {
             long entry = entries[i];
             int at = Slice.at(entry);
             if (Slice.length(entry) < length
-                    || ((LittleEndian.getLong(wire, at) ^ first
-                            | LittleEndian.getLong(wire, at + lastAt) ^ last)
+                    || ((LittleEndian.getLong(protobuf, at) ^ first
+                            | LittleEndian.getLong(protobuf, at + lastAt) ^ last)
                             & mask)
                             != 0) {
                 return i;
@@ -81,9 +81,9 @@ final class KeyPrefix {
         return end;
     }
 
-    private static int other(byte[] wire, long[] entries, int from, int end, int wordAt, long word) {
+    private static int other(byte[] protobuf, long[] entries, int from, int end, int wordAt, long word) {
         for (int i = from; i < end; i++) {
-            if (LittleEndian.getLong(wire, Slice.at(entries[i]) + wordAt) != word) {
+            if (LittleEndian.getLong(protobuf, Slice.at(entries[i]) + wordAt) != word) {
                 return i;
             }
         }

@@ -106,15 +106,15 @@ final class LogReader extends RowReader {
             itsTime = row.inRange(itsTime);
             itsObserved = row.inRange(itsObserved);
             hasTimeOutOfRange = true;
-            row.judgeOutOfRange(sent, (itsTime | itsObserved) != 0 || isWithoutTimes(i));
+            row.checkOutOfRange(sent, (itsTime | itsObserved) != 0 || isWithoutTimes(i));
         }
         if (itsObserved == 0) {
             row.correct(CorrectionReason.OBSERVED_TIME);
         }
         row.correctIds(trace[i], span[i]);
-        long judged = itsTime != 0 ? itsTime : itsObserved != 0 ? itsObserved : row.arrivalNanos;
+        long checkedTime = itsTime != 0 ? itsTime : itsObserved != 0 ? itsObserved : row.arrivalNanos;
         // Equal log records may be different events, unless their client has given them an id.
-        rows.end(hasId != null && hasId.test(end), judged, from, end);
+        rows.end(hasId != null && hasId.test(end), checkedTime, from, end);
     }
 
     @Override
@@ -138,24 +138,24 @@ final class LogReader extends RowReader {
     private void walk(int i, int from, int end) throws MalformedRequestException {
         int at = walkUsual(i, from, end);
         while (at < end) {
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             at = ProtobufReader.behind(head);
             switch (ProtobufReader.tag(head)) {
-                case LogTag.TIME_UNIX_NANO -> at = wire.fixed64(at, end, time, i);
-                case LogTag.SEVERITY_NUMBER -> at = wire.varint(at, end, severity, i);
-                case LogTag.SEVERITY_TEXT -> at = wire.slice(at, end, severityText, i);
+                case LogTag.TIME_UNIX_NANO -> at = protobuf.fixed64(at, end, time, i);
+                case LogTag.SEVERITY_NUMBER -> at = protobuf.varint(at, end, severity, i);
+                case LogTag.SEVERITY_TEXT -> at = protobuf.slice(at, end, severityText, i);
                 case LogTag.BODY -> {
-                    at = wire.pass(at, end);
-                    body[i] = row.check.merge(OtlpMessages.ANY_VALUE, body[i], wire.content(at), 0);
+                    at = protobuf.pass(at, end);
+                    body[i] = row.check.merge(OtlpMessages.ANY_VALUE, body[i], protobuf.content(at), 0);
                 }
                 case LogTag.ATTRIBUTES -> at = attributes.addRun(LogTag.ATTRIBUTES, at, end);
-                case LogTag.DROPPED_ATTRIBUTES_COUNT -> at = wire.varint(at, end, dropped, i);
-                case LogTag.FLAGS -> at = wire.fixed32(at, end, flags, i);
-                case LogTag.TRACE_ID -> at = wire.slice(at, end, trace, i);
-                case LogTag.SPAN_ID -> at = wire.slice(at, end, span, i);
-                case LogTag.OBSERVED_TIME_UNIX_NANO -> at = wire.fixed64(at, end, observed, i);
-                case LogTag.EVENT_NAME -> at = wire.slice(at, end, event, i);
-                default -> at = wire.skip(head, end);
+                case LogTag.DROPPED_ATTRIBUTES_COUNT -> at = protobuf.varint(at, end, dropped, i);
+                case LogTag.FLAGS -> at = protobuf.fixed32(at, end, flags, i);
+                case LogTag.TRACE_ID -> at = protobuf.slice(at, end, trace, i);
+                case LogTag.SPAN_ID -> at = protobuf.slice(at, end, span, i);
+                case LogTag.OBSERVED_TIME_UNIX_NANO -> at = protobuf.fixed64(at, end, observed, i);
+                case LogTag.EVENT_NAME -> at = protobuf.slice(at, end, event, i);
+                default -> at = protobuf.skip(head, end);
             }
         }
     }
@@ -165,7 +165,7 @@ final class LogReader extends RowReader {
     ///
     /// @return where another encoding begins, or `end`
     private int walkUsual(int i, int from, int end) {
-        byte[] bytes = wire.bytes();
+        byte[] bytes = protobuf.bytes();
         int at = from;
         if (end - at >= 9 && bytes[at] == LogTag.TIME_UNIX_NANO) {
             time[i] = LittleEndian.getLong(bytes, at + 1);
@@ -249,7 +249,7 @@ final class LogReader extends RowReader {
             allPlain = false;
             return;
         }
-        byte[] bytes = wire.bytes();
+        byte[] bytes = protobuf.bytes();
         int end = Slice.end(value);
         // Fast path for the most common body, a string and nothing else.
         if (bytes[Slice.at(value)] == ValueTag.STRING_VALUE) {
@@ -278,7 +278,7 @@ final class LogReader extends RowReader {
     @Override
     void store(Columns to, int count) {
         LogColumns out = (LogColumns) to;
-        byte[] bytes = wire.bytes();
+        byte[] bytes = protobuf.bytes();
         long correctedBefore = out.correctedTexts();
         addFields(count);
         if (allPlain && !mayHaveSecrets(count)) {
@@ -372,7 +372,7 @@ final class LogReader extends RowReader {
     private void storeText(LogColumns out, int i, SecretKeyRules.@Nullable Verdict owner) {
         Bytes redacted = row.redacted(body[i], owner, row.maxValueBytes());
         if (redacted == null) {
-            out.body.append(wire.bytes(), Slice.at(body[i]), row.kept((byte) 's', body[i]));
+            out.body.append(protobuf.bytes(), Slice.at(body[i]), row.kept((byte) 's', body[i]));
             return;
         }
         out.body.append(redacted.array(), 0, row.kept(redacted));

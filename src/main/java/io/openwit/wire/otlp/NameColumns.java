@@ -21,7 +21,7 @@ record NameColumns(RowState row) {
 
     void append(DictColumn column, long[] texts, int count, DictionaryKeys keys) {
         if (areClean(texts, 0, count)) {
-            column.append(row.wire.bytes(), texts, count, keys);
+            column.append(row.protobuf.bytes(), texts, count, keys);
         } else {
             append(column, texts, 0, count);
         }
@@ -29,7 +29,7 @@ record NameColumns(RowState row) {
 
     void append(DictColumn column, long[] texts, int from, int count) {
         if (areClean(texts, from, count)) {
-            column.append(row.wire.bytes(), texts, from, count);
+            column.append(row.protobuf.bytes(), texts, from, count);
             return;
         }
         for (int i = from; i < from + count; i++) {
@@ -42,7 +42,7 @@ record NameColumns(RowState row) {
         for (int i = from; i < from + count; i += step) {
             Bytes redacted = step > 1 ? null : redacted(texts[i], KeyHint.NONE);
             if (redacted == null) {
-                column.append(row.wire.bytes(), texts, i, row.texts(texts, i, step), step);
+                column.append(row.protobuf.bytes(), texts, i, row.texts(texts, i, step), step);
             } else {
                 column.append(redacted.array(), 0, row.kept(redacted));
             }
@@ -50,13 +50,13 @@ record NameColumns(RowState row) {
     }
 
     private @Nullable Bytes redacted(long text, KeyHint hint) {
-        return row.redactor.of(row.wire.bytes(), text, hint, row.maxValueBytes());
+        return row.redactor.of(row.protobuf.bytes(), text, hint, row.maxValueBytes());
     }
 
     private boolean areClean(long[] texts, int from, int count) {
         for (int i = from; i < from + count && row.redactor.isOn(); i++) {
             boolean isNew = i == from || texts[i] != texts[i - 1];
-            if (isNew && row.redactor.finds(row.wire.bytes(), texts[i], KeyHint.NONE)) {
+            if (isNew && row.redactor.finds(row.protobuf.bytes(), texts[i], KeyHint.NONE)) {
                 return false;
             }
         }

@@ -9,7 +9,7 @@ import java.util.Arrays;
 /// another. Each has its own fingerprint, which becomes part of its row's fingerprint. Not thread-safe.
 abstract class NestedRows {
     final RowState row;
-    final ProtobufReader wire;
+    final ProtobufReader protobuf;
     final Fingerprint fingerprint;
     final AttributeLists attributes;
 
@@ -24,7 +24,7 @@ abstract class NestedRows {
     /// @param maxAttributes most attributes that are stored of an inner row
     NestedRows(RowState row, int maxAttributes) {
         this.row = row;
-        wire = row.wire;
+        protobuf = row.protobuf;
         fingerprint = row.fingerprint;
         attributes = new AttributeLists(row, maxAttributes);
     }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads OTLP export requests from protobuf bytes directly into columns, without an object for each message or row.
 ///
-/// A request is refused as a whole only if its bytes are not valid OTLP. Otherwise each row is judged separately
+/// A request is rejected as a whole only if its bytes are not valid OTLP. Otherwise each row is checked separately
 /// (docs/reference/bad-input.md): it is stored as received, corrected and counted, or rejected with a reason. The same
 /// pass computes the fingerprint of each row over its tenant, signal, resource, scope and content as received.
 /// Reused; not thread-safe.
@@ -51,7 +51,7 @@ public final class OtlpReader {
     private static final byte URL = EntryTag.SCHEMA_URL;
 
     private final RowState row;
-    private final ProtobufReader wire;
+    private final ProtobufReader protobuf;
     private final RowCollector rows;
     private final LogReader logs;
     private final SpanReader spans;
@@ -76,7 +76,7 @@ public final class OtlpReader {
 
     public OtlpReader(ReaderLimits limits, FingerprintKey key) {
         row = new RowState(limits, key);
-        wire = row.wire;
+        protobuf = row.protobuf;
         rows = new RowCollector(row);
         logs = new LogReader(row, rows);
         spans = new SpanReader(row, rows);
@@ -88,9 +88,9 @@ public final class OtlpReader {
         return row.arrayLimits.isLarge();
     }
 
-    /// Sets whether times are judged by their distance from the arrival. The default is true.
+    /// Sets whether times are checked by their distance from the arrival. The default is true.
     public void judgeTimes(boolean judged) {
-        row.timesJudged = judged;
+        row.checksTimes = judged;
     }
 
     /// Sets the tenant whose retention applies to the next requests.
@@ -104,8 +104,8 @@ public final class OtlpReader {
         row.hashedValues.hashes.keepHashes(kept);
     }
 
-    /// Sets [io.openwit.base.model.Clocks#jumpNanos]. A time is accepted if it is in range by the clock before or after the
-    /// jump.
+    /// Sets [io.openwit.base.model.Clocks#jumpNanos]. A time is accepted if it is in range by the clock before or after
+    /// the jump.
     public void clockJump(long nanos) {
         row.jumpNanos = nanos;
     }
@@ -127,17 +127,17 @@ public final class OtlpReader {
     /// @param seen counts the attributes of their rows, after [#count] and [#publish]
     public void rules(RowRules rules, SeenKeys seen) {
         row.rules(rules);
-        row.judge.rules(row.rules.ofRows(), seen);
+        row.validator.rules(row.rules.ofRows(), seen);
     }
 
     /// Counts the attributes of the request that was read last. A request that is read again is counted once.
     public void count() {
-        row.judge.accept();
+        row.validator.accept();
     }
 
     /// Adds what was counted to the counters of the tenants. It costs as much as reading a row.
     public void publish() {
-        row.judge.publish();
+        row.validator.publish();
     }
 
     /// Passes on how many values of each kind were redacted in the request that was read last.
@@ -153,7 +153,7 @@ public final class OtlpReader {
     /// Reads one request.
     ///
     /// @param body the request from `offset` on, followed by [Bytes#SLACK] readable bytes; borrowed until this returns
-    /// @param arrivalNanos since 1970; times are judged by their distance from it, and it becomes the `observed_time`
+    /// @param arrivalNanos since 1970; times are checked by their distance from it, and it becomes the `observed_time`
     ///     of log records without one
     /// @param result the counts of this request are added to it
     /// @throws MalformedRequestException the bytes are not a request of this signal; the caller abandons all parts
@@ -199,15 +199,15 @@ public final class OtlpReader {
             Signal signal, RowReader reader, byte[] body, int offset, int length, PartTarget target, ReadResult result)
             throws MalformedRequestException {
         int end = offset + length;
-        row.judge.forget();
+        row.validator.forget();
         row.times.clear();
         row.redactor.clear();
-        wire.open(body, end, length);
+        protobuf.open(body, end, length);
         rows.open(reader, target, result, offset, length);
         try {
             long request = Slice.of(offset, length);
             int tag = RequestTag.RESOURCE_ENTRIES;
-            for (long entry = wire.first(tag, request); entry != 0; entry = wire.after(entry, tag, request)) {
+            for (long entry = protobuf.first(tag, request); entry != 0; entry = protobuf.after(entry, tag, request)) {
                 resourceEntry(signal, reader, Slice.at(entry), Slice.end(entry));
             }
             rows.store();
@@ -217,16 +217,16 @@ public final class OtlpReader {
             }
         } finally {
             rows.close();
-            wire.close();
+            protobuf.close();
         }
     }
 
     private void resourceEntry(Signal signal, RowReader reader, int from, int end) throws MalformedRequestException {
-        wire.prefetch(from);
+        protobuf.prefetch(from);
         findEnvelope(OtlpMessages.RESOURCE, from, end);
         rows.resource(signal, envelope, url, end - from);
         long scopes = Slice.of(firstRow, end - firstRow);
-        for (long entry = wire.first(ROW, scopes); entry != 0; entry = wire.after(entry, ROW, scopes)) {
+        for (long entry = protobuf.first(ROW, scopes); entry != 0; entry = protobuf.after(entry, ROW, scopes)) {
             scopeEntry(reader, Slice.at(entry), Slice.end(entry));
         }
     }
@@ -240,21 +240,21 @@ public final class OtlpReader {
         int at = first;
         while (at < end) {
             int field = at;
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             at = ProtobufReader.behind(head);
             if (ProtobufReader.tag(head) == ROW) {
-                wire.prefetch(at);
-                at = wire.pass(at, end);
-                reader.read(Slice.at(wire.content(at)), at);
+                protobuf.prefetch(at);
+                at = protobuf.pass(at, end);
+                reader.read(Slice.at(protobuf.content(at)), at);
                 continue;
             }
             if (ProtobufReader.tag(head) == ENVELOPE || ProtobufReader.tag(head) == URL) {
                 unseenFields -= field;
             }
-            at = wire.skip(head, end);
+            at = protobuf.skip(head, end);
         }
         if (unseenFields != 0) {
-            throw wire.malformed("the jump over the rows of a scope has missed a field", first);
+            throw protobuf.malformed("the jump over the rows of a scope has missed a field", first);
         }
         if (!rows.scopeRead()) {
             // Without a row, the scope is not read, but it must be well formed all the same.
@@ -276,31 +276,31 @@ public final class OtlpReader {
         int at = from;
         while (at < end) {
             int field = at;
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             at = ProtobufReader.behind(head);
             switch (ProtobufReader.tag(head)) {
                 case ENVELOPE -> {
                     laterFields += firstRow == end ? 0 : field;
-                    long part = wire.slice(at, end);
+                    long part = protobuf.slice(at, end);
                     at = Slice.end(part);
                     envelope = row.check.merge(type, envelope, part, 0);
                 }
                 case ROW -> {
-                    at = wire.pass(at, end);
+                    at = protobuf.pass(at, end);
                     if (firstRow == end) {
                         firstRow = field;
                         boolean jumps = mayJump && type == OtlpMessages.SCOPE;
-                        int next = jumps ? ScopeTailFinder.find(wire.bytes(), at, at - field, end) : at;
+                        int next = jumps ? ScopeTailFinder.find(protobuf.bytes(), at, at - field, end) : at;
                         hasJumped |= next != at;
                         at = next;
                     }
                 }
                 case URL -> {
                     laterFields += firstRow == end ? 0 : field;
-                    url = wire.slice(at, end);
+                    url = protobuf.slice(at, end);
                     at = Slice.end(url);
                 }
-                default -> at = wire.skip(head, end);
+                default -> at = protobuf.skip(head, end);
             }
         }
     }

@@ -81,20 +81,20 @@ final class PointReader extends RowReader {
         int at = from;
         while (at < end) {
             int field = at;
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             at = ProtobufReader.behind(head);
             int tag = ProtobufReader.tag(head);
             switch (tag) {
                 case MetricTag.NAME -> {
-                    name = wire.slice(at, end);
+                    name = protobuf.slice(at, end);
                     at = Slice.end(name);
                 }
                 case MetricTag.DESCRIPTION -> {
-                    description = wire.slice(at, end);
+                    description = protobuf.slice(at, end);
                     at = Slice.end(description);
                 }
                 case MetricTag.UNIT -> {
-                    unit = wire.slice(at, end);
+                    unit = protobuf.slice(at, end);
                     at = Slice.end(unit);
                 }
                 case MetricTag.GAUGE, MetricTag.SUM, MetricTag.HISTOGRAM, MetricTag.EXPONENTIAL_HISTOGRAM,
@@ -103,16 +103,16 @@ final class PointReader extends RowReader {
                         // A later kind replaces this part, but the part must be well formed all the same.
                         row.check.message(OtlpMessages.METRIC.inside(tagOfData), data, 0);
                     }
-                    data = wire.slice(at, end);
+                    data = protobuf.slice(at, end);
                     at = Slice.end(data);
                     dataFrom = tagOfData == tag ? dataFrom : field;
                     tagOfData = tag;
                 }
                 case MetricTag.METADATA -> {
-                    at = wire.pass(at, end);
+                    at = protobuf.pass(at, end);
                     metadataFields = metadataFields == 0 ? Slice.of(field, end - field) : metadataFields;
                 }
-                default -> at = wire.skip(head, end);
+                default -> at = protobuf.skip(head, end);
             }
         }
         metricRead = false;
@@ -138,12 +138,12 @@ final class PointReader extends RowReader {
     private void readData(long parts) throws MalformedRequestException {
         temporality = 0;
         monotonic = false;
-        long first = wire.first(kind.tag, parts);
+        long first = protobuf.first(kind.tag, parts);
         // Clients write the temporality after the points, but the points need it.
-        for (long part = first; part != 0 && kind.isTemporal(); part = wire.after(part, kind.tag, parts)) {
+        for (long part = first; part != 0 && kind.isTemporal(); part = protobuf.after(part, kind.tag, parts)) {
             readTemporality(Slice.at(part), Slice.end(part));
         }
-        for (long part = first; part != 0; part = wire.after(part, kind.tag, parts)) {
+        for (long part = first; part != 0; part = protobuf.after(part, kind.tag, parts)) {
             readPoints(part);
         }
     }
@@ -151,24 +151,24 @@ final class PointReader extends RowReader {
     private void readTemporality(int from, int end) throws MalformedRequestException {
         int at = from;
         while (at < end) {
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             at = ProtobufReader.behind(head);
             int tag = ProtobufReader.tag(head);
             if (tag == DataTag.AGGREGATION_TEMPORALITY) {
-                temporality = (int) wire.varint(at, end);
-                at = wire.next;
+                temporality = (int) protobuf.varint(at, end);
+                at = protobuf.next;
             } else if (tag == DataTag.IS_MONOTONIC && kind == MetricKind.SUM) {
-                monotonic = wire.varint(at, end) != 0;
-                at = wire.next;
+                monotonic = protobuf.varint(at, end) != 0;
+                at = protobuf.next;
             } else {
-                at = wire.skip(head, end);
+                at = protobuf.skip(head, end);
             }
         }
     }
 
     private void readPoints(long data) throws MalformedRequestException {
         int tag = DataTag.DATA_POINTS;
-        for (long point = wire.first(tag, data); point != 0; point = wire.after(point, tag, data)) {
+        for (long point = protobuf.first(tag, data); point != 0; point = protobuf.after(point, tag, data)) {
             readPoint(Slice.at(point), Slice.end(point));
         }
     }
@@ -190,7 +190,7 @@ final class PointReader extends RowReader {
         if (rows.isTooLarge(end - from)) {
             cut(i, 0);
         }
-        judge(i);
+        validate(i);
         points.end(i);
         exemplars.endRow(i);
         rows.end(hasIdentity(), points.time[i], metricHigh, metricLow, from, end);
@@ -217,7 +217,7 @@ final class PointReader extends RowReader {
         metadata.clear();
         int metadataBytes = 0;
         int tag = MetricTag.METADATA;
-        for (long entry = wire.first(tag, metadataFields); entry != 0; entry = wire.after(entry, tag, metadataFields)) {
+        for (long entry = protobuf.first(tag, metadataFields); entry != 0; entry = protobuf.after(entry, tag, metadataFields)) {
             metadata.entries.add(entry);
             metadataBytes += Slice.length(entry);
         }
@@ -243,7 +243,7 @@ final class PointReader extends RowReader {
         description = row.cut(description);
     }
 
-    private void judge(int i) {
+    private void validate(int i) {
         if (kind.isTemporal() && temporality == 0) {
             row.correct(CorrectionReason.TEMPORALITY_UNSPECIFIED);
         }
@@ -254,7 +254,7 @@ final class PointReader extends RowReader {
         if (row.isOutOfRange(points.start[i]) || row.isOutOfRange(time)) {
             hasTimeOutOfRange = true;
             // The start does not say when the point was measured.
-            row.judgeOutOfRange(time, !row.isOutOfRange(time));
+            row.checkOutOfRange(time, !row.isOutOfRange(time));
         }
         if (isCut) {
             row.correct(CorrectionReason.TRUNCATED);

@@ -40,8 +40,8 @@ final class RedactedCopy {
     }
 
     /// The wire from which the parts are copied.
-    ProtobufReader wire() {
-        return row.wire;
+    ProtobufReader protobuf() {
+        return row.protobuf;
     }
 
     void rules(RowRules next, boolean keepsHashes) {
@@ -73,7 +73,7 @@ final class RedactedCopy {
         SecretKeyRules secrets = row.rules.secrets();
         Bytes rest = !secrets.searchesRejectedInput()
                 ? null
-                : RedactedJson.ofRefused(
+                : RedactedJson.ofRejected(
                         secrets, row.hashedValues.hashes, text, Slice.at(line), Slice.end(line), maxBytes);
         row.redactor.clear();
         Bytes redacted = row.redacted(text, line, rest, KeyHint.NONE, maxBytes);
@@ -87,24 +87,24 @@ final class RedactedCopy {
     /// @param inside rules for the attributes directly inside the field
     private void field(MessageType type, int from, int end, KeyRules inside, ByteSink out)
             throws MalformedRequestException {
-        ProtobufReader wire = row.wire;
-        long head = wire.head(from, end);
+        ProtobufReader protobuf = row.protobuf;
+        long head = protobuf.head(from, end);
         int tag = ProtobufReader.tag(head);
         MessageType message = isNeeded() ? messageOf(type, tag) : null;
         Verdict ofBody = row.rules.secrets().insideBody();
         if (type == OtlpMessages.STATUS && tag == StatusTag.MESSAGE && row.rules.secrets().reachesIntoValues()) {
-            values.text(tag, wire.slice(ProtobufReader.behind(head), end), SecretKeyRules.KEPT, out);
+            values.text(tag, protobuf.slice(ProtobufReader.behind(head), end), SecretKeyRules.KEPT, out);
             return;
         }
         if (row.redactor.isOn() && message == null && (tag & 7) == 2) {
-            name(type, tag, wire.slice(ProtobufReader.behind(head), end), out);
+            name(type, tag, protobuf.slice(ProtobufReader.behind(head), end), out);
             return;
         }
         if (message == null || (message == OtlpMessages.ANY_VALUE && ofBody == null)) {
-            out.put(wire.bytes(), from, end - from);
+            out.put(protobuf.bytes(), from, end - from);
             return;
         }
-        long content = wire.slice(ProtobufReader.behind(head), end);
+        long content = protobuf.slice(ProtobufReader.behind(head), end);
         if (message == OtlpMessages.KEY_VALUE) {
             attribute(tag, from, end, content, verdicts(List.of(content), row.rules.ofOthers())[0], out);
         } else if (message == OtlpMessages.ANY_VALUE && ofBody != null) {
@@ -122,7 +122,7 @@ final class RedactedCopy {
         Field field = type.field(tag >>> 3);
         if (field != null) {
             KeyHint hint = field.kind() == OtlpMessages.Kind.STRING ? KeyHint.of(field.name()) : KeyHint.EXCEPTED;
-            values.put(tag, content, row.redactor.of(row.wire.bytes(), content, hint, ByteSink.MAX_BYTES), out);
+            values.put(tag, content, row.redactor.of(row.protobuf.bytes(), content, hint, ByteSink.MAX_BYTES), out);
         }
     }
 
@@ -133,21 +133,21 @@ final class RedactedCopy {
 
     private void message(MessageType type, long content, KeyRules rules, ByteSink out)
             throws MalformedRequestException {
-        ProtobufReader wire = row.wire;
+        ProtobufReader protobuf = row.protobuf;
         int end = Slice.end(content);
         List<Long> entries = new ArrayList<>();
-        for (int at = Slice.at(content); at < end; at = wire.skip(wire.head(at, end), end)) {
-            long head = wire.head(at, end);
+        for (int at = Slice.at(content); at < end; at = protobuf.skip(protobuf.head(at, end), end)) {
+            long head = protobuf.head(at, end);
             if (messageOf(type, ProtobufReader.tag(head)) == OtlpMessages.KEY_VALUE) {
-                entries.add(wire.slice(ProtobufReader.behind(head), end));
+                entries.add(protobuf.slice(ProtobufReader.behind(head), end));
             }
         }
         Verdict[] verdicts = verdicts(entries, rules);
         int entry = 0;
         int at = Slice.at(content);
         while (at < end) {
-            long head = wire.head(at, end);
-            int next = wire.skip(head, end);
+            long head = protobuf.head(at, end);
+            int next = protobuf.skip(head, end);
             if (messageOf(type, ProtobufReader.tag(head)) == OtlpMessages.KEY_VALUE) {
                 attribute(ProtobufReader.tag(head), at, next, entries.get(entry), verdicts[entry], out);
                 entry++;
@@ -158,16 +158,16 @@ final class RedactedCopy {
         }
     }
 
-    /// Judges the attributes of a list together, because a rule can name the number that a repeated key gets.
+    /// Checks the attributes of a list together, because a rule can name the number that a repeated key gets.
     private Verdict[] verdicts(List<Long> entries, KeyRules rules) throws MalformedRequestException {
         keys.clear();
         KeyHint ofNames = KeyHint.NONE;
         for (long entry : entries) {
             row.values.openEntry(entry, 1);
             keys.add(row.values.key);
-            ofNames = ofNames.or(row.namedValues.hintOfOpenEntry());
+            ofNames = ofNames.or(row.secretMasker.hintOfOpenEntry());
         }
-        byte[] bytes = row.wire.bytes();
+        byte[] bytes = row.protobuf.bytes();
         boolean repeats = keys.sort(bytes);
         KeyNames names = KeyNames.of(keys, bytes, repeats, new BitSet(), entries.size(), rules, (_, _) -> false);
         Verdict[] verdicts = new Verdict[entries.size()];
@@ -180,7 +180,7 @@ final class RedactedCopy {
                             KeyRule.isHashed(names.target(place)),
                             rules.secrets().of(key).paths(),
                             rules.secrets().of(key).hint());
-            verdicts[keys.at(place)] = row.namedValues.ofEntry(verdict, keys.key(keys.at(place)), ofNames);
+            verdicts[keys.at(place)] = row.secretMasker.ofEntry(verdict, keys.key(keys.at(place)), ofNames);
         }
         return verdicts;
     }
@@ -195,7 +195,7 @@ final class RedactedCopy {
             row.values.openEntry(entry, 1);
             values.entry(tag, verdict, 1, out);
         } else {
-            out.put(row.wire.bytes(), from, end - from);
+            out.put(row.protobuf.bytes(), from, end - from);
         }
     }
 }

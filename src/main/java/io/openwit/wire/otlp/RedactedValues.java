@@ -17,13 +17,13 @@ import org.jspecify.annotations.Nullable;
 /// Copies AnyValues in protobuf without the secrets in them, for [RedactedCopy]. Not thread-safe.
 final class RedactedValues {
     private final RowState row;
-    private final ProtobufReader wire;
+    private final ProtobufReader protobuf;
     private final AnyValues values;
     private final Bytes texts = new Bytes(256);
 
     RedactedValues(RowState row) {
         this.row = row;
-        wire = row.wire;
+        protobuf = row.protobuf;
         values = row.values;
     }
 
@@ -33,7 +33,7 @@ final class RedactedValues {
     void entry(int tag, Verdict verdict, int depth, ByteSink out) throws MalformedRequestException {
         int start = out.openShort(tag);
         KeyHint ofKey = depth == 1 || verdict.hint() == KeyHint.EXCEPTED ? KeyHint.EXCEPTED : KeyHint.NONE;
-        put(KeyValueTag.KEY, values.key, row.redactor.of(wire.bytes(), values.key, ofKey, ByteSink.MAX_BYTES), out);
+        put(KeyValueTag.KEY, values.key, row.redactor.of(protobuf.bytes(), values.key, ofKey, ByteSink.MAX_BYTES), out);
         if (verdict.isHashed() && values.letter != 'n') {
             hash(out);
         } else {
@@ -57,7 +57,7 @@ final class RedactedValues {
     void value(int tag, Verdict owner, int depth, ByteSink out) throws MalformedRequestException {
         long content = values.content;
         int start = out.openShort(tag);
-        Bytes masked = values.letter == 's' ? null : row.namedValues.masked(values.letter, content, owner);
+        Bytes masked = values.letter == 's' ? null : row.secretMasker.masked(values.letter, content, owner);
         if (masked != null) {
             put(ValueTag.STRING_VALUE, content, masked, out);
             out.closeShort(start);
@@ -65,7 +65,7 @@ final class RedactedValues {
         }
         switch (values.letter) {
             case 's' -> text(ValueTag.STRING_VALUE, content, owner, out);
-            case 'x' -> out.putField(ValueTag.BYTES_VALUE, wire.bytes(), content);
+            case 'x' -> out.putField(ValueTag.BYTES_VALUE, protobuf.bytes(), content);
             case 'a' -> elements(content, owner, depth + 1, out);
             case 'k' -> entries(content, owner, depth + 1, out);
             case 'b', 'i' -> {
@@ -91,7 +91,7 @@ final class RedactedValues {
     void put(int tag, long content, @Nullable Bytes redacted, ByteSink out) throws MalformedRequestException {
         row.redactor.checkGrowth();
         if (redacted == null) {
-            out.putField(tag, wire.bytes(), content);
+            out.putField(tag, protobuf.bytes(), content);
         } else {
             out.putField(tag, redacted.array(), Slice.of(0, redacted.size()));
         }
@@ -101,10 +101,10 @@ final class RedactedValues {
         int start = out.openShort(ValueTag.ARRAY_VALUE);
         long previous = 0;
         int count = 0;
-        for (long element = wire.first(ArrayTag.VALUES, array), next; element != 0; element = next) {
-            next = wire.after(element, ArrayTag.VALUES, array);
+        for (long element = protobuf.first(ArrayTag.VALUES, array), next; element != 0; element = next) {
+            next = protobuf.after(element, ArrayTag.VALUES, array);
             boolean isPair = ++count == 2 && next == 0;
-            Verdict verdict = row.namedValues.ofElement(owner, previous, isPair);
+            Verdict verdict = row.secretMasker.ofElement(owner, previous, isPair);
             values.open(element, depth);
             previous = values.letter == 's' ? values.content : 0;
             value(ArrayTag.VALUES, verdict, depth, out);
@@ -115,12 +115,12 @@ final class RedactedValues {
     private void entries(long kvlist, Verdict owner, int depth, ByteSink out) throws MalformedRequestException {
         int tag = KvlistTag.VALUES;
         KeyHint ofNames = KeyHint.NONE;
-        for (long entry = wire.first(tag, kvlist); entry != 0; entry = wire.after(entry, tag, kvlist)) {
+        for (long entry = protobuf.first(tag, kvlist); entry != 0; entry = protobuf.after(entry, tag, kvlist)) {
             values.openEntry(entry, depth);
-            ofNames = ofNames.or(row.namedValues.hintOfOpenEntry());
+            ofNames = ofNames.or(row.secretMasker.hintOfOpenEntry());
         }
         int start = out.openShort(ValueTag.KVLIST_VALUE);
-        for (long entry = wire.first(tag, kvlist); entry != 0; entry = wire.after(entry, tag, kvlist)) {
+        for (long entry = protobuf.first(tag, kvlist); entry != 0; entry = protobuf.after(entry, tag, kvlist)) {
             values.openEntry(entry, depth);
             Verdict verdict = values.ofMember(owner, values.key, ofNames);
             if (!verdict.isDropped()) {

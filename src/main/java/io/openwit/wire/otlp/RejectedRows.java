@@ -29,7 +29,7 @@ public final class RejectedRows {
     private static final int POINT_LEVEL = 4;
 
     private final RedactedCopy redacted;
-    private final ProtobufReader wire;
+    private final ProtobufReader protobuf;
     private RejectedPositions places = new RejectedPositions();
     private ByteSink out = new ByteSink(1);
     private int rowLevel;
@@ -40,7 +40,7 @@ public final class RejectedRows {
     /// @param limits of the reader
     public RejectedRows(ReaderLimits limits) {
         redacted = new RedactedCopy(limits);
-        wire = redacted.wire();
+        protobuf = redacted.protobuf();
     }
 
     /// Sets the operator's rules for the next request. Values that they drop or hash are dropped or hashed in the copy.
@@ -70,7 +70,7 @@ public final class RejectedRows {
         rowLevel = signal == Signal.METRICS ? POINT_LEVEL : ROW_LEVEL;
         next = 0;
         copied = 0;
-        wire.open(body, offset + length, length);
+        protobuf.open(body, offset + length, length);
         try {
             if (places.count() > 0) {
                 copy(OtlpMessages.request(signal), 0, offset, offset + length);
@@ -79,7 +79,7 @@ public final class RejectedRows {
         } catch (MalformedRequestException _) {
             return new byte[0]; // the request has been read without an error, so the copy must be too large
         } finally {
-            wire.close();
+            protobuf.close();
             out = new ByteSink(1);
         }
     }
@@ -94,11 +94,11 @@ public final class RejectedRows {
     /// @param body as passed to [OtlpReader#read], from 0 on
     public byte[] whole(Signal signal, byte[] body, int length, int maxBytes) {
         ByteSink copy = new ByteSink(maxBytes);
-        wire.open(body, length, length);
+        protobuf.open(body, length, length);
         try {
             int at = 0;
             while (at < length) {
-                int behind = wire.skip(wire.head(at, length), length);
+                int behind = protobuf.skip(protobuf.head(at, length), length);
                 redacted.field(OtlpMessages.request(signal), at, behind, copy);
                 at = behind;
             }
@@ -106,7 +106,7 @@ public final class RejectedRows {
         } catch (MalformedRequestException _) {
             return new byte[0]; // the request is well formed, so the copy must be too large
         } finally {
-            wire.close();
+            protobuf.close();
         }
     }
 
@@ -129,13 +129,13 @@ public final class RejectedRows {
         int at = from;
         while (at < end) {
             int field = at;
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             if (!leadsToRows(level, ProtobufReader.tag(head))) {
-                at = wire.skip(head, end);
+                at = protobuf.skip(head, end);
                 redacted.field(type, field, at, out);
                 continue;
             }
-            long inner = wire.slice(ProtobufReader.behind(head), end);
+            long inner = protobuf.slice(ProtobufReader.behind(head), end);
             at = Slice.end(inner);
             // An empty row at the end of its message has the position of that end.
             boolean hasRejected = next < places.count() && Slice.at(places.slice(next)) <= at;

@@ -59,11 +59,11 @@ public final class RepeatedNumbers {
     /// Adds the fixed-size numbers of the packed field at `at`.
     ///
     /// @return the position after the field
-    int addFixed(ProtobufReader wire, int at, int end) throws MalformedRequestException {
-        long packed = wire.slice(at, end);
+    int addFixed(ProtobufReader protobuf, int at, int end) throws MalformedRequestException {
+        long packed = protobuf.slice(at, end);
         int last = Slice.end(packed);
         for (int p = Slice.at(packed); p < last; p += 8) {
-            add(wire.fixed64(p, last));
+            add(protobuf.fixed64(p, last));
         }
         return last;
     }
@@ -71,11 +71,11 @@ public final class RepeatedNumbers {
     /// Adds the varints of the packed field at `at`.
     ///
     /// @return the position after the field
-    int addVarints(ProtobufReader wire, int at, int end) throws MalformedRequestException {
-        long packed = wire.slice(at, end);
+    int addVarints(ProtobufReader protobuf, int at, int end) throws MalformedRequestException {
+        long packed = protobuf.slice(at, end);
         int last = Slice.end(packed);
-        for (int p = Slice.at(packed); p < last; p = wire.next) {
-            add(wire.varint(p, last));
+        for (int p = Slice.at(packed); p < last; p = protobuf.next) {
+            add(protobuf.varint(p, last));
         }
         return last;
     }

@@ -50,7 +50,7 @@ final class ResourceAndScope {
     private static final int VERSION_TAG = 8;
 
     private final RowState row;
-    private final ProtobufReader wire;
+    private final ProtobufReader protobuf;
     private final Fingerprint fingerprint;
     private final Level resource;
     private final Level scope;
@@ -63,7 +63,7 @@ final class ResourceAndScope {
 
     ResourceAndScope(RowState row) {
         this.row = row;
-        wire = row.wire;
+        protobuf = row.protobuf;
         fingerprint = row.fingerprint;
         resource = new Level(row.limits.resourceAttributes(), RESOURCE_SHARE);
         scope = new Level(row.limits.scopeAttributes(), SCOPE_SHARE);
@@ -78,22 +78,22 @@ final class ResourceAndScope {
         int end = Slice.end(message);
         int p = Slice.at(message);
         while (p < end) {
-            long head = wire.head(p, end);
+            long head = protobuf.head(p, end);
             p = ProtobufReader.behind(head);
             switch (ProtobufReader.tag(head)) {
                 case ResourceTag.ATTRIBUTES -> p = resource.attributes.addRun(ResourceTag.ATTRIBUTES, p, end);
                 case ResourceTag.DROPPED_ATTRIBUTES_COUNT -> {
-                    resource.dropped = (int) wire.varint(p, end);
-                    p = wire.next;
+                    resource.dropped = (int) protobuf.varint(p, end);
+                    p = protobuf.next;
                 }
                 case ResourceTag.ENTITY_REFS -> {
-                    long entity = wire.slice(p, end);
+                    long entity = protobuf.slice(p, end);
                     p = Slice.end(entity);
                     entities.put((byte) (entities.size() == 0 ? '[' : ','));
                     readEntity(entity);
                     entities.truncate(Math.min(entities.size(), MAX_ENTITIES_BYTES + 1));
                 }
-                default -> p = wire.skip(head, end);
+                default -> p = protobuf.skip(head, end);
             }
         }
         resource.readAttributes();
@@ -136,7 +136,7 @@ final class ResourceAndScope {
 
     private void entityText(int tag, String member, long entity) throws MalformedRequestException {
         long last = 0;
-        for (long text = wire.first(tag, entity); text != 0; text = wire.after(text, tag, entity)) {
+        for (long text = protobuf.first(tag, entity); text != 0; text = protobuf.after(text, tag, entity)) {
             last = text;
         }
         if (Slice.length(last) != 0) {
@@ -145,8 +145,8 @@ final class ResourceAndScope {
     }
 
     private void entityKeys(int tag, String member, long entity) throws MalformedRequestException {
-        long first = wire.first(tag, entity);
-        for (long key = first; key != 0; key = wire.after(key, tag, entity)) {
+        long first = protobuf.first(tag, entity);
+        for (long key = first; key != 0; key = protobuf.after(key, tag, entity)) {
             entityString(key == first ? member : "", key);
         }
         if (first != 0) {
@@ -177,23 +177,23 @@ final class ResourceAndScope {
         int end = Slice.end(message);
         int p = Slice.at(message);
         while (p < end) {
-            long head = wire.head(p, end);
+            long head = protobuf.head(p, end);
             p = ProtobufReader.behind(head);
             switch (ProtobufReader.tag(head)) {
                 case ScopeTag.NAME -> {
-                    name = wire.slice(p, end);
+                    name = protobuf.slice(p, end);
                     p = Slice.end(name);
                 }
                 case ScopeTag.VERSION -> {
-                    version = wire.slice(p, end);
+                    version = protobuf.slice(p, end);
                     p = Slice.end(version);
                 }
                 case ScopeTag.ATTRIBUTES -> p = scope.attributes.addRun(ScopeTag.ATTRIBUTES, p, end);
                 case ScopeTag.DROPPED_ATTRIBUTES_COUNT -> {
-                    scope.dropped = (int) wire.varint(p, end);
-                    p = wire.next;
+                    scope.dropped = (int) protobuf.varint(p, end);
+                    p = protobuf.next;
                 }
-                default -> p = wire.skip(head, end);
+                default -> p = protobuf.skip(head, end);
             }
         }
         scope.readAttributes();

@@ -55,8 +55,8 @@ final class RowCollector {
     /// For each row: its message.
     private final long[] messages = new long[ROWS];
 
-    /// Number of rows whose attributes have been judged by the operator's schema.
-    private int judged;
+    /// Number of rows whose attributes have been checked against the operator's schema.
+    private int validated;
     private int blockBytes;
 
     /// At most [#BLOCK_BYTES], and smaller than any row that must be cut. So such a row has a block to itself.
@@ -143,7 +143,7 @@ final class RowCollector {
         blockBytes = 0;
         weight = 0;
         runFrom = 0;
-        judged = 0;
+        validated = 0;
     }
 
     void close() {
@@ -177,7 +177,7 @@ final class RowCollector {
     /// because the reader keeps the memory of removed rows until the block is cleared.
     private void endScope() throws MalformedRequestException {
         int rows = block.count();
-        judge();
+        validate();
         if (block.count() < rows) {
             store();
         }
@@ -305,7 +305,7 @@ final class RowCollector {
             throws MalformedRequestException {
         int length = end - chargedTo;
         chargedTo = end;
-        row.judgeAge(time);
+        row.checkAge(time);
         RejectReason rejected = row.rejected();
         if (rejected != null) {
             reader().check(block.count(), Slice.of(from, end - from));
@@ -357,7 +357,7 @@ final class RowCollector {
         if (block.count() == 0) {
             return;
         }
-        judge();
+        validate();
         int count = block.count();
         if (count > 0) {
             reader().finish(count);
@@ -377,18 +377,18 @@ final class RowCollector {
         forget(count);
     }
 
-    /// Removes the rows from [#judged] on that do not fit the operator's schema. They all have the current scope.
-    private void judge() throws MalformedRequestException {
+    /// Removes the rows from [#validated] on that do not fit the operator's schema. They all have the current scope.
+    private void validate() throws MalformedRequestException {
         int count = block.count();
-        if (judged == count || !row.judge.canReject()) {
+        if (validated == count || !row.validator.canReject()) {
             return;
         }
         reader().attributes.read();
-        long rejected = row.judge.takeRejected();
+        long rejected = row.validator.takeRejected();
         if (rejected != 0) {
             remove(rejected, count);
         }
-        judged = block.count();
+        validated = block.count();
     }
 
     /// Removes rows from the block. The rows after the first of them are read again to their new positions, because
@@ -403,8 +403,8 @@ final class RowCollector {
                 reader().check(i, messages[i]);
                 blockBytes -= block.bytes(i);
                 weight -= block.weight(i);
-                String detail = row.judge.detail(i);
-                result().reject(row.judge.reason(i), 1, detail);
+                String detail = row.validator.detail(i);
+                result().reject(row.validator.reason(i), 1, detail);
                 result().noteRow(messages[i], detail);
                 continue;
             }
@@ -419,11 +419,11 @@ final class RowCollector {
             forget(0);
             return;
         }
-        row.judge.pause(true);
+        row.validator.pause(true);
         try {
             reader().attributes.read();
         } finally {
-            row.judge.pause(false);
+            row.validator.pause(false);
         }
     }
 

@@ -9,7 +9,7 @@ import java.util.Arrays;
 /// Reads the content of a ScopeLogs, ScopeSpans or ScopeMetrics: log records, spans, or metrics with their points.
 abstract sealed class RowReader permits LogReader, SpanReader, PointReader {
     final RowState row;
-    final ProtobufReader wire;
+    final ProtobufReader protobuf;
     final Fingerprint fingerprint;
     final RowCollector rows;
 
@@ -25,7 +25,7 @@ abstract sealed class RowReader permits LogReader, SpanReader, PointReader {
     RowReader(RowState row, RowCollector rows, int maxAttributes) {
         this.row = row;
         this.rows = rows;
-        wire = row.wire;
+        protobuf = row.protobuf;
         fingerprint = row.fingerprint;
         attributes = new AttributeLists(row, maxAttributes, true);
     }
@@ -56,7 +56,7 @@ abstract sealed class RowReader permits LogReader, SpanReader, PointReader {
         }
     }
 
-    /// Reads a row of the block again, without judging it, because rows before it have been removed.
+    /// Reads a row of the block again, without checking it, because rows before it have been removed.
     ///
     /// @param i its position when it was read first; other rows may have taken the positions before it
     /// @param to its new position, at most `i`

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// State that the readers of one request share: the wire, the limits, and the findings about the current row. Not
 /// thread-safe.
 final class RowState {
-    final ProtobufReader wire = new ProtobufReader();
+    final ProtobufReader protobuf = new ProtobufReader();
     final ProtobufValidator check;
     final ReaderLimits limits;
     final Fingerprint fingerprint;
@@ -45,10 +45,10 @@ final class RowState {
     /// The operator's rules for the current request.
     final ReaderRules rules = new ReaderRules();
 
-    final SchemaValidator judge;
+    final SchemaValidator validator;
     final HashedValues hashedValues = new HashedValues(this);
     final Redactor redactor = new Redactor(hashedValues.hashes);
-    final SecretValueMasker namedValues = new SecretValueMasker(this);
+    final SecretValueMasker secretMasker = new SecretValueMasker(this);
     final NameColumns names = new NameColumns(this);
 
     final RequestTimes times = new RequestTimes();
@@ -60,7 +60,7 @@ final class RowState {
     long arrivalNanos;
     long jumpNanos;
     final ArrayLimits arrayLimits = new ArrayLimits();
-    boolean timesJudged = true;
+    boolean checksTimes = true;
 
     /// The earliest time that a row may have, 0 or later, and the distance from it to the latest one.
     private long earliest;
@@ -93,9 +93,9 @@ final class RowState {
         fingerprint = new Fingerprint(key);
         frequentTexts = new FrequentTextCache(fingerprint);
         keysFingerprint = new Fingerprint(key);
-        check = new ProtobufValidator(wire, limits.maxDepth());
+        check = new ProtobufValidator(protobuf, limits.maxDepth());
         values = new AnyValues(this);
-        judge = new SchemaValidator(this);
+        validator = new SchemaValidator(this);
     }
 
     void rules(RowRules next) {
@@ -124,10 +124,10 @@ final class RowState {
         arrivalNanos = nanos;
         long early = nanos - Math.max(0, jumpNanos);
         long late = nanos - Math.min(0, jumpNanos);
-        earliest = timesJudged ? Math.max(0, early - limits.maxPastNanos()) : 0;
-        long latest = timesJudged ? late + limits.maxFutureNanos() : Long.MAX_VALUE;
+        earliest = checksTimes ? Math.max(0, early - limits.maxPastNanos()) : 0;
+        long latest = checksTimes ? late + limits.maxFutureNanos() : Long.MAX_VALUE;
         span = (latest < nanos ? Long.MAX_VALUE : latest) - earliest;
-        oldestKept = timesJudged ? limits.oldestKept(tenant, early) : 0;
+        oldestKept = checksTimes ? limits.oldestKept(tenant, early) : 0;
     }
 
     void beginRow() {
@@ -196,11 +196,11 @@ final class RowState {
         return isOutOfRange(nanos) ? 0 : nanos;
     }
 
-    /// Judges a row that has a time out of range.
+    /// Checks a row that has a time out of range.
     ///
     /// @param nanos the time that is out of range
     /// @param isPlaced whether something else says when the row happened
-    void judgeOutOfRange(long nanos, boolean isPlaced) {
+    void checkOutOfRange(long nanos, boolean isPlaced) {
         if (isPlaced) {
             correct(CorrectionReason.TIME_OUT_OF_RANGE);
         } else {
@@ -212,7 +212,7 @@ final class RowState {
     /// may replace it.
     ///
     /// @param nanos when the row happened; 0 if it has no time
-    void judgeAge(long nanos) {
+    void checkAge(long nanos) {
         if (nanos < oldestKept && nanos != 0) {
             rejectTime(RejectReason.OLDER_THAN_RETENTION, nanos);
         }
@@ -238,7 +238,7 @@ final class RowState {
 
     /// Adds the bytes of a slice to the fingerprint.
     void add(int tag, long slice) {
-        fingerprint.add(tag, wire.bytes(), Slice.at(slice), Slice.length(slice));
+        fingerprint.add(tag, protobuf.bytes(), Slice.at(slice), Slice.length(slice));
     }
 
     /// Adds a string to the fingerprint if it is not empty.
@@ -252,7 +252,7 @@ final class RowState {
     /// present and complete.
     void addIds(int tag, long[] traces, long[] spans, int count, long[] high, long[] low) {
         for (int i = 0; i < count; i++) {
-            i = fingerprint.addIds(tag, wire.bytes(), traces, spans, i, count, high, low);
+            i = fingerprint.addIds(tag, protobuf.bytes(), traces, spans, i, count, high, low);
             if (i < count) {
                 fingerprint.resume(high[i], low[i]);
                 add(tag, traces[i]);
@@ -276,14 +276,14 @@ final class RowState {
             while (end < count && Slice.length(texts[end]) != 0) {
                 end++;
             }
-            fingerprint.add(tag, wire.bytes(), texts, 0, from, end, high, low, keys);
+            fingerprint.add(tag, protobuf.bytes(), texts, 0, from, end, high, low, keys);
             from = end;
         }
     }
 
     /// Appends a string of the request, or null if it is empty.
     void append(DictColumn column, long text) {
-        column.appendOrNull(wire.bytes(), Slice.at(text), Slice.length(text));
+        column.appendOrNull(protobuf.bytes(), Slice.at(text), Slice.length(text));
     }
 
     /// The slices of a block that are valid ids, one bit for each.
@@ -313,7 +313,7 @@ final class RowState {
 
     /// Whether a string of the request was corrected when it was stored.
     boolean isCorrected(long text) {
-        return !Utf8.isValid(wire.bytes(), Slice.at(text), Slice.length(text));
+        return !Utf8.isValid(protobuf.bytes(), Slice.at(text), Slice.length(text));
     }
 
     /// Whether the stored part of a string value was corrected.
@@ -327,13 +327,13 @@ final class RowState {
         if (Slice.length(content) <= limit) {
             return Slice.length(content);
         }
-        return letter == 's' ? cutText(wire.bytes(), Slice.at(content), limit) : limit;
+        return letter == 's' ? cutText(protobuf.bytes(), Slice.at(content), limit) : limit;
     }
 
     /// Whether a string of the request may have members of JSON that the rules look for.
     boolean mayHaveKeys(long text) {
         return rules.secrets().searchesJson()
-                && RedactedJson.mayHaveKeys(wire.bytes(), Slice.at(text), Slice.end(text));
+                && RedactedJson.mayHaveKeys(protobuf.bytes(), Slice.at(text), Slice.end(text));
     }
 
     /// Returns a string of the request without the secrets in it; null if it has none.
@@ -347,9 +347,9 @@ final class RowState {
         }
         // The redactor must see the whole of a value that the limit will cut.
         Bytes rest = !mayHaveKeys(text) ? null : RedactedJson.of(
-                rules.secrets(), hashedValues.hashes, owner, wire.bytes(), Slice.at(text), Slice.end(text),
+                rules.secrets(), hashedValues.hashes, owner, protobuf.bytes(), Slice.at(text), Slice.end(text),
                 redactor.isOn() ? Redactor.MAX_TEXT_BYTES : maxBytes);
-        return redacted(wire.bytes(), text, rest, owner.hint(), maxBytes);
+        return redacted(protobuf.bytes(), text, rest, owner.hint(), maxBytes);
     }
 
     /// Applies the redactor to a text, or to what `drop` and `hash` have left of it.
@@ -410,7 +410,7 @@ final class RowState {
         if (Slice.length(id) != idLength) {
             return false;
         }
-        byte[] bytes = wire.bytes();
+        byte[] bytes = protobuf.bytes();
         int at = Slice.at(id);
         long first = LittleEndian.getLong(bytes, at);
         return idLength == 8 ? first != 0 : (first | LittleEndian.getLong(bytes, at + 8)) != 0;

@@ -13,13 +13,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Checks the attributes of a block's rows against the operator's schema, and counts the types of their values. Rows
-/// with the same keys and types are judged together. Not thread-safe.
+/// with the same keys and types are checked together. Not thread-safe.
 final class SchemaValidator {
     /// Most key lists whose rows are not yet in the counters. If there are more, all are published.
     private static final int MAX_TALLIES = 256;
 
     private final RowState row;
-    private final ProtobufReader wire;
+    private final ProtobufReader protobuf;
     private final AnyValues values;
 
     /// Scratch space for the texts of numbers.
@@ -29,9 +29,9 @@ final class SchemaValidator {
     private SeenKeys seen = SeenKeys.NONE;
 
     /// The tallies that are not published yet.
-    private final List<AttributeKeyCounter> tallies = new ArrayList<>();
+    private final List<AttributeKeyCounter> keyCounters = new ArrayList<>();
 
-    /// Set while rows are read again that have been judged before.
+    /// Set while rows are read again that have been checked before.
     private boolean isPaused;
 
     /// The rows of the block that do not fit, one bit for each, and why.
@@ -42,7 +42,7 @@ final class SchemaValidator {
 
     SchemaValidator(RowState row) {
         this.row = row;
-        wire = row.wire;
+        protobuf = row.protobuf;
         values = row.values;
     }
 
@@ -60,7 +60,7 @@ final class SchemaValidator {
         isPaused = paused;
     }
 
-    /// Judges the lists of a group. The number of a list is the position of its row in the block.
+    /// Checks the lists of a group. The number of a list is the position of its row in the block.
     ///
     /// @param members list numbers; those of the group are next to each other
     /// @param letters with `contents`: the values, as in [AttributeValues]
@@ -69,30 +69,30 @@ final class SchemaValidator {
             return;
         }
         KeyChecks keyChecks = checksOf(group.keys);
-        AttributeKeyCounter tally = keyChecks.tally();
+        AttributeKeyCounter keyCounter = keyChecks.keyCounter();
         if (!group.isMixed || group.size == 1) {
             // A group that is not mixed has the types of the lists before it, so they need not be compared.
-            if (group.isMixed || tally.typesVersion != group.keys.typesVersion()) {
-                if (!tally.hasLetters(letters, group.valuesAt, group.stride)) {
-                    tally.letters(letters, group.valuesAt, group.stride);
-                    keyChecks.judgeTypes();
+            if (group.isMixed || keyCounter.typesVersion != group.keys.typesVersion()) {
+                if (!keyCounter.hasLetters(letters, group.valuesAt, group.stride)) {
+                    keyCounter.letters(letters, group.valuesAt, group.stride);
+                    keyChecks.checkTypes();
                 }
-                tally.typesVersion = group.isMixed ? 0 : group.keys.typesVersion();
+                keyCounter.typesVersion = group.isMixed ? 0 : group.keys.typesVersion();
             }
-            tally.add(group.size);
-            if (!tally.isNoted) {
-                note(tally);
+            keyCounter.add(group.size);
+            if (!keyCounter.isNoted) {
+                note(keyCounter);
             }
             if (keyChecks.allFit()) {
                 return;
             }
         } else {
             for (int i = 0; i < keyChecks.count(); i++) {
-                tally.add(i, letters, group.valuesAt(i), group.size);
+                keyCounter.add(i, letters, group.valuesAt(i), group.size);
             }
         }
         if (rules.canReject()) {
-            judge(keyChecks, group, members, letters, contents);
+            validate(keyChecks, group, members, letters, contents);
         }
     }
 
@@ -105,16 +105,16 @@ final class SchemaValidator {
         return known;
     }
 
-    private void note(AttributeKeyCounter tally) {
-        if (tallies.size() == MAX_TALLIES) {
+    private void note(AttributeKeyCounter keyCounter) {
+        if (keyCounters.size() == MAX_TALLIES) {
             accept();
             publish();
         }
-        tallies.add(tally);
-        tally.isNoted = true;
+        keyCounters.add(keyCounter);
+        keyCounter.isNoted = true;
     }
 
-    private void judge(KeyChecks keyChecks, SameKeyAttributeLists group, int[] members, byte[] letters, long[] contents) {
+    private void validate(KeyChecks keyChecks, SameKeyAttributeLists group, int[] members, byte[] letters, long[] contents) {
         RejectReason fault = keyChecks.fault();
         if (fault != null) {
             for (int a = 0; a < group.size; a++) {
@@ -129,9 +129,9 @@ final class SchemaValidator {
             for (int a = 0; a < group.size; a++) {
                 int at = group.valuesAt(i) + a;
                 boolean fits = letters[at] == usual
-                        || takesIntTexts && letters[at] == 's' && TypeConversions.isInt(wire.bytes(), contents[at]);
+                        || takesIntTexts && letters[at] == 's' && TypeConversions.isInt(protobuf.bytes(), contents[at]);
                 if (!fits) {
-                    RejectReason reason = judge(keyChecks, i, letters[at], contents[at]);
+                    RejectReason reason = validate(keyChecks, i, letters[at], contents[at]);
                     if (reason != null) {
                         reject(members[group.membersAt + a], reason, keyChecks.message(i, reason, letters[at]));
                     }
@@ -141,7 +141,7 @@ final class SchemaValidator {
     }
 
     /// @return null if the value fits
-    private @Nullable RejectReason judge(KeyChecks keyChecks, int i, byte letter, long content) {
+    private @Nullable RejectReason validate(KeyChecks keyChecks, int i, byte letter, long content) {
         byte expected = keyChecks.expected(i);
         if (keyChecks.fits(i, letter) || keyChecks.isHashed(i) && row.hashedValues.isKept(letter, content)) {
             return null;
@@ -152,7 +152,7 @@ final class SchemaValidator {
         if (letter == 'n') {
             return RejectReason.ATTRIBUTE_MISSING;
         }
-        if (!TypeConversions.isPossible(letter, content, expected, wire.bytes())) {
+        if (!TypeConversions.isPossible(letter, content, expected, protobuf.bytes())) {
             return RejectReason.ATTRIBUTE_TYPE;
         }
         byte[][] allowed = keyChecks.allowed(i);
@@ -163,7 +163,7 @@ final class SchemaValidator {
 
     /// Whether the text of a value, as it is stored, is one of the allowed texts.
     private boolean isAllowed(byte[][] allowed, byte letter, long content, byte expected) {
-        byte[] source = wire.bytes();
+        byte[] source = protobuf.bytes();
         int from = Slice.at(content);
         int length = Slice.length(content);
         boolean isChanged = TypeConversions.changeText(letter, expected);
@@ -194,7 +194,7 @@ final class SchemaValidator {
     }
 
     /// The rows that do not fit, one bit for each, and forgets them. [#reason] and [#detail] say why, until the next
-    /// rows are judged.
+    /// rows are checked.
     long takeRejected() {
         long taken = rejected;
         rejected = 0;
@@ -212,27 +212,27 @@ final class SchemaValidator {
 
     /// Counts the rows of the current request, which has been read without an error.
     void accept() {
-        for (AttributeKeyCounter tally : tallies) {
-            tally.accept();
+        for (AttributeKeyCounter keyCounter : keyCounters) {
+            keyCounter.accept();
         }
     }
 
     /// Forgets the rows of a request that was not accepted.
     void forget() {
-        for (AttributeKeyCounter tally : tallies) {
-            tally.forget();
+        for (AttributeKeyCounter keyCounter : keyCounters) {
+            keyCounter.forget();
         }
         rejected = 0;
     }
 
     /// Adds the rows of all accepted requests to the counters of their keys.
     void publish() {
-        for (AttributeKeyCounter tally : tallies) {
-            // What has not been accepted belongs to a request that was refused, or will be read again.
-            tally.forget();
-            tally.publish();
-            tally.isNoted = false;
+        for (AttributeKeyCounter keyCounter : keyCounters) {
+            // What has not been accepted belongs to a request that was rejected, or will be read again.
+            keyCounter.forget();
+            keyCounter.publish();
+            keyCounter.isNoted = false;
         }
-        tallies.clear();
+        keyCounters.clear();
     }
 }

@@ -6,8 +6,8 @@ import io.openwit.wire.encoding.ProtobufReader;
 /// Finds one of the last rows of a scope, so that the reader can see the fields after the rows before it reads the
 /// rows.
 ///
-/// Design note: beyond the prefetched bytes, a walk over all rows waits for memory once for each row, because the length
-/// of a row gives the position of the next one. That takes a tenth of the decoder's time.
+/// Design note: beyond the prefetched bytes, a walk over all rows waits for memory once for each row, because the
+/// length of a row gives the position of the next one. That takes a tenth of the decoder's time.
 final class ScopeTailFinder {
     /// Tag of the field that contains the rows of a scope.
     static final byte TAG = EntryTag.CONTENT;

@@ -35,7 +35,7 @@ final class SecretValueMasker {
             return null;
         }
         long text = letter == 's' ? content : row.storedText(letter, content, scratch);
-        byte[] bytes = letter == 's' ? row.wire.bytes() : scratch.array();
+        byte[] bytes = letter == 's' ? row.protobuf.bytes() : scratch.array();
         return row.redactor.ofScalar(bytes, text, owner.hint(), row.maxValueBytes());
     }
 
@@ -71,6 +71,6 @@ final class SecretValueMasker {
     }
 
     private SearchedText text(long slice) {
-        return new SearchedText(row.wire.bytes(), Slice.at(slice), Slice.length(slice));
+        return new SearchedText(row.protobuf.bytes(), Slice.at(slice), Slice.length(slice));
     }
 }

@@ -36,7 +36,7 @@ final class ShortValueReader {
     private ShortValueReader() {}
 
     /// @param longest longest string that is read, at most [#LONGEST_TEXT]
-    static int texts(byte[] wire, long[] values, int from, int end, int head, int longest) {
+    static int texts(byte[] protobuf, long[] values, int from, int end, int head, int longest) {
         for (int i = from; i < end; i++) {
             long entry = values[i];
             int at = Slice.at(entry) + head;
@@ -44,7 +44,7 @@ final class ShortValueReader {
             // The third byte is the length of the string. The first byte is the length of the AnyValue, which is two
             // more.
             int expected = length * 0x10001 + (STRING | 2);
-            if ((LittleEndian.getInt(wire, at) & TEXT_HEAD) != expected || length > longest) {
+            if ((LittleEndian.getInt(protobuf, at) & TEXT_HEAD) != expected || length > longest) {
                 return i;
             }
             values[i] = Slice.of(at + TEXT_HEAD_BYTES, length);
@@ -53,16 +53,16 @@ final class ShortValueReader {
     }
 
     /// Reads integers of at most 56 bits.
-    static int ints(byte[] wire, long[] values, int from, int end, int head) {
+    static int ints(byte[] protobuf, long[] values, int from, int end, int head) {
         for (int i = from; i < end; i++) {
             long entry = values[i];
             int at = Slice.at(entry) + head;
             int length = Slice.length(entry) - head - NUMBER_HEAD_BYTES;
-            if ((LittleEndian.getInt(wire, at) & NUMBER_HEAD) != (length + 1 | INT) || length - 1 >>> 3 != 0) {
+            if ((LittleEndian.getInt(protobuf, at) & NUMBER_HEAD) != (length + 1 | INT) || length - 1 >>> 3 != 0) {
                 return i;
             }
             long mask = -1L >>> Long.SIZE - 8 * length;
-            long number = LittleEndian.getLong(wire, at + NUMBER_HEAD_BYTES) & mask;
+            long number = LittleEndian.getLong(protobuf, at + NUMBER_HEAD_BYTES) & mask;
             if ((number & MORE_FOLLOWS) != (mask >>> 8 & MORE_FOLLOWS)) {
                 return i;
             }
@@ -71,15 +71,15 @@ final class ShortValueReader {
         return end;
     }
 
-    static int doubles(byte[] wire, long[] values, int from, int end, int head) {
+    static int doubles(byte[] protobuf, long[] values, int from, int end, int head) {
         for (int i = from; i < end; i++) {
             long entry = values[i];
             int at = Slice.at(entry) + head;
             if (Slice.length(entry) != head + NUMBER_HEAD_BYTES + Double.BYTES
-                    || (LittleEndian.getInt(wire, at) & NUMBER_HEAD) != (Double.BYTES + 1 | DOUBLE)) {
+                    || (LittleEndian.getInt(protobuf, at) & NUMBER_HEAD) != (Double.BYTES + 1 | DOUBLE)) {
                 return i;
             }
-            values[i] = LittleEndian.getLong(wire, at + NUMBER_HEAD_BYTES);
+            values[i] = LittleEndian.getLong(protobuf, at + NUMBER_HEAD_BYTES);
         }
         return end;
     }

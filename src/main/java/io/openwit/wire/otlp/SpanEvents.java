@@ -38,14 +38,14 @@ final class SpanEvents extends NestedRows {
         int at = Slice.at(event);
         int end = Slice.end(event);
         while (at < end) {
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             at = ProtobufReader.behind(head);
             switch (ProtobufReader.tag(head)) {
-                case EventTag.TIME_UNIX_NANO -> at = wire.fixed64(at, end, time, i);
-                case EventTag.NAME -> at = wire.slice(at, end, name, i);
+                case EventTag.TIME_UNIX_NANO -> at = protobuf.fixed64(at, end, time, i);
+                case EventTag.NAME -> at = protobuf.slice(at, end, name, i);
                 case EventTag.ATTRIBUTES -> at = attributes.addRun(EventTag.ATTRIBUTES, at, end);
-                case EventTag.DROPPED_ATTRIBUTES_COUNT -> at = wire.varint(at, end, dropped, i);
-                default -> at = wire.skip(head, end);
+                case EventTag.DROPPED_ATTRIBUTES_COUNT -> at = protobuf.varint(at, end, dropped, i);
+                default -> at = protobuf.skip(head, end);
             }
         }
         attributes.end();

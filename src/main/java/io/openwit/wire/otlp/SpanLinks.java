@@ -46,16 +46,16 @@ final class SpanLinks extends NestedRows {
         int at = Slice.at(link);
         int end = Slice.end(link);
         while (at < end) {
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             at = ProtobufReader.behind(head);
             switch (ProtobufReader.tag(head)) {
-                case LinkTag.TRACE_ID -> at = wire.slice(at, end, trace, i);
-                case LinkTag.SPAN_ID -> at = wire.slice(at, end, span, i);
-                case LinkTag.TRACE_STATE -> at = wire.slice(at, end, state, i);
+                case LinkTag.TRACE_ID -> at = protobuf.slice(at, end, trace, i);
+                case LinkTag.SPAN_ID -> at = protobuf.slice(at, end, span, i);
+                case LinkTag.TRACE_STATE -> at = protobuf.slice(at, end, state, i);
                 case LinkTag.ATTRIBUTES -> at = attributes.addRun(LinkTag.ATTRIBUTES, at, end);
-                case LinkTag.DROPPED_ATTRIBUTES_COUNT -> at = wire.varint(at, end, dropped, i);
-                case LinkTag.FLAGS -> at = wire.fixed32(at, end, flags, i);
-                default -> at = wire.skip(head, end);
+                case LinkTag.DROPPED_ATTRIBUTES_COUNT -> at = protobuf.varint(at, end, dropped, i);
+                case LinkTag.FLAGS -> at = protobuf.fixed32(at, end, flags, i);
+                default -> at = protobuf.skip(head, end);
             }
         }
         attributes.end();
@@ -75,7 +75,7 @@ final class SpanLinks extends NestedRows {
             dropped[i] += attributes.dropped(i);
         }
         attributes.store(out.attributes, out.types, high, low);
-        byte[] bytes = wire.bytes();
+        byte[] bytes = protobuf.bytes();
         for (int from = 0; from < count; from += Column.BLOCK) {
             int some = Math.min(Column.BLOCK, count - from);
             out.traceId.append(bytes, trace, from, row.ids(trace, from, some, 16), some);

@@ -69,7 +69,7 @@ final class SpanReader extends RowReader {
         if (rows.isTooLarge(end - from)) {
             cut(i, 0, name, state, statusMessage);
         }
-        judge(i);
+        validate(i);
         long time = judgeTimes(i);
         // The trace id and the span id identify a span.
         rows.end(true, time, from, end);
@@ -111,7 +111,7 @@ final class SpanReader extends RowReader {
     ///
     /// @return where another encoding begins, or `end`
     private int walkUsual(int i, int from, int end) throws MalformedRequestException {
-        byte[] bytes = wire.bytes();
+        byte[] bytes = protobuf.bytes();
         int at = from;
         if (end - at >= 18 && bytes[at] == SpanTag.TRACE_ID && bytes[at + 1] == 16) {
             trace[i] = Slice.of(at + 2, 16);
@@ -122,14 +122,14 @@ final class SpanReader extends RowReader {
             at += 10;
         }
         if (end - at >= 2 && bytes[at] == SpanTag.TRACE_STATE) {
-            at = wire.slice(at + 1, end, state, i);
+            at = protobuf.slice(at + 1, end, state, i);
         }
         if (end - at >= 10 && bytes[at] == SpanTag.PARENT_SPAN_ID && bytes[at + 1] == 8) {
             parent[i] = Slice.of(at + 2, 8);
             at += 10;
         }
         if (end - at >= 2 && bytes[at] == SpanTag.NAME) {
-            at = wire.slice(at + 1, end, name, i);
+            at = protobuf.slice(at + 1, end, name, i);
         }
         if (end - at >= 2 && bytes[at] == SpanTag.KIND && bytes[at + 1] >= 0) {
             kind[i] = bytes[at + 1];
@@ -145,8 +145,8 @@ final class SpanReader extends RowReader {
             at = attributes.addRun(SpanTag.ATTRIBUTES, at + 1, end);
         }
         if (end - at >= 2 && bytes[at] == SpanTag.STATUS) {
-            at = wire.pass(at + 1, end);
-            status = wire.content(at);
+            at = protobuf.pass(at + 1, end);
+            status = protobuf.content(at);
         }
         // The tag of the flags has two bytes.
         if (end - at >= 6 && bytes[at] == (byte) SpanTag.FLAGS && bytes[at + 1] == 1) {
@@ -160,30 +160,30 @@ final class SpanReader extends RowReader {
     private void walk(int i, int from, int end) throws MalformedRequestException {
         int at = from;
         while (at < end) {
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             at = ProtobufReader.behind(head);
             switch (ProtobufReader.tag(head)) {
-                case SpanTag.TRACE_ID -> at = wire.slice(at, end, trace, i);
-                case SpanTag.SPAN_ID -> at = wire.slice(at, end, span, i);
-                case SpanTag.TRACE_STATE -> at = wire.slice(at, end, state, i);
-                case SpanTag.PARENT_SPAN_ID -> at = wire.slice(at, end, parent, i);
-                case SpanTag.NAME -> at = wire.slice(at, end, name, i);
-                case SpanTag.KIND -> at = wire.varint(at, end, kind, i);
-                case SpanTag.START_TIME_UNIX_NANO -> at = wire.fixed64(at, end, start, i);
-                case SpanTag.END_TIME_UNIX_NANO -> at = wire.fixed64(at, end, finish, i);
+                case SpanTag.TRACE_ID -> at = protobuf.slice(at, end, trace, i);
+                case SpanTag.SPAN_ID -> at = protobuf.slice(at, end, span, i);
+                case SpanTag.TRACE_STATE -> at = protobuf.slice(at, end, state, i);
+                case SpanTag.PARENT_SPAN_ID -> at = protobuf.slice(at, end, parent, i);
+                case SpanTag.NAME -> at = protobuf.slice(at, end, name, i);
+                case SpanTag.KIND -> at = protobuf.varint(at, end, kind, i);
+                case SpanTag.START_TIME_UNIX_NANO -> at = protobuf.fixed64(at, end, start, i);
+                case SpanTag.END_TIME_UNIX_NANO -> at = protobuf.fixed64(at, end, finish, i);
                 case SpanTag.ATTRIBUTES -> at = attributes.addRun(SpanTag.ATTRIBUTES, at, end);
-                case SpanTag.DROPPED_ATTRIBUTES_COUNT -> at = wire.varint(at, end, droppedAttributes, i);
-                case SpanTag.EVENTS -> at = events.read(wire.slice(at, end));
-                case SpanTag.DROPPED_EVENTS_COUNT -> at = wire.varint(at, end, droppedEvents, i);
-                case SpanTag.LINKS -> at = links.read(wire.slice(at, end));
-                case SpanTag.DROPPED_LINKS_COUNT -> at = wire.varint(at, end, droppedLinks, i);
+                case SpanTag.DROPPED_ATTRIBUTES_COUNT -> at = protobuf.varint(at, end, droppedAttributes, i);
+                case SpanTag.EVENTS -> at = events.read(protobuf.slice(at, end));
+                case SpanTag.DROPPED_EVENTS_COUNT -> at = protobuf.varint(at, end, droppedEvents, i);
+                case SpanTag.LINKS -> at = links.read(protobuf.slice(at, end));
+                case SpanTag.DROPPED_LINKS_COUNT -> at = protobuf.varint(at, end, droppedLinks, i);
                 case SpanTag.STATUS -> {
-                    long part = wire.slice(at, end);
+                    long part = protobuf.slice(at, end);
                     at = Slice.end(part);
                     status = row.check.merge(OtlpMessages.STATUS, status, part, 0);
                 }
-                case SpanTag.FLAGS -> at = wire.fixed32(at, end, flags, i);
-                default -> at = wire.skip(head, end);
+                case SpanTag.FLAGS -> at = protobuf.fixed32(at, end, flags, i);
+                default -> at = protobuf.skip(head, end);
             }
         }
     }
@@ -201,14 +201,14 @@ final class SpanReader extends RowReader {
             itsStart = row.inRange(itsStart);
             itsEnd = row.inRange(itsEnd);
             hasTimeOutOfRange = true;
-            row.judgeOutOfRange(start[i] != 0 ? start[i] : finish[i], (itsStart | itsEnd) != 0);
+            row.checkOutOfRange(start[i] != 0 ? start[i] : finish[i], (itsStart | itsEnd) != 0);
         } else if (itsEnd < itsStart) {
             row.correct(CorrectionReason.END_BEFORE_START);
         }
         return itsStart != 0 ? itsStart : itsEnd;
     }
 
-    private void judge(int i) {
+    private void validate(int i) {
         if (!row.isId(trace[i], 16) || !row.isId(span[i], 8)) {
             row.reject(RejectReason.SPAN_IDS_INVALID);
         }
@@ -223,12 +223,12 @@ final class SpanReader extends RowReader {
         int end = Slice.end(status);
         int at = Slice.at(status);
         while (at < end) {
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             at = ProtobufReader.behind(head);
             switch (ProtobufReader.tag(head)) {
-                case StatusTag.MESSAGE -> at = wire.slice(at, end, statusMessage, i);
-                case StatusTag.CODE -> at = wire.varint(at, end, statusCode, i);
-                default -> at = wire.skip(head, end);
+                case StatusTag.MESSAGE -> at = protobuf.slice(at, end, statusMessage, i);
+                case StatusTag.CODE -> at = protobuf.varint(at, end, statusCode, i);
+                default -> at = protobuf.skip(head, end);
             }
         }
         long bit = 1L << i;
@@ -238,7 +238,7 @@ final class SpanReader extends RowReader {
     @Override
     void store(Columns to, int count) {
         SpanColumns out = (SpanColumns) to;
-        byte[] bytes = wire.bytes();
+        byte[] bytes = protobuf.bytes();
         long correctedBefore = out.correctedTexts();
         addFields(count);
         attributes.store(out.attributes, out.attributesTypes, rows.high, rows.low);
@@ -277,13 +277,13 @@ final class SpanReader extends RowReader {
     /// SDKs copy the message of an exception into the status, so it is searched for secrets like an attribute.
     private void storeStatusMessages(SpanColumns out, int count) {
         if (!row.rules.secrets().reachesIntoValues()) {
-            out.statusMessage.append(wire.bytes(), statusMessage, 0, row.texts(statusMessage, 0, count), count);
+            out.statusMessage.append(protobuf.bytes(), statusMessage, 0, row.texts(statusMessage, 0, count), count);
             return;
         }
         for (int i = 0; i < count; i++) {
             Bytes redacted = row.redacted(statusMessage[i], SecretKeyRules.KEPT, row.maxValueBytes());
             if (redacted == null) {
-                out.statusMessage.append(wire.bytes(), statusMessage, i, row.texts(statusMessage, i, 1), 1);
+                out.statusMessage.append(protobuf.bytes(), statusMessage, i, row.texts(statusMessage, i, 1), 1);
             } else {
                 out.statusMessage.append(redacted.array(), 0, row.kept(redacted));
                 rows.correct(i, redacted.size() > row.maxValueBytes() ? CorrectionReason.TRUNCATED.bit() : 0);
@@ -292,7 +292,7 @@ final class SpanReader extends RowReader {
     }
 
     private void addFields(int count) {
-        byte[] bytes = wire.bytes();
+        byte[] bytes = protobuf.bytes();
         for (int i = 0; i < count; i++) {
             fingerprint.resume(rows.high[i], rows.low[i]);
             fingerprint.add(start[i], finish[i]);

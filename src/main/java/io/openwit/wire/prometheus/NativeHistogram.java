@@ -51,7 +51,7 @@ final class NativeHistogram {
     long timeMillis;
     long startMillis;
 
-    private final ProtobufReader wire;
+    private final ProtobufReader protobuf;
     private final Buckets positive = new Buckets();
     private final Buckets negative = new Buckets();
     private final Longs bounds = new Longs(32);
@@ -62,15 +62,15 @@ final class NativeHistogram {
     private long zeroCount;
     private long requestBuckets;
 
-    NativeHistogram(ProtobufReader wire) {
-        this.wire = wire;
+    NativeHistogram(ProtobufReader protobuf) {
+        this.protobuf = protobuf;
     }
 
     /// @return whether OTLP can express the histogram
     boolean read(long message) throws MalformedRequestException {
         clear();
         boolean isCounter = true;
-        for (ProtoFields field = new ProtoFields(wire, message); field.next();) {
+        for (ProtoFields field = new ProtoFields(protobuf, message); field.next();) {
             switch (field.tag()) {
                 case COUNT -> count = field.value();
                 case FLOAT_COUNT -> isCounter = false;
@@ -168,7 +168,7 @@ final class NativeHistogram {
             for (int span = 0; span < spans.size; span++) {
                 int offset = 0;
                 long length = 0;
-                for (ProtoFields field = new ProtoFields(wire, spans.get(span)); field.next();) {
+                for (ProtoFields field = new ProtoFields(protobuf, spans.get(span)); field.next();) {
                     offset = field.tag() == SPAN_OFFSET ? ProtobufReader.zigZag(field.value()) : offset;
                     length = field.tag() == SPAN_LENGTH ? field.value() & 0xFFFFFFFFL : length;
                 }

@@ -37,16 +37,16 @@ public final class RemoteWriteTranscoder implements Transcoder {
     @Override
     public void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, ReadResult result)
             throws MalformedRequestException {
-        ProtobufReader wire = new ProtobufReader("a request of remote write " + (isV2 ? "2.0" : "1.0"));
-        wire.open(body, length, length);
+        ProtobufReader protobuf = new ProtobufReader("a request of remote write " + (isV2 ? "2.0" : "1.0"));
+        protobuf.open(body, length, length);
         written = new WrittenSampleCounter();
         long request = Slice.of(0, length);
-        SeriesReader series = new SeriesReader(wire, request, isV2);
+        SeriesReader series = new SeriesReader(protobuf, request, isV2);
         SeriesMetricWriter metric = new SeriesMetricWriter(body, series, new SecretKeyRules(rules), out);
-        SeriesPointWriter points = new SeriesPointWriter(wire, series, metric, written, out);
-        Map<ByteBuffer, List<Long>> exemplars = findExemplars(wire, request, series);
+        SeriesPointWriter points = new SeriesPointWriter(protobuf, series, metric, written, out);
+        Map<ByteBuffer, List<Long>> exemplars = findExemplars(protobuf, request, series);
         int tag = series.seriesTag;
-        for (long each = wire.first(tag, request); each != 0; each = wire.after(each, tag, request)) {
+        for (long each = protobuf.first(tag, request); each != 0; each = protobuf.after(each, tag, request)) {
             series.read(each);
             if (points.begin()) {
                 List<Long> further = exemplars.isEmpty() ? null : exemplars.remove(series.identity(each));
@@ -63,12 +63,12 @@ public final class RemoteWriteTranscoder implements Transcoder {
     }
 
     /// The series that have only exemplars, by their labels.
-    private static Map<ByteBuffer, List<Long>> findExemplars(ProtobufReader wire, long request, SeriesReader series)
+    private static Map<ByteBuffer, List<Long>> findExemplars(ProtobufReader protobuf, long request, SeriesReader series)
             throws MalformedRequestException {
         Map<ByteBuffer, List<Long>> found = new LinkedHashMap<>();
         int count = 0;
         int tag = series.seriesTag;
-        for (long each = wire.first(tag, request); each != 0; each = wire.after(each, tag, request)) {
+        for (long each = protobuf.first(tag, request); each != 0; each = protobuf.after(each, tag, request)) {
             if (series.hasOnlyExemplars(each)) {
                 if (++count > MAX_EXEMPLAR_SERIES) {
                     throw new LargeRequestException("the request has more than " + MAX_EXEMPLAR_SERIES + " exemplars");

@@ -35,7 +35,7 @@ final class SeriesPointWriter {
     private static final int EXEMPLAR_VALUE = 2 << 3 | I64;
     private static final int EXEMPLAR_TIME = 3 << 3 | VARINT;
 
-    private final ProtobufReader wire;
+    private final ProtobufReader protobuf;
     private final SeriesReader series;
     private final SeriesMetricWriter metric;
     private final WrittenSampleCounter written;
@@ -51,13 +51,13 @@ final class SeriesPointWriter {
     private long exemplarValue;
     private long exemplarMillis;
 
-    SeriesPointWriter(ProtobufReader wire, SeriesReader series, SeriesMetricWriter metric, WrittenSampleCounter written, ByteSink out) {
-        this.wire = wire;
+    SeriesPointWriter(ProtobufReader protobuf, SeriesReader series, SeriesMetricWriter metric, WrittenSampleCounter written, ByteSink out) {
+        this.protobuf = protobuf;
         this.series = series;
         this.metric = metric;
         this.written = written;
         this.out = out;
-        histogram = new NativeHistogram(wire);
+        histogram = new NativeHistogram(protobuf);
     }
 
     /// Writes the samples and histograms of the series that was read last. Its last point stays open for [#end].
@@ -65,7 +65,7 @@ final class SeriesPointWriter {
     /// @return whether there is a point
     boolean begin() throws MalformedRequestException {
         metric.nextSeries();
-        for (ProtoFields field = new ProtoFields(wire, series.data); field.next();) {
+        for (ProtoFields field = new ProtoFields(protobuf, series.data); field.next();) {
             if (field.tag() == SeriesReader.SAMPLES) {
                 sample(field.value());
             } else if (field.tag() == series.histogramsTag) {
@@ -97,7 +97,7 @@ final class SeriesPointWriter {
         long value = 0;
         long millis = 0;
         long start = 0;
-        for (ProtoFields field = new ProtoFields(wire, message); field.next();) {
+        for (ProtoFields field = new ProtoFields(protobuf, message); field.next();) {
             switch (field.tag()) {
                 case SAMPLE_VALUE -> value = field.value();
                 case SAMPLE_TIME -> millis = field.value();
@@ -126,7 +126,7 @@ final class SeriesPointWriter {
             int attribute = out.openShort(NumberTag.ATTRIBUTES);
             out.putField(KeyValueTag.KEY, ORIGINAL, Slice.of(0, ORIGINAL.length));
             int value = out.openShort(KeyValueTag.VALUE);
-            out.putField(ValueTag.BYTES_VALUE, wire.bytes(), message);
+            out.putField(ValueTag.BYTES_VALUE, protobuf.bytes(), message);
             out.closeShort(value);
             out.closeShort(attribute);
         } else if (histogram.isStale()) {
@@ -138,7 +138,7 @@ final class SeriesPointWriter {
 
     private void exemplars(long message, boolean areAlone) throws MalformedRequestException {
         int tag = series.exemplarsTag;
-        for (long each = wire.first(tag, message); each != 0; each = wire.after(each, tag, message)) {
+        for (long each = protobuf.first(tag, message); each != 0; each = protobuf.after(each, tag, message)) {
             if (areAlone) {
                 openPoint(MetricKind.GAUGE, true);
                 exemplar(each);
@@ -153,7 +153,7 @@ final class SeriesPointWriter {
     private void exemplar(long message) throws MalformedRequestException {
         exemplarValue = 0;
         exemplarMillis = 0;
-        for (ProtoFields field = new ProtoFields(wire, series.readLabels(message, labels)); field.next();) {
+        for (ProtoFields field = new ProtoFields(protobuf, series.readLabels(message, labels)); field.next();) {
             exemplarValue = field.tag() == EXEMPLAR_VALUE ? field.value() : exemplarValue;
             exemplarMillis = field.tag() == EXEMPLAR_TIME ? field.value() : exemplarMillis;
         }
@@ -164,7 +164,7 @@ final class SeriesPointWriter {
             if (!id(i, "trace_id", ExemplarTag.TRACE_ID, TextFields.TRACE_ID_BYTES)
                     && !id(i, "span_id", ExemplarTag.SPAN_ID, TextFields.SPAN_ID_BYTES)) {
                 TextFields.attribute(
-                        ExemplarTag.FILTERED_ATTRIBUTES, wire.bytes(), labels.get(i), labels.get(i + 1), out);
+                        ExemplarTag.FILTERED_ATTRIBUTES, protobuf.bytes(), labels.get(i), labels.get(i + 1), out);
             }
         }
         out.closeShort(exemplar);
@@ -173,9 +173,9 @@ final class SeriesPointWriter {
 
     /// Writes a label of an exemplar as an id, if it is one.
     private boolean id(int label, String name, int tag, int bytes) throws MalformedRequestException {
-        return TextFields.is(name, wire.bytes(), labels.get(label))
+        return TextFields.is(name, protobuf.bytes(), labels.get(label))
                 && metric.mayLose(labels.get(label))
-                && TextFields.id(tag, bytes, wire.bytes(), labels.get(label + 1), out);
+                && TextFields.id(tag, bytes, protobuf.bytes(), labels.get(label + 1), out);
     }
 
     private void openPoint(MetricKind kind, boolean isOfExemplars) throws MalformedRequestException {

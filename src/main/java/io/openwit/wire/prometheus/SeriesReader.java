@@ -58,31 +58,31 @@ final class SeriesReader {
     /// The fields of the series without the labels at its beginning.
     long data;
 
-    private final ProtobufReader wire;
+    private final ProtobufReader protobuf;
     private final boolean isV2;
     private final Longs symbols = new Longs(32);
     private long expandedBytes;
 
     /// @throws MalformedRequestException the request has the other version, as which it would seem to be empty
-    SeriesReader(ProtobufReader wire, long request, boolean isV2) throws MalformedRequestException {
-        this.wire = wire;
+    SeriesReader(ProtobufReader protobuf, long request, boolean isV2) throws MalformedRequestException {
+        this.protobuf = protobuf;
         this.isV2 = isV2;
         seriesTag = isV2 ? V2_SERIES : V1_SERIES;
         histogramsTag = (isV2 ? 3 : 4) << 3 | LEN;
         exemplarsTag = (isV2 ? 4 : 3) << 3 | LEN;
-        for (ProtoFields field = new ProtoFields(wire, request); field.next();) {
+        for (ProtoFields field = new ProtoFields(protobuf, request); field.next();) {
             if (field.tag() == (isV2 ? V1_SERIES : V2_SERIES)) {
                 throw new MalformedRequestException(
                         "the body is remote write " + (isV2 ? "1.0" : "2.0") + ", but its Content-Type is not");
             }
             if (field.tag() == seriesTag) {
-                wire.prefetch(Slice.at(field.value()));
+                protobuf.prefetch(Slice.at(field.value()));
             } else if (field.tag() == V2_SYMBOLS) {
                 SYMBOL_LIMIT.add(symbols, field.value());
             }
         }
         if (isV2 && symbols.size > 0 && Slice.length(symbols.get(0)) > 0) {
-            throw wire.malformed("the first symbol is not empty", Slice.at(symbols.get(0)));
+            throw protobuf.malformed("the first symbol is not empty", Slice.at(symbols.get(0)));
         }
     }
 
@@ -92,7 +92,7 @@ final class SeriesReader {
         help = 0;
         unit = 0;
         startMillis = 0;
-        for (ProtoFields field = new ProtoFields(wire, data); isV2 && field.next();) {
+        for (ProtoFields field = new ProtoFields(protobuf, data); isV2 && field.next();) {
             if (field.tag() == V2_METADATA) {
                 readMetadata(field.value());
             } else if (field.tag() == V2_START) {
@@ -103,15 +103,15 @@ final class SeriesReader {
 
     /// The encoded labels of the series that was read last. They tell it from the others of its request.
     ByteBuffer identity(long message) throws MalformedRequestException {
-        boolean labelsComeFirst = Slice.at(data) > Slice.at(message) && wire.first(LABELS, data) == 0;
+        boolean labelsComeFirst = Slice.at(data) > Slice.at(message) && protobuf.first(LABELS, data) == 0;
         int end = labelsComeFirst ? Slice.at(data) : Slice.end(message);
-        return ByteBuffer.wrap(wire.bytes(), Slice.at(message), end - Slice.at(message));
+        return ByteBuffer.wrap(protobuf.bytes(), Slice.at(message), end - Slice.at(message));
     }
 
     boolean hasOnlyExemplars(long message) throws MalformedRequestException {
-        return wire.first(SAMPLES, message) == 0
-                && wire.first(histogramsTag, message) == 0
-                && wire.first(exemplarsTag, message) != 0;
+        return protobuf.first(SAMPLES, message) == 0
+                && protobuf.first(histogramsTag, message) == 0
+                && protobuf.first(exemplarsTag, message) != 0;
     }
 
     /// Reads the labels of a series or an exemplar.
@@ -121,7 +121,7 @@ final class SeriesReader {
         texts.truncate(0);
         int rest = Slice.at(message);
         boolean isBeginning = true;
-        for (ProtoFields field = new ProtoFields(wire, message); field.next();) {
+        for (ProtoFields field = new ProtoFields(protobuf, message); field.next();) {
             isBeginning &= field.tag() == LABELS;
             rest = isBeginning ? Slice.end(field.value()) : rest;
             if (isV2 && (field.tag() == LABELS || field.tag() == V2_UNPACKED_LABELS)) {
@@ -131,7 +131,7 @@ final class SeriesReader {
             }
         }
         if (texts.size % 2 != 0) {
-            throw wire.malformed("labels have an odd number of references", Slice.at(message));
+            throw protobuf.malformed("labels have an odd number of references", Slice.at(message));
         }
         for (int i = 0; isV2 && i < texts.size; i++) {
             texts.array[i] = symbol(texts.get(i), message);
@@ -140,7 +140,7 @@ final class SeriesReader {
     }
 
     private void readLabel(long message, Longs texts) throws MalformedRequestException {
-        byte[] bytes = wire.bytes();
+        byte[] bytes = protobuf.bytes();
         int at = Slice.at(message);
         int end = Slice.end(message);
         // Fast path for a short name that a short value follows.
@@ -150,13 +150,13 @@ final class SeriesReader {
             LABEL_LIMIT.add(texts, Slice.of(at + 2, bytes[at + 1]));
             LABEL_LIMIT.add(texts, Slice.of(value + 2, bytes[value + 1]));
         } else {
-            LABEL_LIMIT.add(texts, wire.first(NAME, message));
-            LABEL_LIMIT.add(texts, wire.first(VALUE, message));
+            LABEL_LIMIT.add(texts, protobuf.first(NAME, message));
+            LABEL_LIMIT.add(texts, protobuf.first(VALUE, message));
         }
     }
 
     private void readMetadata(long message) throws MalformedRequestException {
-        for (ProtoFields field = new ProtoFields(wire, message); field.next();) {
+        for (ProtoFields field = new ProtoFields(protobuf, message); field.next();) {
             switch (field.tag()) {
                 case TYPE -> type = field.value();
                 case HELP -> help = symbol(field.value(), message);
@@ -169,7 +169,7 @@ final class SeriesReader {
 
     private long symbol(long reference, long message) throws MalformedRequestException {
         if (reference < 0 || reference >= symbols.size) {
-            throw wire.malformed("there is no symbol " + reference, Slice.at(message));
+            throw protobuf.malformed("there is no symbol " + reference, Slice.at(message));
         }
         long text = symbols.get((int) reference);
         // Texts that series share are compared but not written, so the limit of the output does not bound the time.

@@ -89,14 +89,14 @@ enum SearchTrigger {
 
     static {
         long starts = 0;
-        for (SearchTrigger clue : values()) {
+        for (SearchTrigger trigger : values()) {
             starts |= 1L << OWNERS.size();
-            for (String each : clue.classes.split(" ", -1)) {
+            for (String each : trigger.classes.split(" ", -1)) {
                 Pattern allowed = Pattern.compile(each);
                 for (char c = 0; c < PLACES.length; c++) {
                     PLACES[c] |= allowed.matcher(String.valueOf(c)).matches() ? 1L << OWNERS.size() : 0;
                 }
-                OWNERS.add(clue);
+                OWNERS.add(trigger);
             }
         }
         Preconditions.checkState(OWNERS.size() <= Long.SIZE, "the clues have %s bytes", OWNERS.size());

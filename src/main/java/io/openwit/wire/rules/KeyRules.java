@@ -7,7 +7,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Applies the operator's rules to the keys of attribute lists. Each key is judged once and then remembered. Not
+/// Applies the operator's rules to the keys of attribute lists. Each key is evaluated once and then remembered. Not
 /// thread-safe.
 public final class KeyRules {
     /// Changes nothing. It is shared by all threads, so [#of] must not be called.
@@ -16,7 +16,7 @@ public final class KeyRules {
     /// Most keys that are remembered. If there are more, all are forgotten.
     private static final int MAX_KNOWN = 256;
 
-    /// Longer keys are judged each time.
+    /// Longer keys are evaluated each time.
     private static final int MAX_KNOWN_LENGTH = 256;
 
     private final Normalisation normalisation;
@@ -72,20 +72,20 @@ public final class KeyRules {
 
     public KeyRule of(String key) {
         if (key.length() > MAX_KNOWN_LENGTH) {
-            return judge(key);
+            return evaluate(key);
         }
         KeyRule rule = known.get(key);
         if (rule == null) {
             if (known.size() == MAX_KNOWN) {
                 known.clear();
             }
-            rule = judge(key);
+            rule = evaluate(key);
             known.put(key, rule);
         }
         return rule;
     }
 
-    private KeyRule judge(String key) {
+    private KeyRule evaluate(String key) {
         Declared declared = schema == null ? null : schema.attributes().get(key);
         boolean isUnknownDropped = schema != null && declared == null && schema.unknown() == Unknown.DROP;
         Verdict verdict = secrets.of(key);

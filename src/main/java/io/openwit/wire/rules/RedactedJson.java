@@ -39,8 +39,8 @@ public final class RedactedJson {
     /// What is the same for a text and the texts within it.
     ///
     /// @param hashes null if the secrets are only counted
-    /// @param isRefused see [#ofRefused]
-    private record Search(SecretKeyRules secrets, @Nullable TextHashes hashes, boolean isRefused) {}
+    /// @param isRejected see [#ofRejected]
+    private record Search(SecretKeyRules secrets, @Nullable TextHashes hashes, boolean isRejected) {}
 
     private final Search search;
     private final byte[] text;
@@ -89,10 +89,10 @@ public final class RedactedJson {
         return copy(new Search(secrets, hashes, false), owner, text, from, end, maxBytes);
     }
 
-    /// As [#of], for input that was refused. Keys count at any depth, because it is unknown which would have become
+    /// As [#of], for input that was rejected. Keys count at any depth, because it is unknown which would have become
     /// attributes. The input may also be a request in OTLP/JSON, where `key` and `value` are members side by side. The
     /// `value` of a secret is left out.
-    public static @Nullable Bytes ofRefused(
+    public static @Nullable Bytes ofRejected(
             SecretKeyRules secrets, TextHashes hashes, byte[] text, int from, int end, int maxBytes) {
         return copy(new Search(secrets, hashes, true), SecretKeyRules.KEPT, text, from, end, maxBytes);
     }
@@ -124,7 +124,7 @@ public final class RedactedJson {
                 int next = json.behindSpace(Math.min(close + 1, end));
                 if (next < end && text[next] == ':') {
                     int value = json.behindSpace(next + 1);
-                    owner = judge(new String(content(at + 1, close), UTF_8), value);
+                    owner = evaluate(new String(content(at + 1, close), UTF_8), value);
                     at = member(at, close, value, owner);
                 } else {
                     wrapped(at + 1, close, owner);
@@ -182,10 +182,10 @@ public final class RedactedJson {
     }
 
     /// @param value where the value of the key begins
-    private Verdict judge(String key, int value) {
+    private Verdict evaluate(String key, int value) {
         SecretKeyRules secrets = search.secrets;
         Verdict owner = owners.getLast();
-        if (!search.isRefused) {
+        if (!search.isRejected) {
             return objects <= 1 ? secrets.atAnyDepth(owner, key) : secrets.ofMember(owner, key);
         }
         Verdict before = ofOtlpKey;

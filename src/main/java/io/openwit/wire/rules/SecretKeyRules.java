@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Decides which values `normalisation.drop` and `normalisation.hash` keep out of storage. Not thread-safe.
 ///
-/// A key is matched under each of its names: as it was sent, without the number of a repeat, renamed, and in the
+/// A key is matched under each of its names: as it was sent, without the number of a repeated key, renamed, and in the
 /// configured letter case. A key inside a value is also matched with the keys around it in front, joined by dots.
 public final class SecretKeyRules {
     /// The verdict on a key that no rule names. It also stands for the row, which is around the attributes.
@@ -23,7 +23,7 @@ public final class SecretKeyRules {
     /// Most keys that are remembered. If there are more, all are forgotten.
     private static final int MAX_KNOWN = 1024;
 
-    /// Longer keys are judged each time.
+    /// Longer keys are evaluated each time.
     private static final int MAX_KNOWN_LENGTH = 256;
 
     private final Normalisation normalisation;
@@ -120,14 +120,14 @@ public final class SecretKeyRules {
             return KEPT;
         }
         if (key.length() > MAX_KNOWN_LENGTH) {
-            return judge(KEPT, key);
+            return evaluate(KEPT, key);
         }
         Verdict verdict = known.get(key);
         if (verdict == null) {
             if (known.size() == MAX_KNOWN) {
                 known.clear();
             }
-            verdict = judge(KEPT, key);
+            verdict = evaluate(KEPT, key);
             known.put(key, verdict);
         }
         return verdict;
@@ -149,14 +149,14 @@ public final class SecretKeyRules {
         return renamedToSecrets.contains(key);
     }
 
-    /// Whether [RedactedJson#ofRefused] has any key to look for.
+    /// Whether [RedactedJson#ofRejected] has any key to look for.
     public boolean searchesRejectedInput() {
         return !isEmpty || !renamedToSecrets.isEmpty();
     }
 
     /// As [#ofMember], but the key itself counts whatever `nested` says.
     Verdict atAnyDepth(Verdict owner, String key) {
-        return owner.paths().isEmpty() ? of(key) : judge(owner, key);
+        return owner.paths().isEmpty() ? of(key) : evaluate(owner, key);
     }
 
     /// The owner for the search inside the value of an attribute.
@@ -183,7 +183,7 @@ public final class SecretKeyRules {
                 != RedactedJson.countSecrets(this, KEPT, json.bytes(), from, end);
     }
 
-    private Verdict judge(Verdict owner, String key) {
+    private Verdict evaluate(Verdict owner, String key) {
         List<String> names = new ArrayList<>();
         for (String name : namesOf(key)) {
             names.add(name);

@@ -35,17 +35,17 @@ public final class TypeConversions {
 
     /// Whether a value can be stored with another type.
     ///
-    /// @param wire holds the content of a string
-    public static boolean isPossible(byte from, long content, byte to, byte[] wire) {
+    /// @param protobuf holds the content of a string
+    public static boolean isPossible(byte from, long content, byte to, byte[] protobuf) {
         if (from == to) {
             return true;
         }
         return switch (to) {
             case 's' -> from == 'i' || from == 'd' || from == 'b';
-            case 'i' -> from == 's' && isInt(wire, content) || from == 'd' && isWhole(Double.longBitsToDouble(content));
-            case 'd' -> from == 's' && isDouble(text(wire, content)) || from == 'i' && isWhole((double) content)
+            case 'i' -> from == 's' && isInt(protobuf, content) || from == 'd' && isWhole(Double.longBitsToDouble(content));
+            case 'd' -> from == 's' && isDouble(text(protobuf, content)) || from == 'i' && isWhole((double) content)
                     && (long) (double) content == content;
-            case 'b' -> from == 's' && isBool(text(wire, content));
+            case 'b' -> from == 's' && isBool(text(protobuf, content));
             default -> false;
         };
     }
@@ -56,17 +56,17 @@ public final class TypeConversions {
     }
 
     /// The content of a value whose text changes. The conversion must be possible.
-    public static long converted(byte from, long content, byte to, byte[] wire) {
+    public static long converted(byte from, long content, byte to, byte[] protobuf) {
         if (to == 'i') {
             return (long) Double.longBitsToDouble(content);
         }
-        double number = from == 'i' ? content : Double.parseDouble(text(wire, content));
+        double number = from == 'i' ? content : Double.parseDouble(text(protobuf, content));
         return Double.doubleToRawLongBits(number);
     }
 
-    private static String text(byte[] wire, long slice) {
+    private static String text(byte[] protobuf, long slice) {
         int length = Slice.length(slice);
-        return length > MAX_NUMBER_LENGTH ? "" : new String(wire, Slice.at(slice), length, ISO_8859_1);
+        return length > MAX_NUMBER_LENGTH ? "" : new String(protobuf, Slice.at(slice), length, ISO_8859_1);
     }
 
     /// Whether a double is a long. A negative zero is not, because it would lose its sign.
@@ -78,32 +78,32 @@ public final class TypeConversions {
     }
 
     /// Whether a text is the usual notation of an int.
-    public static boolean isInt(byte[] wire, long slice) {
+    public static boolean isInt(byte[] protobuf, long slice) {
         int at = Slice.at(slice);
         int end = Slice.end(slice);
-        if (end - at >= 1 && end - at < Long.BYTES && areDigits(wire, at, end - at)) {
-            return wire[at] != '0' || end - at == 1;
+        if (end - at >= 1 && end - at < Long.BYTES && areDigits(protobuf, at, end - at)) {
+            return protobuf[at] != '0' || end - at == 1;
         }
         if (end == at || end - at > MAX_LONG_LENGTH) {
             return false;
         }
-        int first = wire[at] == '-' ? at + 1 : at;
+        int first = protobuf[at] == '-' ? at + 1 : at;
         int digits = end - first;
-        if (digits == 0 || wire[first] == '0' && end - at > 1) {
+        if (digits == 0 || protobuf[first] == '0' && end - at > 1) {
             return false;
         }
         for (int i = first; i < end; i++) {
-            if (wire[i] < '0' || wire[i] > '9') {
+            if (protobuf[i] < '0' || protobuf[i] > '9') {
                 return false;
             }
         }
-        return digits <= SAFE_DIGITS || isInRange(text(wire, slice));
+        return digits <= SAFE_DIGITS || isInRange(text(protobuf, slice));
     }
 
     /// Whether up to seven bytes are decimal digits. All are checked at once: the highest bit of a byte is set if
     /// adding or subtracting leaves the range of a digit.
-    private static boolean areDigits(byte[] wire, int at, int length) {
-        long digits = LittleEndian.getTail(wire, at, length) | ZEROS << 8 * length;
+    private static boolean areDigits(byte[] protobuf, int at, int length) {
+        long digits = LittleEndian.getTail(protobuf, at, length) | ZEROS << 8 * length;
         return ((digits + ABOVE_NINE | digits - ZEROS) & HIGHEST_BITS) == 0;
     }
 

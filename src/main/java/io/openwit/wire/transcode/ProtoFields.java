@@ -12,15 +12,15 @@ public final class ProtoFields {
     public static final int I64 = 1;
     public static final int LEN = 2;
 
-    private final ProtobufReader wire;
+    private final ProtobufReader protobuf;
     private final int end;
     private int at;
     private int tag;
     private long value;
 
     /// @param message a [Slice] of the wire's bytes
-    public ProtoFields(ProtobufReader wire, long message) {
-        this.wire = wire;
+    public ProtoFields(ProtobufReader protobuf, long message) {
+        this.protobuf = protobuf;
         at = Slice.at(message);
         end = Slice.end(message);
     }
@@ -30,23 +30,23 @@ public final class ProtoFields {
         if (at >= end) {
             return false;
         }
-        long head = wire.head(at, end);
+        long head = protobuf.head(at, end);
         tag = ProtobufReader.tag(head);
         at = ProtobufReader.behind(head);
         switch (tag >>> 3 == 0 ? -1 : tag & 7) {
             case LEN -> {
-                at = wire.pass(at, end);
-                value = wire.content(at);
+                at = protobuf.pass(at, end);
+                value = protobuf.content(at);
             }
             case VARINT -> {
-                value = wire.varint(at, end);
-                at = wire.next;
+                value = protobuf.varint(at, end);
+                at = protobuf.next;
             }
             case I64 -> {
-                value = wire.fixed64(at, end);
+                value = protobuf.fixed64(at, end);
                 at += Long.BYTES;
             }
-            default -> at = wire.skip(head, end);
+            default -> at = protobuf.skip(head, end);
         }
         return true;
     }
@@ -68,8 +68,8 @@ public final class ProtoFields {
             limit.add(numbers, value);
             return;
         }
-        for (int from = Slice.at(value); from < at; from = type == I64 ? from + Long.BYTES : wire.next) {
-            limit.add(numbers, type == I64 ? wire.fixed64(from, at) : wire.varint(from, at));
+        for (int from = Slice.at(value); from < at; from = type == I64 ? from + Long.BYTES : protobuf.next) {
+            limit.add(numbers, type == I64 ? protobuf.fixed64(from, at) : protobuf.varint(from, at));
         }
     }
 }

@@ -29,7 +29,7 @@ class CommittedProgressTest {
         PartitionOffsets offsets = offsets(100);
         offsets.set(100, State.WAITING);
         settle(offsets, 101, 105);
-        offsets.set(106, State.UNDER_WAY);
+        offsets.set(106, State.IN_FLIGHT);
         settle(offsets, 107, 107);
 
         PartitionOffsets others = new PartitionOffsets(100, offsets.progress());

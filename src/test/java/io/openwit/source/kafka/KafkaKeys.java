@@ -10,11 +10,11 @@ import java.time.Duration;
 final class KafkaKeys {
     private KafkaKeys() {}
 
-    static Settings of(boolean fromEarliest, long maxBytesUnderWay, Duration commitInterval) {
+    static Settings of(boolean fromEarliest, long maxBytesInFlight, Duration commitInterval) {
         Config read = SourceKeys.of(
                 "ingestion.kafka.auto_offset_reset=" + (fromEarliest ? "earliest" : "latest"),
                 "ingestion.kafka.properties.auto.commit.interval.ms=" + commitInterval.toMillis());
         // The checks of a node would refuse so small a buffer.
-        return read.with(GatewaySettings.BUFFER_BYTES, maxBytesUnderWay * KafkaSource.BUFFER_SHARE, "test");
+        return read.with(GatewaySettings.BUFFER_BYTES, maxBytesInFlight * KafkaSource.BUFFER_SHARE, "test");
     }
 }

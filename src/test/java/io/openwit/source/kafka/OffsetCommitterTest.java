@@ -24,50 +24,50 @@ class OffsetCommitterTest {
 
     /// A partition whose first record is waiting, while the later ones are done.
     private static PartitionReader heldUp(int number, int settled) {
-        PartitionReader work = new PartitionReader(new Partition("otlp_logs", number), RULE, 0, new CommittedProgress(0, ""), true);
-        work.came(0);
-        work.waits(0);
+        PartitionReader reader = new PartitionReader(new Partition("otlp_logs", number), RULE, 0, new CommittedProgress(0, ""), true);
+        reader.came(0);
+        reader.waits(0);
         for (int offset = 1; offset <= settled; offset++) {
-            work.came(offset);
-            work.settled(offset);
+            reader.came(offset);
+            reader.settled(offset);
         }
-        return work;
+        return reader;
     }
 
     /// Otherwise a finished record could be read again after a rebalance, when the node no longer recognises it.
     @Test
     void aCommitThatFailsErasesNothingOfWhatIsSettled() throws KafkaFailure {
-        PartitionReader work = heldUp(0, 5);
+        PartitionReader reader = heldUp(0, 5);
         commits.failed(new KafkaFailure("the group is changing"));
-        commits.tell(List.of(work), true);
+        commits.tell(List.of(reader), true);
 
-        assertThat(client.committed.get(work.partition()).settled().cardinality()).isEqualTo(5);
+        assertThat(client.committed.get(reader.partition()).settled().cardinality()).isEqualTo(5);
     }
 
     @Test
     void brokersThatKeepNoSuchTextAreToldTheOffsetAtOnce() throws KafkaFailure {
         client.maxChars = 0;
-        PartitionReader work = heldUp(0, 5);
-        commits.tell(List.of(work), true);
+        PartitionReader reader = heldUp(0, 5);
+        commits.tell(List.of(reader), true);
 
-        assertThat(client.committed).containsEntry(work.partition(), new CommittedProgress(0, ""));
-        assertThat(work.committed()).isEqualTo(new CommittedProgress(0, ""));
+        assertThat(client.committed).containsEntry(reader.partition(), new CommittedProgress(0, ""));
+        assertThat(reader.committed()).isEqualTo(new CommittedProgress(0, ""));
     }
 
     /// A broker writes a commit as one batch, whose size is limited.
     @Test
     void manyPartitionsWithLongTextsAreSeveralCommits() throws KafkaFailure {
-        List<PartitionReader> works = new ArrayList<>();
+        List<PartitionReader> readers = new ArrayList<>();
         for (int i = 0; i < 300; i++) {
-            works.add(heldUp(i, CommittedProgress.MAX_BEHIND - 1));
+            readers.add(heldUp(i, CommittedProgress.MAX_BEHIND - 1));
         }
-        commits.tell(works, true);
+        commits.tell(readers, true);
 
         assertThat(client.committed).hasSize(300);
         assertThat(client.told).hasSizeBetween(2, 4).allSatisfy(
                 commit -> assertThat(commit.values().stream().mapToInt(each -> each.behind().length()).sum())
                         .isLessThan(600_000));
-        commits.tell(works, true);
+        commits.tell(readers, true);
         assertThat(client.told).as("what is known is not told again").hasSizeLessThan(5);
     }
 }

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class PartitionOffsetsTest {
-    private static final List<State> STATES = List.of(State.UNDER_WAY, State.WAITING, State.REFUSED, State.SETTLED);
+    private static final List<State> STATES = List.of(State.IN_FLIGHT, State.WAITING, State.REJECTED, State.SETTLED);
 
     private final PartitionOffsets offsets = new PartitionOffsets(0, new CommittedProgress(0, ""));
 
@@ -39,7 +39,7 @@ class PartitionOffsetsTest {
     @Test
     void aGapMayBeLargerThanAnInt() {
         long far = 1L << 40;
-        offsets.set(0, State.UNDER_WAY);
+        offsets.set(0, State.IN_FLIGHT);
         offsets.pass(1, far);
         assertThat(offsets.isTooFar(far)).isTrue();
 
@@ -89,6 +89,6 @@ class PartitionOffsetsTest {
     }
 
     private static boolean isReadAgain(State state) {
-        return state == State.WAITING || state == State.REFUSED;
+        return state == State.WAITING || state == State.REJECTED;
     }
 }

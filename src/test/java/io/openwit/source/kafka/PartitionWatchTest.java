@@ -51,7 +51,7 @@ class PartitionWatchTest {
     };
     private final AssignedPartitions partitions = new AssignedPartitions(client, source.clocks, source.telemetry);
     private final PartitionWatch watch = new PartitionWatch(client, partitions, source.telemetry);
-    private final PartitionReader work = new PartitionReader(OWN, RULE, 100, new CommittedProgress(100, ""), true);
+    private final PartitionReader reader = new PartitionReader(OWN, RULE, 100, new CommittedProgress(100, ""), true);
     private long now = source.clocks.monotonicNanos();
     private boolean hangs;
     private List<String> topics = List.of("lines");
@@ -59,9 +59,9 @@ class PartitionWatchTest {
     @BeforeEach
     void begin() {
         watch.assigned(OWN);
-        partitions.begin(work);
+        partitions.begin(reader);
         brokersSay(Optional.of(LEADER), Map.of(OWN, 100L));
-        work.reached(100);
+        reader.reached(100);
         pass(2);
     }
 
@@ -83,7 +83,7 @@ class PartitionWatchTest {
     void aPartitionThatIsBehindAndAdvancesIsBeingRead() {
         brokersSay(Optional.of(LEADER), Map.of(OWN, 1_000L));
         for (int offset = 101; offset <= 110; offset++) {
-            work.reached(offset);
+            reader.reached(offset);
             pass(50);
             assertThat(alarm()).isNull();
         }
@@ -129,11 +129,11 @@ class PartitionWatchTest {
     @Test
     void aPausedPartitionIsNamedWithItsReasonUnlessAnotherAlarmNamesIt() {
         brokersSay(Optional.of(LEADER), Map.of(OWN, 301L));
-        partitions.pause(work, Duration.ofHours(1), "the WAL is full");
+        partitions.pause(reader, Duration.ofHours(1), "the WAL is full");
         pass(61);
         assertThat(alarm()).endsWith("paused: the WAL is full");
 
-        partitions.stop(work, 100, "it is no JSON");
+        partitions.stop(reader, 100, "it is no JSON");
         pass(1);
         assertThat(source.telemetry.alarms().standing()).containsOnlyKeys("kafka-partition-stopped");
         assertThat(lags()).containsExactly(201.0);
@@ -170,7 +170,7 @@ class PartitionWatchTest {
         for (int round = 1; round <= 5; round++) {
             pass(21);
             assertThat(resumedAt).hasSize(round).containsOnly(100L);
-            work.reached(100);
+            reader.reached(100);
         }
 
         assertThat(alarm()).isNull();

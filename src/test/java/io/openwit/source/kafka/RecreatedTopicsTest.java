@@ -23,7 +23,7 @@ class RecreatedTopicsTest {
     private final SourceFixture source = new SourceFixture();
     private final PlayedClient client = new PlayedClient();
     private final AssignedPartitions partitions = new AssignedPartitions(client, source.clocks, source.telemetry);
-    private StartOffsetChooser placement = placement(false);
+    private StartOffsetChooser startOffsets = startOffsets(false);
     private RecreatedTopics topics;
     private long now;
 
@@ -34,7 +34,7 @@ class RecreatedTopicsTest {
     @BeforeEach
     void start() {
         KnownTopics known = new KnownTopics(new FileDisk(), directory);
-        topics = new RecreatedTopics(client, partitions, placement, known, new LostRecords(source.telemetry), 0);
+        topics = new RecreatedTopics(client, partitions, startOffsets, known, new LostRecords(source.telemetry), 0);
     }
 
     @AfterEach
@@ -42,7 +42,7 @@ class RecreatedTopicsTest {
         source.close();
     }
 
-    private StartOffsetChooser placement(boolean fromEarliest) {
+    private StartOffsetChooser startOffsets(boolean fromEarliest) {
         return new StartOffsetChooser(
                 KafkaKeys.of(fromEarliest, 1, Duration.ofSeconds(1)),
                 List.of(new TopicRule("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false)),
@@ -55,11 +55,11 @@ class RecreatedTopicsTest {
     private void begin() {
         client.committed.put(PARTITION, new CommittedProgress(100, ""));
         client.range = new Range(10, 200);
-        placement.add(PARTITION);
+        startOffsets.add(PARTITION);
     }
 
     private void place() {
-        placement.place(partitions::begin);
+        startOffsets.place(partitions::begin);
     }
 
     /// Simulates a request to the brokers that returns this id.
@@ -76,15 +76,15 @@ class RecreatedTopicsTest {
 
     private long toRead() {
         place();
-        PartitionReader work = partitions.find(PARTITION);
-        return work == null ? -1 : work.toRead();
+        PartitionReader reader = partitions.find(PARTITION);
+        return reader == null ? -1 : reader.toRead();
     }
 
     @Test
     void aTopicWithAnotherIdIsReadFromItsBeginningWhateverTheGroupKnows() throws Exception {
         begin();
         place();
-        partitions.all().forEach(work -> work.sawEnd(120));
+        partitions.all().forEach(reader -> reader.sawEnd(120));
         say("one");
         say("one");
         assertThat(toRead()).isEqualTo(100);
@@ -112,7 +112,7 @@ class RecreatedTopicsTest {
         say("one");
         say("other");
         place();
-        partitions.all().forEach(work -> work.underWay(10));
+        partitions.all().forEach(reader -> reader.inFlight(10));
         say("one");
         say("other");
 
@@ -132,13 +132,13 @@ class RecreatedTopicsTest {
 
     @Test
     void aRecreationDetectedByTheEndOffsetDoesNotRewindTwice() throws Exception {
-        placement = placement(true);
+        startOffsets = startOffsets(true);
         start();
         begin();
         say("one");
         client.range = new Range(0, 50);
         place();
-        partitions.all().forEach(work -> work.underWay(0));
+        partitions.all().forEach(reader -> reader.inFlight(0));
         say("other");
 
         assertThat(toRead()).isEqualTo(1);
@@ -146,7 +146,7 @@ class RecreatedTopicsTest {
 
     @Test
     void aRecreationDetectedDuringAMetadataLookupDoesNotRewindTwice() throws Exception {
-        placement = placement(true);
+        startOffsets = startOffsets(true);
         start();
         begin();
         say("one");
@@ -157,7 +157,7 @@ class RecreatedTopicsTest {
             if (id.equals("one")) {
                 client.range = new Range(0, 50);
                 place();
-                partitions.all().forEach(work -> work.underWay(0));
+                partitions.all().forEach(reader -> reader.inFlight(0));
             }
             topics.look(now);
         }
@@ -209,9 +209,9 @@ class RecreatedTopicsTest {
         say("one");
         partitions.remove(PARTITION);
         client.committed.compute(PARTITION, (_, _) -> committed);
-        placement = placement(false);
+        startOffsets = startOffsets(false);
         start();
-        placement.add(PARTITION);
+        startOffsets.add(PARTITION);
         place();
     }
 

@@ -17,7 +17,7 @@ class StartOffsetChooserTest {
 
     private final SourceFixture source = new SourceFixture();
     private final PlayedClient client = new PlayedClient();
-    private final StartOffsetChooser placement = new StartOffsetChooser(
+    private final StartOffsetChooser startOffsets = new StartOffsetChooser(
             KafkaKeys.of(true, 1, Duration.ofSeconds(1)),
             List.of(new TopicRule("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false)),
             client,
@@ -36,43 +36,43 @@ class StartOffsetChooserTest {
         settled.set(1, 101);
         client.committed.put(PARTITION, CommittedProgress.of(100, settled));
         client.range = range;
-        placement.add(PARTITION);
+        startOffsets.add(PARTITION);
         List<PartitionReader> begun = new ArrayList<>();
-        placement.place(begun::add);
+        startOffsets.place(begun::add);
         return begun.getFirst();
     }
 
-    private static State stateWhenItComes(PartitionReader work, long offset) {
-        work.came(offset);
-        return work.stateOf(offset);
+    private static State stateWhenItComes(PartitionReader reader, long offset) {
+        reader.came(offset);
+        return reader.stateOf(offset);
     }
 
     @Test
     void offsetsThatTheGroupCommittedAsSettledStaySettled() {
-        PartitionReader work = begin(new Range(0, 201));
+        PartitionReader reader = begin(new Range(0, 201));
 
-        assertThat(stateWhenItComes(work, 100)).isEqualTo(State.NEW);
-        assertThat(stateWhenItComes(work, 101)).isEqualTo(State.SETTLED);
+        assertThat(stateWhenItComes(reader, 100)).isEqualTo(State.NEW);
+        assertThat(stateWhenItComes(reader, 101)).isEqualTo(State.SETTLED);
     }
 
     /// The topic was created again, or the broker lost its last records in an election. The offsets then belong to
     /// other records.
     @Test
     void aPartitionThatEndsBeforeWhatWasSettledIsReadFromItsBeginning() {
-        PartitionReader work = begin(new Range(0, 150));
+        PartitionReader reader = begin(new Range(0, 150));
 
-        assertThat(work.toRead()).isZero();
-        assertThat(stateWhenItComes(work, 101)).isEqualTo(State.NEW);
+        assertThat(reader.toRead()).isZero();
+        assertThat(stateWhenItComes(reader, 101)).isEqualTo(State.NEW);
         assertThat(source.telemetry.alarms().standing().get("kafka-records-lost"))
                 .contains("offsets 150 to 200 are lost");
     }
 
     @Test
     void onlyUnsettledRecordsCountAsLostWhenRetentionDropsThem() {
-        PartitionReader work = begin(new Range(150, 201));
+        PartitionReader reader = begin(new Range(150, 201));
 
         assertThat(source.telemetry.alarms().standing().get("kafka-records-lost"))
                 .contains("offsets 100 to 100 are lost");
-        assertThat(stateWhenItComes(work, 150)).isEqualTo(State.SETTLED);
+        assertThat(stateWhenItComes(reader, 150)).isEqualTo(State.SETTLED);
     }
 }

@@ -156,7 +156,7 @@ class QuestionsTest {
                             call.sendMessage(new Hello(NODE, KEY));
                             return new ServerCall.Listener<byte[]>() {};
                         })
-                        .addMethod(BulkMethod.QUESTIONS_SERVER, (call, _) -> {
+                        .addMethod(BulkMethod.LOOKUPS_SERVER, (call, _) -> {
                             streams.incrementAndGet();
                             call.close(Status.UNIMPLEMENTED, new Metadata());
                             return new ServerCall.Listener<byte[]>() {};

@@ -2,7 +2,7 @@ package io.openwit.wire.columnar.bytes;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-/// Validates and corrects strings. Arrow requires valid UTF-8, but protobuf does not guarantee it.
+/// Validates and repairs strings. Arrow requires valid UTF-8, but protobuf does not guarantee it.
 public final class Utf8 {
     static final int MAX_CORRECTED_BYTES = 1 << 20;
 

@@ -60,7 +60,7 @@ public final class ForeignRows {
 
     /// Reads the schema.
     ///
-    /// @param tenant the tenant of the client; rows of other tenants are refused
+    /// @param tenant the tenant of the client; rows of other tenants are rejected
     /// @param bytes from 0 to `length`; borrowed until the last row has been read
     /// @throws MalformedBatchException the bytes have no schema, or a column that the signal does not have
     public ForeignRows(Signal signal, TenantId tenant, byte[] bytes, int length, Memory memory)

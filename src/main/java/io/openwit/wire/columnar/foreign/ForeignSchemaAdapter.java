@@ -15,7 +15,7 @@ import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.apache.arrow.vector.types.pojo.Field;
 
 /// Fits the columns of another writer to those of OpenWit's schemas: any integer for an integer, hexadecimal text for
-/// an id, a struct for a map of attributes. What does not fit is refused with the name of the column and what would
+/// an id, a struct for a map of attributes. What does not fit is rejected with the name of the column and what would
 /// fit.
 final class ForeignSchemaAdapter {
     private final ForeignRows.Memory memory;
@@ -134,7 +134,7 @@ final class ForeignSchemaAdapter {
         }
     }
 
-    /// Ids as bytes, or as hexadecimal text. The reader of the rows judges their length.
+    /// Ids as bytes, or as hexadecimal text. The reader of the rows checks their length.
     private OpenedColumn ids(int width, OpenedColumn found, String path) throws MalformedBatchException {
         if (found.kind() == Kind.BYTES) {
             return found;
@@ -192,12 +192,12 @@ final class ForeignSchemaAdapter {
         if (map.keys().kind() != Kind.TEXT && map.keys().kind() != Kind.NULL) {
             throw mistake("text", map.keys(), path + ".key");
         }
-        refuseNulls(map, map.keys(), path + ".key");
+        rejectNulls(map, map.keys(), path + ".key");
         return map;
     }
 
     /// OTLP has no null in a list of numbers, events or keys.
-    private static void refuseNulls(OpenedColumn lists, OpenedColumn elements, String path)
+    private static void rejectNulls(OpenedColumn lists, OpenedColumn elements, String path)
             throws MalformedBatchException {
         for (int row = 0; row < lists.count(); row++) {
             for (int i = lists.first(row); i < lists.end(row); i++) {
@@ -210,7 +210,7 @@ final class ForeignSchemaAdapter {
 
     private OpenedColumn list(Field wanted, OpenedColumn found, String path) throws MalformedBatchException {
         expect(Kind.LIST, "a list", found, path);
-        refuseNulls(found, found.elements(), path);
+        rejectNulls(found, found.elements(), path);
         OpenedColumn elements = fit(wanted.getChildren().getFirst(), found.elements(), path);
         return with(found, Kind.LIST, List.of(elements));
     }

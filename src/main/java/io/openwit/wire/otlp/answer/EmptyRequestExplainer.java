@@ -30,8 +30,8 @@ public final class EmptyRequestExplainer {
     private static final int TRACE_ID_BYTES = 16;
     private static final int SPAN_ID_BYTES = 8;
 
-    private final ProtobufReader wire = new ProtobufReader();
-    private final ProtobufValidator check = new ProtobufValidator(wire, ReaderLimits.DEPTH);
+    private final ProtobufReader protobuf = new ProtobufReader();
+    private final ProtobufValidator check = new ProtobufValidator(protobuf, ReaderLimits.DEPTH);
 
     /// Explains a request without rows, or with no row that has a time.
     ///
@@ -42,7 +42,7 @@ public final class EmptyRequestExplainer {
     /// @return one line for the client; empty if the request is empty, or if its rows are of its signal
     public String explain(
             Signal signal, byte[] body, int offset, int length, boolean hasRows, String names) {
-        wire.open(body, offset + length, length);
+        protobuf.open(body, offset + length, length);
         try {
             Signal other = otherSignal(signal, offset, offset + length);
             if (hasRows && other == null) {
@@ -57,7 +57,7 @@ public final class EmptyRequestExplainer {
                     + (other == null ? "" : ", because it contains " + other.label())
                     + (unknown.isEmpty() ? "" : "; fields that were not understood: " + unknown);
         } finally {
-            wire.close();
+            protobuf.close();
         }
     }
 
@@ -65,13 +65,13 @@ public final class EmptyRequestExplainer {
     ///
     /// @param body as passed to [io.openwit.wire.otlp.OtlpReader#read], from 0 on
     public Optional<Signal> findSignal(byte[] body, int length) {
-        wire.open(body, length, length);
+        protobuf.open(body, length, length);
         try {
             return Stream.concat(Stream.ofNullable(signalOf(0, length)), Stream.of(Signal.values()))
                     .filter(signal -> check.isRequest(signal, 0, length) && hasRow(length))
                     .findFirst();
         } finally {
-            wire.close();
+            protobuf.close();
         }
     }
 
@@ -102,7 +102,7 @@ public final class EmptyRequestExplainer {
 
     private long firstRow(int level, long message) throws MalformedRequestException {
         int tag = TO_ROWS[level];
-        for (long inner = wire.first(tag, message); inner != 0; inner = wire.after(inner, tag, message)) {
+        for (long inner = protobuf.first(tag, message); inner != 0; inner = protobuf.after(inner, tag, message)) {
             long row = level == TO_ROWS.length - 1 ? inner : firstRow(level + 1, inner);
             if (Slice.length(row) != 0) {
                 return row;
@@ -119,16 +119,16 @@ public final class EmptyRequestExplainer {
         int secondText = -1;
         int at = from;
         while (at < end) {
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             int content = ProtobufReader.behind(head);
-            at = wire.skip(head, end);
+            at = protobuf.skip(head, end);
             switch (ProtobufReader.tag(head)) {
                 case LogTag.TIME_UNIX_NANO, LogTag.OBSERVED_TIME_UNIX_NANO -> hasLogTime = true;
                 case SpanTag.START_TIME_UNIX_NANO, SpanTag.END_TIME_UNIX_NANO -> hasSpanTime = true;
                 // In a metric, these two are the name and the description.
-                case SpanTag.TRACE_ID -> firstText = Slice.length(wire.slice(content, end));
-                case SpanTag.SPAN_ID -> secondText = Slice.length(wire.slice(content, end));
-                default -> hasPoint |= MetricKind.ofTag(ProtobufReader.tag(head)) != null && hasPoint(wire.slice(content, end));
+                case SpanTag.TRACE_ID -> firstText = Slice.length(protobuf.slice(content, end));
+                case SpanTag.SPAN_ID -> secondText = Slice.length(protobuf.slice(content, end));
+                default -> hasPoint |= MetricKind.ofTag(ProtobufReader.tag(head)) != null && hasPoint(protobuf.slice(content, end));
             }
         }
         if (firstText < 0) {
@@ -143,7 +143,7 @@ public final class EmptyRequestExplainer {
     /// Whether a message is the data of a metric: its first field 1 is a point with a time.
     private boolean hasPoint(long data) {
         try {
-            return hasPointTime(wire.first(DataTag.DATA_POINTS, data));
+            return hasPointTime(protobuf.first(DataTag.DATA_POINTS, data));
         } catch (MalformedRequestException _) {
             return false; // the bytes are no message, but a text
         }
@@ -153,9 +153,9 @@ public final class EmptyRequestExplainer {
         boolean found = false;
         int at = Slice.at(point);
         while (at < Slice.end(point)) {
-            long head = wire.head(at, Slice.end(point));
+            long head = protobuf.head(at, Slice.end(point));
             found |= ProtobufReader.tag(head) == NumberTag.TIME_UNIX_NANO;
-            at = wire.skip(head, Slice.end(point));
+            at = protobuf.skip(head, Slice.end(point));
         }
         return found;
     }

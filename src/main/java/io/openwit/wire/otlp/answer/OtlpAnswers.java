@@ -65,7 +65,7 @@ public final class OtlpAnswers {
         return json.append("}}").toString().getBytes(UTF_8);
     }
 
-    /// Returns the status of a permanent refusal.
+    /// Returns the status of a rejection.
     public static RpcStatus status(Rejected rejected) {
         return new RpcStatus(code(rejected.refusal()), rejected.detail());
     }

@@ -22,7 +22,7 @@ public record RpcStatus(Code code, String message, Optional<Duration> retryAfter
         message = ShortText.of(message, MAX_MESSAGE_CHARS);
     }
 
-    /// Creates the status of a permanent refusal.
+    /// Creates the status of a rejection.
     public RpcStatus(Code code, String message) {
         this(code, message, Optional.empty());
     }

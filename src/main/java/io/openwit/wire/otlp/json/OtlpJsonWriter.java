@@ -27,7 +27,7 @@ public final class OtlpJsonWriter {
     /// Deepest nesting of AnyValues.
     private static final int MAX_DEPTH = 256;
 
-    private final ProtobufReader wire = new ProtobufReader();
+    private final ProtobufReader protobuf = new ProtobufReader();
     private ByteSink out = new ByteSink(1);
 
     /// Appends a request as one line of JSON.
@@ -42,11 +42,11 @@ public final class OtlpJsonWriter {
                     + request.length + " bytes, of which the last " + Bytes.SLACK + " are slack");
         }
         this.out = out;
-        wire.open(request, offset + length, length);
+        protobuf.open(request, offset + length, length);
         try {
             message(OtlpMessages.request(signal), offset, offset + length, 0);
         } finally {
-            wire.close();
+            protobuf.close();
         }
     }
 
@@ -54,18 +54,18 @@ public final class OtlpJsonWriter {
     private void message(MessageType type, int from, int end, int depth) throws MalformedRequestException {
         int inside = type == OtlpMessages.ANY_VALUE ? depth + 1 : depth;
         if (inside > MAX_DEPTH) {
-            throw wire.malformed("values are nested deeper than " + MAX_DEPTH, from);
+            throw protobuf.malformed("values are nested deeper than " + MAX_DEPTH, from);
         }
         Field chosen = null;
         int chosenFrom = from;
         for (int at = from; at < end;) {
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             Field field = field(type, ProtobufReader.tag(head));
             if (field != null && field.oneof() && field != chosen) {
                 chosen = field;
                 chosenFrom = at;
             }
-            at = wire.skip(head, end);
+            at = protobuf.skip(head, end);
         }
         out.put('{');
         for (int number = 1; number <= MessageType.MAX_NUMBER; number++) {
@@ -95,12 +95,12 @@ public final class OtlpJsonWriter {
     private void array(MessageType type, Field field, int from, int end, int depth) throws MalformedRequestException {
         int before = out.length();
         for (int at = from; at < end;) {
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             at = ProtobufReader.behind(head);
             if (field(type, ProtobufReader.tag(head)) != field) {
-                at = wire.skip(head, end);
+                at = protobuf.skip(head, end);
             } else if ((ProtobufReader.tag(head) & 7) == 2 && field.kind().wireType != 2) {
-                long packed = wire.slice(at, end);
+                long packed = protobuf.slice(at, end);
                 at = Slice.at(packed);
                 while (at < Slice.end(packed)) {
                     element(field, before);
@@ -130,17 +130,17 @@ public final class OtlpJsonWriter {
     private void single(MessageType type, Field field, int from, int end, int depth) throws MalformedRequestException {
         long found = 0;
         for (int at = from; at < end;) {
-            long head = wire.head(at, end);
+            long head = protobuf.head(at, end);
             at = ProtobufReader.behind(head);
             if (field(type, ProtobufReader.tag(head)) != field) {
-                at = wire.skip(head, end);
+                at = protobuf.skip(head, end);
             } else if (field.message() == null) {
                 found = Slice.of(at, end - at);
-                at = wire.skip(head, end);
+                at = protobuf.skip(head, end);
             } else {
-                long part = wire.slice(at, end);
+                long part = protobuf.slice(at, end);
                 at = Slice.end(part);
-                found = found == 0 ? part : wire.merge(found, part);
+                found = found == 0 ? part : protobuf.merge(found, part);
             }
         }
         if (found == 0) {
@@ -170,24 +170,24 @@ public final class OtlpJsonWriter {
     /// @return the position after it
     private int value(Field field, int at, int end, int depth) throws MalformedRequestException {
         int wireType = field.kind().wireType;
-        int behind = wire.skipValue(wireType, at, end);
-        int content = wireType == 2 ? Slice.at(wire.slice(at, end)) : at;
-        byte[] bytes = wire.bytes();
+        int behind = protobuf.skipValue(wireType, at, end);
+        int content = wireType == 2 ? Slice.at(protobuf.slice(at, end)) : at;
+        byte[] bytes = protobuf.bytes();
         switch (field.kind()) {
             case STRING -> string(content, behind - content);
             case HEX -> quoted(HexFormat.of().formatHex(bytes, content, behind));
             case BASE64 -> quoted(Base64.getEncoder().encodeToString(Arrays.copyOfRange(bytes, content, behind)));
             case MESSAGE -> message(Objects.requireNonNull(field.message()), content, behind, depth);
-            case FIXED32 -> ascii(Integer.toUnsignedString(wire.fixed32(at, end)));
-            case FIXED64 -> quoted(Long.toUnsignedString(wire.fixed64(at, end)));
-            case SFIXED64 -> quoted(Long.toString(wire.fixed64(at, end)));
-            case DOUBLE -> number(Double.longBitsToDouble(wire.fixed64(at, end)));
-            case BOOL -> ascii(wire.varint(at, end) != 0 ? "true" : "false");
-            case ENUM, INT32 -> ascii(Integer.toString((int) wire.varint(at, end)));
-            case INT64 -> quoted(Long.toString(wire.varint(at, end)));
-            case UINT32 -> ascii(Integer.toUnsignedString((int) wire.varint(at, end)));
-            case UINT64 -> quoted(Long.toUnsignedString(wire.varint(at, end)));
-            case SINT32 -> ascii(Integer.toString(ProtobufReader.zigZag(wire.varint(at, end))));
+            case FIXED32 -> ascii(Integer.toUnsignedString(protobuf.fixed32(at, end)));
+            case FIXED64 -> quoted(Long.toUnsignedString(protobuf.fixed64(at, end)));
+            case SFIXED64 -> quoted(Long.toString(protobuf.fixed64(at, end)));
+            case DOUBLE -> number(Double.longBitsToDouble(protobuf.fixed64(at, end)));
+            case BOOL -> ascii(protobuf.varint(at, end) != 0 ? "true" : "false");
+            case ENUM, INT32 -> ascii(Integer.toString((int) protobuf.varint(at, end)));
+            case INT64 -> quoted(Long.toString(protobuf.varint(at, end)));
+            case UINT32 -> ascii(Integer.toUnsignedString((int) protobuf.varint(at, end)));
+            case UINT64 -> quoted(Long.toUnsignedString(protobuf.varint(at, end)));
+            case SINT32 -> ascii(Integer.toString(ProtobufReader.zigZag(protobuf.varint(at, end))));
         }
         return behind;
     }
@@ -213,7 +213,7 @@ public final class OtlpJsonWriter {
     }
 
     private void string(int from, int length) throws MalformedRequestException {
-        byte[] text = wire.bytes();
+        byte[] text = protobuf.bytes();
         out.put('"');
         if (Utf8.isValid(text, from, length)) {
             escaped(text, from, length);

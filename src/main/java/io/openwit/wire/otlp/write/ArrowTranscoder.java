@@ -16,7 +16,7 @@ public final class ArrowTranscoder {
 
     /// Appends all rows to `target` as one request.
     ///
-    /// @param tenant the client's tenant; rows of other tenants are refused
+    /// @param tenant the client's tenant; rows of other tenants are rejected
     /// @param bytes an IPC stream from 0 to `length`
     /// @param memory for opened rows; what it throws is passed on
     /// @return number of bytes in `target`

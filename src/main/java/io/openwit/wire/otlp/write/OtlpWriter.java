@@ -1,10 +1,12 @@
 package io.openwit.wire.otlp.write;
 
 import io.openwit.base.model.MalformedBatchException;
+import io.openwit.wire.columnar.read.OpenedColumn;
 import io.openwit.wire.columnar.read.SealedRows;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import java.util.BitSet;
+import java.util.List;
 import java.util.function.IntUnaryOperator;
 
 /// Writes stored rows as an OTLP export request in protobuf: the reverse of `OtlpReader`. For JSON see
@@ -88,6 +90,77 @@ public final class OtlpWriter {
         } catch (MalformedRequestException e) {
             target.truncate(start);
             throw new MalformedBatchException("rows cannot be written as OTLP: " + e.getMessage(), e);
+        }
+    }
+
+    /// Writes a ScopeLogs, ScopeSpans or ScopeMetrics, without its rows.
+    private static final class ScopeWriter extends EnclosingMessage {
+        private final OpenedColumn name = share("scope_name");
+        private final OpenedColumn version = share("scope_version");
+        private final OpenedColumn map = share("scope");
+        private final OpenedColumn types = share("scope_types");
+        private final OpenedColumn dropped = share("scope_dropped");
+        private final OpenedColumn schemaUrl = share("scope_schema_url");
+
+        ScopeWriter(SealedRows rows, AttributesWriter attributes) {
+            super(rows, attributes);
+        }
+
+        @Override
+        int open(int row) throws MalformedRequestException {
+            int start = out.openMessage(2);
+            scope(row);
+            return start;
+        }
+
+        @Override
+        void writeTail(int row) throws MalformedRequestException {
+            out.text(3, schemaUrl, row);
+        }
+
+        /// Writes the InstrumentationScope. A null count of dropped attributes says that the request had no such
+        /// message.
+        private void scope(int row) throws MalformedRequestException {
+            if (dropped.isNull(row) && name.isNull(row) && version.isNull(row) && AttributesWriter.isEmpty(map, row)) {
+                return;
+            }
+            int message = out.openMessage(1);
+            out.text(1, name, row);
+            out.text(2, version, row);
+            attributes.write(3, map, types, row);
+            out.varint(4, dropped, row);
+            out.closeMessage(message);
+        }
+    }
+
+    /// Writes a Metric, without its data.
+    ///
+    /// Source: opentelemetry-proto 1.11, `Metric`.
+    private static final class MetricWriter extends EnclosingMessage {
+        private final OpenedColumn name = share("name");
+        private final OpenedColumn unit = share("unit");
+        private final OpenedColumn description = share("description");
+        private final OpenedColumn metadata = share("metadata");
+        private final OpenedColumn metadataTypes = share("metadata_types");
+
+        MetricWriter(SealedRows rows, AttributesWriter attributes) {
+            super(rows, attributes);
+            // A metric has one message with data, so it also ends where the fields of that message change.
+            List.of("type", "temporality", "monotonic").forEach(this::share);
+        }
+
+        @Override
+        int open(int row) throws MalformedRequestException {
+            int start = out.openMessage(2);
+            out.text(1, name, row);
+            out.text(2, description, row);
+            out.text(3, unit, row);
+            return start;
+        }
+
+        @Override
+        void writeTail(int row) throws MalformedRequestException {
+            attributes.write(12, metadata, metadataTypes, row);
         }
     }
 }

@@ -8,7 +8,7 @@ import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.MetricKind;
 
 /// Writes rows as data points, and the Gauge, Sum or other message that holds them: the reverse of `PointReader`.
-/// [MetricWriter] finds where that message ends.
+/// [OtlpWriter] finds where that message ends.
 ///
 /// Source: opentelemetry-proto 1.11, `Metric`.
 final class PointWriter extends EnclosingMessage implements RowWriter {
