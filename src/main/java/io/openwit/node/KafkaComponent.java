@@ -2,6 +2,7 @@ package io.openwit.node;
 
 import io.openwit.base.deadletter.InputDeadLetterStore;
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.model.Invariant;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
@@ -105,7 +106,7 @@ public final class KafkaComponent {
         if (!open.thread.stop(limit)) {
             return;
         }
-        Thread closing = Thread.ofPlatform().daemon().name("stop-kafka").start(open.source::close);
+        Thread closing = Thread.ofPlatform().daemon().name("stop-kafka").start(() -> close(open.source));
         try {
             if (!closing.join(limit)) {
                 LOG.log(
@@ -116,6 +117,16 @@ public final class KafkaComponent {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    /// A node that only drains would go on after a broken invariant in the last commit.
+    private void close(KafkaSource source) {
+        try {
+            source.close();
+        } catch (Invariant.Broken e) {
+            LOG.log(Level.SEVERE, "the last Kafka commit failed its check", e);
+            wiring.fatal().accept(e.getMessage() + "; start the node again, and report this");
         }
     }
 }

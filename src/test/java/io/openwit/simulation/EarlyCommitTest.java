@@ -1,17 +1,25 @@
 package io.openwit.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.source.kafka.CommitRun;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassTransform;
+import java.lang.classfile.CodeBuilder;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.ConstantDescs;
 import java.lang.constant.MethodTypeDesc;
 import java.nio.file.Path;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// I11: everything that is committed to Kafka is in the WAL. The second test uses a mutant that commits all records
+/// I11: everything that is committed to Kafka is in the WAL. The other tests use a mutant that commits all records
 /// that it has read.
 class EarlyCommitTest {
     private static final int SEEDS = 5;
@@ -27,20 +35,57 @@ class EarlyCommitTest {
     }
 
     @Test
-    void anEarlyCommitIsSeen() throws ReflectiveOperationException {
+    void anEarlyCommitBreaksAnInvariantOfTheSource() throws ReflectiveOperationException {
+        ClassLoader loader = committingEarly(getClass().getClassLoader());
+
+        assertThatThrownBy(() -> violation(loader)).cause()
+                .hasMessageStartingWith("a Kafka commit at")
+                .extracting(thrown -> thrown.getClass().getName())
+                .isEqualTo(io.openwit.base.model.Invariant.Broken.class.getName());
+    }
+
+    @Test
+    void anEarlyCommitIsSeenWithoutThatCheckToo() throws ReflectiveOperationException {
+        ClassLoader unchecked = new ClassLoader(getClass().getClassLoader()) {
+            @Override
+            public InputStream getResourceAsStream(String name) {
+                InputStream original = super.getResourceAsStream(name);
+                return name.endsWith("/source/kafka/PartitionReader.class") ? withoutCheck(original) : original;
+            }
+        };
+
+        assertThat(violation(committingEarly(unchecked))).asString().startsWith("committed up to");
+    }
+
+    private static InputStream withoutCheck(InputStream original) {
+        try (original) {
+            ClassFile format = ClassFile.of();
+            return new ByteArrayInputStream(format.transformClass(format.parse(original.readAllBytes()),
+                    replacing("checkCommit", CodeBuilder::return_)));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static ClassLoader committingEarly(ClassLoader parent) {
         ClassDesc offsets = ClassDesc.of("io.openwit.source.kafka.PartitionOffsets");
         ClassDesc progress = ClassDesc.of("io.openwit.source.kafka.CommittedProgress");
         ClassDesc bits = ClassDesc.of("java.util.BitSet");
-        ClassLoader loader = MutantLoader.changing("source.kafka.PartitionOffsets", "progress",
-                MutantLoader.instead(code -> code.aload(0).getfield(offsets, "end", ConstantDescs.CD_long)
+        return new MutantLoader(parent, "io.openwit.source.kafka.PartitionOffsets",
+                replacing("progress", code -> code.aload(0).getfield(offsets, "end", ConstantDescs.CD_long)
                         .new_(bits).dup().invokespecial(bits, ConstantDescs.INIT_NAME, ConstantDescs.MTD_void)
                         .invokestatic(progress, "of", MethodTypeDesc.of(progress, ConstantDescs.CD_long, bits))
                         .areturn()));
+    }
 
-        Object violation = loader.loadClass(CommitRun.class.getName())
+    private static ClassTransform replacing(String method, Consumer<CodeBuilder> body) {
+        return ClassTransform.transformingMethodBodies(
+                model -> model.methodName().equalsString(method), MutantLoader.instead(body));
+    }
+
+    private Object violation(ClassLoader loader) throws ReflectiveOperationException {
+        return loader.loadClass(CommitRun.class.getName())
                 .getMethod("violation", Path.class, long.class)
                 .invoke(null, directory, 1L);
-
-        assertThat(violation).asString().startsWith("committed up to");
     }
 }
