@@ -152,7 +152,7 @@ function partitions({state, group, failure: why, partitions: all}) {
 
 function cluster({members, leader}, order) {
   const action = ({node, roles, state, alive}) => {
-    const verb = state.startsWith('drain') ? 'undrain' : 'drain';
+    const verb = state === 'draining' || state === 'drained' ? 'undrain' : 'drain';
     return (
       alive &&
       roles.some(role => role === 'ingest' || role === 'gateway') &&

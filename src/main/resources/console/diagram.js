@@ -6,13 +6,13 @@ import {bar} from './parts.js';
 import {link} from './route.js';
 
 const DOORS = {grpc: 'OTLP/gRPC', http: 'OTLP/HTTP', bulk: 'Arrow', kafka: 'Kafka'};
-const FOLLOWERS = {copy: 'Copy of the WAL', handoff: 'Delivery', archive: 'Archive', metastore: 'Postgres'};
+const FOLLOWERS = {copy: 'Copy of the WAL', handoff: 'Handoff', archive: 'Archive', metastore: 'Postgres'};
 
 /** A follower with a younger backlog only waits for its next round. */
 export const BEHIND_SECONDS = 2;
 
 export const followerTitle = ({name}) =>
-  FOLLOWERS[name] ?? name.replace(/^output:/, 'Output ').replace(/^handoff\./, 'Delivery to ');
+  FOLLOWERS[name] ?? name.replace(/^output:/, 'Output ').replace(/^handoff\./, 'Handoff to ');
 
 // An output's backlog also counts the rows that it does not select, or has sent already.
 export const boundOf = ({name, lag_rows: rows}) => (name.startsWith('output:') && rows ? '≤' : '');

@@ -82,7 +82,7 @@ public final class AdminGuard {
         if (viewer.tenant().isPresent() && !access.admitsTenant(BrowserOriginGuard.isBrowser(request.getHeaders()))) {
             throw new RouteException(HttpStatus.FORBIDDEN_403, "the token of a tenant cannot call "
                     + Request.getPathInContext(request) + ": use the one in admin.token_file"
-                    + "; see docs/security.md#the-admin-port");
+                    + " (docs/security.md#the-admin-port)");
         }
         return Optional.of(viewer);
     }

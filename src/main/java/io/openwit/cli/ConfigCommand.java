@@ -40,7 +40,7 @@ final class ConfigCommand extends CommandGroup {
                 say(file + ": no mistakes, " + written + " keys");
                 return ExitCode.DONE;
             } catch (ConfigException e) {
-                e.mistakes().stream().map(ErrorText::ofMistake).forEach(this::tell);
+                e.withKeys().stream().map(ErrorText::of).forEach(this::tell);
                 return ExitCode.USAGE;
             }
         }

@@ -1,9 +1,11 @@
 package io.openwit.cli;
 
+import io.openwit.base.keys.ConfigException;
+import io.openwit.base.keys.ConfigMistake;
 import io.openwit.base.model.FailureText;
-import io.openwit.config.ConfigKeys;
+import io.openwit.base.process.CommandException;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Optional;
 import picocli.CommandLine.ParameterException;
 
 /// Words the error of a command for its user, and adds the page of the manual that helps with it.
@@ -35,21 +37,33 @@ final class ErrorText {
 
     private ErrorText() {}
 
-    /// A mistake in the configuration, with the page of the first key that it names.
-    static String ofMistake(String mistake) {
-        List<String> keys = ConfigKeys.names().stream().map(name -> name.replaceFirst("<.*", "")).toList();
-        Stream<String> named = Stream.of(mistake.split(" ")).flatMap(word -> keys.stream().filter(word::startsWith));
-        return withPage(mistake, named.findFirst().orElse(""));
+    /// A mistake in the configuration, with the page of its key.
+    static String of(ConfigMistake mistake) {
+        return withPage(mistake.text(), pageOf(mistake.key()));
     }
 
-    /// @param subject a key, or a command such as `openwit wal replay`
-    /// @return the message unchanged if it names a page already, or if the subject has none
-    static String withPage(String message, String subject) {
-        return message.contains("see docs/") ? message : PAGES.stream()
-                .filter(page -> subject.matches("(" + page.subjects() + ").*"))
-                .findFirst()
-                .map(page -> message.replaceFirst("(?<=\\w)\\.$", "") + "; see " + page.path())
-                .orElse(message);
+    /// The first mistake and the number of the others, with the page of the first.
+    static String of(ConfigException e) {
+        return withPage(String.valueOf(e.getMessage()), pageOf(e.withKeys().getFirst().key()));
+    }
+
+    /// A failure with its own page, or else with the page of the command.
+    ///
+    /// @param command such as `openwit wal replay`
+    static String of(CommandException e, String command) {
+        return withPage(e.problem(), e.page().or(() -> pageOf(command)));
+    }
+
+    private static Optional<String> pageOf(String keyOrCommand) {
+        return PAGES.stream()
+                .filter(page -> keyOrCommand.matches("(" + page.subjects() + ").*"))
+                .map(Page::path)
+                .findFirst();
+    }
+
+    /// The sentences of other programs, such as DuckDB, end with a full stop, which the semicolon replaces.
+    private static String withPage(String message, Optional<String> page) {
+        return page.map(path -> message.strip().replaceFirst("(?<=\\w)\\.$", "") + "; see " + path).orElse(message);
     }
 
     /// Picocli names Java's types when it cannot convert a value.

@@ -8,12 +8,13 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
+import io.openwit.cli.client.HttpSender;
+import io.openwit.cli.client.SendTarget;
+import io.openwit.cli.client.Sender;
 import io.openwit.cli.client.TokenOptions;
 import io.openwit.cli.files.FileImport;
 import io.openwit.cli.files.ImportUploader;
 import io.openwit.cli.files.InputFile;
-import io.openwit.cli.load.LoadOptions;
-import io.openwit.cli.load.Sender;
 import io.openwit.cli.terminal.ProgressBar;
 import java.io.IOException;
 import java.io.InputStream;
@@ -90,7 +91,7 @@ final class ImportCommand extends Subcommand {
                 Optional.ofNullable(service), zone(), isRaw);
         Optional<TenantId> owner = checked(() -> Optional.ofNullable(tenant).map(TenantId::new));
         List<InputFile> inputs = inputs();
-        try (Sender sender = Sender.open(target(), clocks, Thread::startVirtualThread);
+        try (Sender sender = new HttpSender(target(), clocks, Thread::startVirtualThread);
                 ProgressBar bar = openBar("importing", ProgressBar.Unit.BYTES)) {
             bar.expect(() -> inputs.stream().mapToLong(InputFile::bytes).sum());
             ImportUploader upload = new ImportUploader(sender, url, owner, clocks, this::warn);
@@ -132,7 +133,7 @@ final class ImportCommand extends Subcommand {
         return inputs;
     }
 
-    private LoadOptions target() throws CommandException {
+    private SendTarget target() throws CommandException {
         Matcher parts = URL.matcher(url);
         if (!parts.matches()) {
             throw CommandException.usage("--url must be http://HOST:PORT or https://HOST:PORT, and may have a path");
@@ -140,9 +141,9 @@ final class ImportCommand extends Subcommand {
         String scheme = Objects.toString(parts.group(1), "http://");
         String port = Objects.toString(parts.group(3), scheme.equals("http://") ? ":80" : ":443");
         String address = scheme + parts.group(2) + port + Objects.toString(parts.group(4), "");
-        LoadOptions target = checked("--url: ", () -> LoadOptions.to(address, LoadOptions.Protocol.HTTP));
+        SendTarget target = checked("--url: ", () -> SendTarget.of(address, "http"));
         Optional<String> secret = token.read();
-        return checked(() -> secret.map(target::token).orElse(target)).tls(tls.read());
+        return checked(() -> secret.map(target::withToken).orElse(target)).withTls(tls.read());
     }
 
     /// @return whether the file was read to its end

@@ -175,8 +175,8 @@ public final class Main implements Runnable {
         }
         return switch (e) {
             case CommandException known -> say(line, known.exitCode(),
-                    ErrorText.withPage(oneLine(known.getMessage()), line.getCommandSpec().qualifiedName()));
-            case ConfigException known -> say(line, ExitCode.USAGE, ErrorText.ofMistake(oneLine(known.getMessage())));
+                    oneLine(ErrorText.of(known, line.getCommandSpec().qualifiedName())));
+            case ConfigException known -> say(line, ExitCode.USAGE, oneLine(ErrorText.of(known)));
             case InterruptedException _ -> say(line, ExitCode.FAILED, "interrupted");
             default -> say(line, ExitCode.FAILED, NativeLoadFailure.explain(e)
                     .orElseGet(() -> oneLine(FailureText.of(e)) + (verbose ? "" : " (--verbose shows where)")));

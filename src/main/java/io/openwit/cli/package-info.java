@@ -2,7 +2,7 @@
 ///
 /// | sub-package | has |
 /// |---|---|
-/// | `client` | the calls to the admin port |
+/// | `client` | the calls to the admin port, and the sender over HTTP that `import` and `load` share |
 /// | `terminal` | progress bars, and the screens of `top` and `tail` |
 /// | `load` | generated OTLP, sent with a record of what was acknowledged |
 /// | `files` | the files of `import`, cut into requests |

@@ -3,7 +3,16 @@ package io.openwit.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.openwit.base.keys.ConfigException;
+import io.openwit.base.process.CommandException;
+import io.openwit.config.rules.ConfigRules;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine.ParameterException;
@@ -11,27 +20,43 @@ import picocli.CommandLine.ParameterException;
 final class ErrorTextTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            lake.yaml:3: ingestion.kafka.properties.acks is set twice | kafka.md
-            --set: admin.tls.key_path: none.key does not exist        | security.md#tls
-            set security.authentication.enabled or tls.enabled        | security.md#tokens
-            a.yaml:9: outputs[vendor]: otlp.endpoint is missing       | outputs.md
-            a.yaml:2: node.id is too long                             | reference/configuration.md
-            lake.yaml: not UTF-8                                      | reference/configuration.md
+            ingestion: {kafka: {enabled: perhaps}}          | kafka.md
+            admin.tls.key_path: none.key                    | security.md#tls
+            admin.bind: 0.0.0.0                             | security.md#tokens
+            outputs: [{name: vendor, otlp: {timeout: x}}]   | outputs.md
+            metastore.postgres.connection_string: x         | postgres.md
+            lake.warehose: x                                | lake.md
+            deployment.role: handoff                        | reference/configuration.md
+            [lake]                                          | reference/configuration.md
             """)
-    void aMistakeNamesThePageOfItsFirstKey(String mistake, String page) {
-        assertThat(ErrorText.ofMistake(mistake)).isEqualTo(mistake + "; see docs/" + page);
+    void aMistakeNamesThePageOfItsKey(String yaml, String page, @TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("lake.yaml"), yaml);
+
+        ConfigException e = catchThrowableOfType(ConfigException.class,
+                () -> ConfigRules.read(Optional.of(file), List.of(), Optional.empty(), _ -> null));
+
+        assertThat(ErrorText.of(e)).isEqualTo(e.getMessage() + "; see docs/" + page).containsOnlyOnce("see docs/");
+        assertThat(ErrorText.of(e.withKeys().getFirst())).isEqualTo(e.mistakes().getFirst() + "; see docs/" + page);
     }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            query  | No such column.                | No such column; see docs/sql.md
-            backup | failed                         | failed; see docs/backup.md
-            erase  | failed                         | failed; see docs/personal-data.md#erase-a-tenant
-            erase  | no token; see docs/security.md | no token; see docs/security.md
-            bench  | failed                         | failed
+            query  | No such column.       | No such column; see docs/sql.md
+            query  | no column "see docs/" | no column "see docs/"; see docs/sql.md
+            backup | failed                | failed; see docs/backup.md
+            erase  | failed                | failed; see docs/personal-data.md#erase-a-tenant
+            bench  | failed                | failed
             """)
-    void aFailedCommandNamesAtMostOnePage(String command, String message, String shown) {
-        assertThat(ErrorText.withPage(message, "openwit " + command)).isEqualTo(shown);
+    void aFailedCommandNamesItsPage(String command, String message, String shown) {
+        assertThat(ErrorText.of(CommandException.failed(message), "openwit " + command)).isEqualTo(shown);
+    }
+
+    @Test
+    void thePageOfAFailureReplacesThePageOfItsCommand() {
+        CommandException e = CommandException.failed("no token").see("docs/security.md");
+
+        assertThat(ErrorText.of(e, "openwit erase")).isEqualTo("no token; see docs/security.md");
+        assertThat(e).hasMessage("no token; see docs/security.md");
     }
 
     @Test

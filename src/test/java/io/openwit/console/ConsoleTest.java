@@ -101,7 +101,7 @@ class ConsoleTest {
                 browser.saveScreenshot("empty");
 
                 log(lonely, "", Map.of("message", "waits"));
-                browser.sees(".card.bad", "Delivery");
+                browser.sees(".card.bad", "Handoff");
                 browser.sees(".verdict.bad", "storage");
                 browser.sees(".alarm", "down for repair");
                 String twoLines = "(text => (text.textContent = 'a\\nb', text.innerText))"
@@ -109,11 +109,11 @@ class ConsoleTest {
                 assertThat(browser.run("evaluate", twoLines).asText()).isEqualTo("a\nb");
                 browser.saveScreenshot("outage");
                 browser.clicks(".card.bad");
-                assertThat(browser.sees("tr", "failing")).contains("Delivery");
+                assertThat(browser.sees("tr", "failing")).contains("Handoff");
                 browser.saveScreenshot("outage-backlog");
 
                 storage.react((id, answers) -> answers.answer(id));
-                browser.sees("tr:has-text('Delivery')", "up to date");
+                browser.sees("tr:has-text('Handoff')", "up to date");
                 browser.run("open", "about:blank");
             }
         }

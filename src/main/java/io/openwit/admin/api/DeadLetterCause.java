@@ -17,7 +17,8 @@ record DeadLetterCause(String pattern, @Nullable TenantId tenant, @Nullable Stri
     /// Patterns and reasons of groups are cut to this length.
     private static final int MAX_CHARACTERS = 300;
 
-    /// The remarks that say how much of its input a letter has.
+    /// The remarks that say how much of its input a dead letter has. The stored format has no field for them, so they
+    /// are part of the stored reason.
     private static final Pattern REMARK =
             Pattern.compile(" \\((?:only \\d+ rows are kept|[^()]*too large to keep[^()]*)\\)");
 

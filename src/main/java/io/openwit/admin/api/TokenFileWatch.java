@@ -158,7 +158,7 @@ public final class TokenFileWatch {
                 return text;
             }));
         } catch (InvalidFileException e) {
-            throw CommandException.usage(key.name() + ": " + e.getMessage() + "; see docs/security.md#tokens", e);
+            throw CommandException.usage(key.name() + ": " + e.getMessage(), e).see("docs/security.md#tokens");
         }
     }
 
@@ -199,7 +199,7 @@ public final class TokenFileWatch {
             wiring.loops().start("tokens-" + files.size(), opened.watcher());
             return opened;
         } catch (InvalidFileException e) {
-            throw CommandException.usage(key.name() + ": " + e.getMessage() + "; see docs/security.md#tokens", e);
+            throw CommandException.usage(key.name() + ": " + e.getMessage(), e).see("docs/security.md#tokens");
         }
     }
 }

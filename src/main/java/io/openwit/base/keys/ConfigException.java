@@ -5,12 +5,19 @@ import java.util.List;
 
 /// A configuration that cannot be used. The program ends with exit code 2.
 public final class ConfigException extends InvalidFileException {
+    private final List<ConfigMistake> withKeys;
     private final Config readable;
 
-    /// @param mistakes one line each: where, and what; at least one
-    public ConfigException(List<String> mistakes, Config readable) {
-        super(mistakes);
+    /// @param mistakes at least one
+    public ConfigException(List<ConfigMistake> mistakes, Config readable) {
+        super(mistakes.stream().map(ConfigMistake::text).toList());
+        withKeys = List.copyOf(mistakes);
         this.readable = readable;
+    }
+
+    /// The same as [#mistakes], each with its key.
+    public List<ConfigMistake> withKeys() {
+        return withKeys;
     }
 
     /// The values that could be read, and defaults for the others. They may contradict each other.

@@ -18,11 +18,10 @@ import java.util.function.IntFunction;
 /// mistake is left out, so that the rest can be checked too. Not thread-safe.
 public final class SettingsReader {
     private final List<ConfigKey<?>> keys;
-    private final Consumer<String> mistakes;
+    private final Consumer<ConfigMistake> mistakes;
     private final Map<String, Setting<?>> written = new HashMap<>();
 
-    /// @param mistakes takes one line for each mistake
-    public SettingsReader(List<ConfigKey<?>> keys, Consumer<String> mistakes) {
+    public SettingsReader(List<ConfigKey<?>> keys, Consumer<ConfigMistake> mistakes) {
         this.keys = keys;
         this.mistakes = mistakes;
     }
@@ -70,7 +69,7 @@ public final class SettingsReader {
         }
         String shown = withoutValue(name);
         String nearest = NearestName.of(shown, candidates).orElseThrow();
-        mistakes.accept(origin + ": unknown key " + shown + "; the nearest known one is " + nearest);
+        wrong(nearest, origin + ": unknown key " + shown + "; the nearest known one is " + nearest);
     }
 
     /// A name in a message. If the separator behind a key is wrong, the name contains the value, which may be a secret.
@@ -98,7 +97,7 @@ public final class SettingsReader {
             }
             case Fields fields -> section(path, fields, origin);
             case Text _,Items _ ->
-                mistakes.accept(origin.apply(field.line()) + ": " + path + " is a section with keys below it, not "
+                wrong(path, origin.apply(field.line()) + ": " + path + " is a section with keys below it, not "
                         + field.value().kind());
         }
     }
@@ -108,15 +107,19 @@ public final class SettingsReader {
         String origin = places.apply(line);
         Setting<?> before = written.get(name);
         if (before != null) {
-            mistakes.accept(origin + ": " + name + " is set twice, first at " + before.origin());
+            wrong(name, origin + ": " + name + " is set twice, first at " + before.origin());
             return;
         }
         YamlForm form = new YamlForm(part -> places.apply(part) + ": " + name);
         try {
             written.put(name, new Setting<>(name, key, key.type().read(value, form), origin));
-            form.mistakes().forEach(mistakes);
+            form.mistakes().forEach(text -> wrong(name, text));
         } catch (IllegalArgumentException e) {
-            mistakes.accept(origin + ": " + name + " " + e.getMessage());
+            wrong(name, origin + ": " + name + " " + e.getMessage());
         }
+    }
+
+    private void wrong(String key, String text) {
+        mistakes.accept(new ConfigMistake(key, text));
     }
 }

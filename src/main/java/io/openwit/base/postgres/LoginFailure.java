@@ -35,16 +35,16 @@ final class LoginFailure {
         String refuses = PostgresAddress.KEY + ": Postgres at " + address + " refuses the connection: " + text;
         String unfit = PostgresAddress.KEY + ": Postgres at " + address + " does not meet the options: " + text;
         if (state.startsWith(INVALID_AUTHORIZATION) || state.equals(NO_DATABASE)) {
-            return Optional.of(new MetastoreConfigException(refuses + advice(state, text, address)));
+            return Optional.of(MetastoreConfigException.ofKey(refuses + advice(state, text, address)));
         } else if (state.equals(PostgresPrivileges.INSUFFICIENT_PRIVILEGE)
                 || (state.equals(OF_POOLER) && POOLER_REFUSES.matcher(text).find())) {
-            return Optional.of(MetastoreConfigException.orOutage(refuses + advice(state, text, address)));
+            return Optional.of(MetastoreConfigException.ofKeyOrOutage(refuses + advice(state, text, address)));
         } else if (text.contains("targetServerType") && !address.hasSeveralServers()) {
-            return Optional.of(MetastoreConfigException.orOutage(unfit + "; target_session_attrs asks for a server"
+            return Optional.of(MetastoreConfigException.ofKeyOrOutage(unfit + "; target_session_attrs asks for a server"
                     + " that can write, and this one is a standby or read-only"));
         } else if (state.equals(REJECTED_BY_DRIVER) || state.equals(INVALID_VALUE) || state.equals(UNKNOWN_SETTING)
                 || isTlsMismatch(e, text)) {
-            return Optional.of(MetastoreConfigException.orOutage(
+            return Optional.of(MetastoreConfigException.ofKeyOrOutage(
                     unfit.replace("requireAuth", "require_auth")
                             .replace("Channel binding is required", "channel_binding is require")));
         }

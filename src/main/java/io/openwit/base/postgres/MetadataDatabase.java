@@ -90,7 +90,7 @@ public final class MetadataDatabase implements AutoCloseable {
         try {
             return PostgresAddress.parse(connectionString, Optional.empty());
         } catch (AddressException e) {
-            throw new MetastoreConfigException(String.valueOf(e.getMessage()));
+            throw MetastoreConfigException.ofKey(String.valueOf(e.getMessage()));
         }
     }
 

@@ -6,19 +6,36 @@ package io.openwit.base.postgres;
 /// program. A node that starts ends with exit code 2. The message never contains the password.
 public final class MetastoreConfigException extends Exception {
     private final boolean mayBeOutage;
+    private final boolean namesKey;
 
     public MetastoreConfigException(String message) {
-        this(message, false);
+        this(message, false, false);
     }
 
-    private MetastoreConfigException(String message, boolean mayBeOutage) {
+    private MetastoreConfigException(String message, boolean mayBeOutage, boolean namesKey) {
         super(message);
         this.mayBeOutage = mayBeOutage;
+        this.namesKey = namesKey;
+    }
+
+    /// @param message begins with the key that has the mistake
+    static MetastoreConfigException ofKey(String message) {
+        return new MetastoreConfigException(message, false, true);
     }
 
     /// For a state that an outage causes too, such as a read-only server during a failover, or an expired certificate.
     static MetastoreConfigException orOutage(String message) {
-        return new MetastoreConfigException(message, true);
+        return new MetastoreConfigException(message, true, false);
+    }
+
+    /// As [#orOutage], for a message that begins with the key that may have the mistake.
+    static MetastoreConfigException ofKeyOrOutage(String message) {
+        return new MetastoreConfigException(message, true, true);
+    }
+
+    /// The message, beginning with the key that the operator has to check.
+    public String messageWithKey() {
+        return (namesKey ? "" : PostgresSettings.POSTGRES.name() + ": ") + getMessage();
     }
 
     /// Whether a node that has run before starts all the same, as it does while Postgres is away.

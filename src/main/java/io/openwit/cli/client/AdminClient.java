@@ -140,17 +140,13 @@ public final class AdminClient implements AutoCloseable {
             if (certificate.isPresent()) {
                 throw CommandException.failed(
                         url + ": " + certificate.get()
-                                + "; --ca names the CA, --cert and --key this client's certificate"
-                                + "; see docs/security.md#tls",
-                        e);
+                                + "; --ca names the CA, --cert and --key this client's certificate", e).see("docs/security.md#tls");
             }
             throw CommandException.failed(
                     "no answer from " + url + " (" + FailureText.of(e)
                             + "): is a node running there? --url sets the address"
                             + ("https".equals(url.getScheme()) ? "" : ", with https:// if the node uses TLS")
-                            + ", and --config takes it from the node's file"
-                            + "; see docs/troubleshooting.md",
-                    e);
+                            + ", and --config takes it from the node's file", e).see("docs/troubleshooting.md");
         }
         if (response.statusCode() == OK) {
             return response;
@@ -189,10 +185,12 @@ public final class AdminClient implements AutoCloseable {
         } catch (IOException e) {
             return CommandException.failed(url + " answered " + response.statusCode(), e);
         }
-        return CommandException.failed(response.statusCode() == UNAUTHORIZED
-                ? said + "; --token-file, " + TokenOptions.VARIABLE + " or --config gives the token;"
-                        + " see docs/security.md#tokens"
-                : said);
+        if (response.statusCode() == UNAUTHORIZED) {
+            return CommandException
+                    .failed(said + "; --token-file, " + TokenOptions.VARIABLE + " or --config gives the token")
+                    .see("docs/security.md#tokens");
+        }
+        return CommandException.failed(said);
     }
 
     private CommandException broken(IOException e) {

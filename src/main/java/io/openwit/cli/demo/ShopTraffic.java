@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.cli.client.LoadRequest;
+import io.openwit.cli.client.SendResult;
+import io.openwit.cli.client.Sender;
 import io.openwit.cli.load.LoadOptions;
-import io.openwit.cli.load.LoadRequest;
-import io.openwit.cli.load.SendResult;
-import io.openwit.cli.load.Sender;
 import io.openwit.gateway.access.AccessSettings;
 import io.openwit.gateway.rules.RuleSettings;
 import io.openwit.wire.encoding.ByteSink;
@@ -66,8 +66,8 @@ public final class ShopTraffic implements AutoCloseable {
     public ShopTraffic(Map<String, String> ports, Clocks clocks) {
         this.clocks = clocks;
         Executor threads = Thread::startVirtualThread;
-        grpc = Sender.open(LoadOptions.to("grpc://" + ports.get("grpc"), LoadOptions.Protocol.GRPC), clocks, threads);
-        http = Sender.open(LoadOptions.to("http://" + ports.get("http"), LoadOptions.Protocol.HTTP), clocks, threads);
+        grpc = LoadOptions.to("grpc://" + ports.get("grpc"), LoadOptions.Protocol.GRPC).openSender(clocks, threads);
+        http = LoadOptions.to("http://" + ports.get("http"), LoadOptions.Protocol.HTTP).openSender(clocks, threads);
         clients = List.of(
                 new Client(new TenantId("shop"), grpc, 14, 360),
                 new Client(new TenantId("mobile"), http, 6, 148),

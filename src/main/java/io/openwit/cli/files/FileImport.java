@@ -3,7 +3,7 @@ package io.openwit.cli.files;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
-import io.openwit.cli.load.LoadRequest;
+import io.openwit.cli.client.LoadRequest;
 import io.openwit.source.CorruptBodyException;
 import io.openwit.wire.loglines.LineDefaults;
 import io.openwit.wire.loglines.LinePrefixParser;

@@ -7,7 +7,7 @@ import com.google.common.base.Utf8;
 import com.google.common.hash.Hashing;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
-import io.openwit.cli.load.LoadRequest;
+import io.openwit.cli.client.LoadRequest;
 import io.openwit.wire.encoding.ByteSink;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

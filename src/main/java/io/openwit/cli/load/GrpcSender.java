@@ -23,6 +23,11 @@ import io.openwit.base.net.GrpcMarshalling;
 import io.openwit.base.net.HostParser;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.base.tls.TlsFailure;
+import io.openwit.cli.client.AnswerReader;
+import io.openwit.cli.client.LoadRequest;
+import io.openwit.cli.client.SendResult;
+import io.openwit.cli.client.SendTarget;
+import io.openwit.cli.client.Sender;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -52,12 +57,12 @@ final class GrpcSender implements Sender {
     private final ManagedChannel channel;
     private final Metadata metadata = new Metadata();
 
-    GrpcSender(LoadOptions options, Executor executor) {
-        URI target = options.target;
-        options.token.ifPresent(token -> metadata.put(AUTHORIZATION, "Bearer " + token));
+    GrpcSender(SendTarget server, Executor executor) {
+        URI target = server.uri();
+        server.token().ifPresent(token -> metadata.put(AUTHORIZATION, "Bearer " + token));
         // gRPC must not retry by itself, because [LoadRun] makes and counts every attempt.
-        ChannelCredentials credentials = options.usesTls()
-                ? NettySslContextChannelCredentials.create(options.tls.orElseGet(ClientTls::ofJvm).forGrpc())
+        ChannelCredentials credentials = server.usesTls()
+                ? NettySslContextChannelCredentials.create(server.tls().orElseGet(ClientTls::ofJvm).forGrpc())
                 : InsecureChannelCredentials.create();
         channel = GrpcChannels.to(String.valueOf(HostParser.of(target)), HostParser.portOf(target), credentials, Optional.empty())
                 .disableRetry()

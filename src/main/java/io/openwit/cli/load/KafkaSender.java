@@ -4,6 +4,9 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.TenantId;
+import io.openwit.cli.client.LoadRequest;
+import io.openwit.cli.client.SendResult;
+import io.openwit.cli.client.Sender;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Map;

@@ -2,18 +2,19 @@ package io.openwit.cli.load;
 
 import static com.google.common.base.Preconditions.checkArgument;
 
+import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.net.HostParser;
 import io.openwit.base.tls.ClientTls;
-import java.net.URI;
-import java.net.URISyntaxException;
+import io.openwit.cli.client.HttpSender;
+import io.openwit.cli.client.SendTarget;
+import io.openwit.cli.client.Sender;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 
 /// The options of one run of load. Not thread-safe; do not change them after a [LoadRun] has got them.
@@ -23,11 +24,10 @@ public final class LoadOptions {
     public static final int MAX_ROWS_PER_REQUEST = 100_000;
     public static final int MAX_CONNECTIONS = 1_000;
 
-    private static final Set<String> SCHEMES = Set.of("http", "https", "grpc", "grpc+tls", "kafka");
     private static final Duration LONGEST = Duration.ofDays(365);
 
     /// Scheme, host, port, and for HTTP the path before `/v1/logs`.
-    final URI target;
+    SendTarget target;
 
     final Protocol protocol;
     List<Signal> signals = List.of(Signal.values());
@@ -40,8 +40,6 @@ public final class LoadOptions {
     Duration requestTimeout = Duration.ofSeconds(10);
     double duplicates;
     boolean gzip;
-    Optional<String> token = Optional.empty();
-    Optional<ClientTls> tls = Optional.empty();
     long seed;
     private List<TenantId> tenants = List.of();
 
@@ -77,7 +75,7 @@ public final class LoadOptions {
         }
     }
 
-    private LoadOptions(URI target, Protocol protocol) {
+    private LoadOptions(SendTarget target, Protocol protocol) {
         this.target = target;
         this.protocol = protocol;
     }
@@ -85,18 +83,7 @@ public final class LoadOptions {
     /// @param target `http://host:port`, `grpc://host:port`, `kafka://host:port` or `host:port`; with TLS
     ///     `https://host:port` or `grpc+tls://host:port`
     public static LoadOptions to(String target, Protocol protocol) {
-        String form = "target must be http://HOST:PORT, grpc://HOST:PORT, kafka://HOST:PORT or HOST:PORT, or with TLS"
-                + " https://HOST:PORT or grpc+tls://HOST:PORT: " + target;
-        URI uri;
-        try {
-            uri = new URI(target.contains("://") ? target : protocol.label() + "://" + target);
-        } catch (URISyntaxException e) {
-            throw new IllegalArgumentException(form, e);
-        }
-        boolean known = SCHEMES.contains(uri.getScheme());
-        checkArgument(known && HostParser.of(uri) != null && HostParser.portOf(uri) >= 1 && HostParser.portOf(uri) <= 65_535, form);
-        checkArgument(uri.getQuery() == null && uri.getFragment() == null && HostParser.credentialsOf(uri).isEmpty(), form);
-        return new LoadOptions(uri, protocol);
+        return new LoadOptions(SendTarget.of(target, protocol.label()), protocol);
     }
 
     /// The signals take turns.
@@ -172,14 +159,13 @@ public final class LoadOptions {
 
     /// The token for `Authorization: Bearer`.
     public LoadOptions token(String value) {
-        checkArgument(value.matches("[!-~]+"), "token must be printable ASCII without spaces");
-        token = Optional.of(value);
+        target = target.withToken(value);
         return this;
     }
 
     /// @param value empty for the JVM's trust store
     public LoadOptions tls(Optional<ClientTls> value) {
-        tls = value;
+        target = target.withTls(value);
         return this;
     }
 
@@ -209,8 +195,15 @@ public final class LoadOptions {
         return tenants.isEmpty() ? Optional.empty() : Optional.of(tenants.get((int) (request % tenants.size())));
     }
 
-    boolean usesTls() {
-        return "https".equals(target.getScheme()) || "grpc+tls".equals(target.getScheme());
+    /// Opens one connection to the target.
+    ///
+    /// @param executor runs the callbacks of the transport
+    public Sender openSender(Clocks clocks, Executor executor) {
+        return switch (protocol) {
+            case GRPC -> new GrpcSender(target, executor);
+            case HTTP -> new HttpSender(target, clocks, executor);
+            case KAFKA -> new KafkaSender(target.uri(), requestTimeout);
+        };
     }
 
     private static boolean isWithin(Duration value, Duration least) {

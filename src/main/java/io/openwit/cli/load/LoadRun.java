@@ -6,6 +6,9 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.stepper.Backoff;
 import io.openwit.base.telemetry.JvmMetrics;
+import io.openwit.cli.client.LoadRequest;
+import io.openwit.cli.client.SendResult;
+import io.openwit.cli.client.Sender;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -109,7 +112,7 @@ public final class LoadRun implements AutoCloseable {
             giveUpNanos = beginUntilNanos + options.grace.toNanos();
             // One client of HTTP or Kafka serves all lanes. That of HTTP opens a connection for each request in flight.
             while (senders.size() < (isGrpc ? options.connections : 1)) {
-                senders.add(Sender.open(options, clocks, executor));
+                senders.add(options.openSender(clocks, executor));
             }
         });
         // A lane needs the lock for each request, so the lanes start without it.
@@ -196,7 +199,7 @@ public final class LoadRun implements AutoCloseable {
         tallies.forEach((signal, tally) -> signals.put(signal, tally.report()));
         return new LoadReport(
                 options.runId(),
-                options.target.toString(),
+                options.target.uri().toString(),
                 options.protocol,
                 over,
                 Instant.ofEpochSecond(0, startedWallNanos),

@@ -6,7 +6,7 @@ import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.opentelemetry.proto.logs.v1.LogsData;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
-import io.openwit.cli.load.LoadRequest;
+import io.openwit.cli.client.LoadRequest;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loglines.NdjsonTranscoder;

@@ -18,8 +18,8 @@ final class LoadOptionsTest {
     void aTargetHasAHostAndAPort(String target) {
         LoadOptions options = LoadOptions.to(target, Protocol.HTTP);
 
-        assertThat(options.target.getHost()).isEqualTo("localhost");
-        assertThat(options.target.getPort()).isEqualTo(4318);
+        assertThat(options.target.uri().getHost()).isEqualTo("localhost");
+        assertThat(options.target.uri().getPort()).isEqualTo(4318);
     }
 
     @ParameterizedTest

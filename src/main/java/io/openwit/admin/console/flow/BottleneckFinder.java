@@ -223,15 +223,15 @@ final class BottleneckFinder {
         if (hangs) {
             return verdict(Grade.BAD, "The WAL's disk does not answer, so no row is acknowledged.", "wal");
         }
-        String limit = wal.map(busy -> "the WAL's writer is " + percent(busy.load().busy()) + " busy")
-                .or(() -> gateway.map(load -> "the gateway is " + percent(load.busy()) + " busy"))
+        String limit = wal.map(busy -> "WAL's writer is " + percent(busy.load().busy()) + " busy")
+                .or(() -> gateway.map(load -> "gateway is " + percent(load.busy()) + " busy"))
                 .orElseGet(this::lackOfRoom);
         Optional<TenantFlow> flooder = flooder(wal.isPresent() || gateway.isPresent());
         String sentence = flooder
                 .map(tenant -> "Tenant " + tenant.name() + " floods the node with "
-                        + about(tenant.rates().received(), "row") + " a second: " + limit
+                        + about(tenant.rates().received(), "row") + " a second: the " + limit
                         + (isRefusing() ? ", and its " + RETRY : ""))
-                .orElseGet(() -> "T" + limit.substring(1) + (isRefusing() ? ", so " + RETRY : ""));
+                .orElseGet(() -> "The " + limit + (isRefusing() ? ", so " + RETRY : ""));
         return Optional.of(new FlowVerdict(
                 isRefusing() ? Grade.BAD : Grade.WARN,
                 "overload " + flooder.map(TenantFlow::name).orElse(""),
@@ -245,11 +245,12 @@ final class BottleneckFinder {
     }
 
     /// Rows are refused after the gateway has decoded them, and whole requests before.
+    /// A clause without its first word, "the".
     private String lackOfRoom() {
         if (flow.gateway().filter(gateway -> gateway.rates().refused() > 0).isEmpty()) {
-            return "the gateway has no room for more requests";
+            return "gateway has no room for more requests";
         }
-        return flow.wal().isPresent() ? "the WAL has no room for more batches" : "the ingest nodes have no room";
+        return flow.wal().isPresent() ? "WAL has no room for more batches" : "ingest nodes have no room";
     }
 
     /// A tenant is to blame if the node serves others beside it, or refuses it because a stage is saturated. A node

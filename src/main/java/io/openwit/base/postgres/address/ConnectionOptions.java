@@ -142,7 +142,7 @@ final class ConnectionOptions {
         } else if (isKnown(name)) {
             return Map.of(name, value);
         } else if (concernsSecurity(name)) {
-            throw ofOption(name, "is unknown; see docs/reference/deployment.md#postgres-options");
+            throw ofOption(name, "is unknown (docs/reference/deployment.md#postgres-options lists the options)");
         }
         return Map.of();
     }

@@ -1,4 +1,4 @@
-package io.openwit.cli.load;
+package io.openwit.cli.client;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -15,7 +15,7 @@ import java.util.Optional;
 public record LoadRequest(
         Signal signal, Optional<TenantId> tenant, ByteBuffer body, boolean gzip,
         boolean isLines, Optional<String> key) {
-    static final String TENANT_HEADER = "x-openwit-tenant";
+    public static final String TENANT_HEADER = "x-openwit-tenant";
 
     public LoadRequest(Signal signal, Optional<TenantId> tenant, ByteBuffer body, boolean gzip) {
         this(signal, tenant, body, gzip, false, Optional.empty());

@@ -1,4 +1,4 @@
-package io.openwit.cli.load;
+package io.openwit.cli.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -11,11 +11,11 @@ import java.io.IOException;
 import java.util.List;
 
 /// Reads what an OTLP server answers: export responses and `google.rpc.Status`. Unknown fields are skipped.
-final class AnswerReader {
+public final class AnswerReader {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /// @param retryDelayNanos of the first RetryInfo; -1 if there is none
-    record Status(String message, long retryDelayNanos) {}
+    public record Status(String message, long retryDelayNanos) {}
 
     private AnswerReader() {}
 
@@ -23,7 +23,7 @@ final class AnswerReader {
     /// `{ partial_success = 1 { rejected = 1, error_message = 2 } }`.
     ///
     /// @throws IOException the bytes are not an export response
-    static SendResult.Acknowledged exportResponse(byte[] bytes) throws IOException {
+    public static SendResult.Acknowledged exportResponse(byte[] bytes) throws IOException {
         List<ByteString> parts = UnknownFieldSet.parseFrom(bytes).getField(1).getLengthDelimitedList();
         UnknownFieldSet partial = UnknownFieldSet.parseFrom(ByteString.copyFrom(parts));
         List<Long> counts = partial.getField(1).getVarintList();
@@ -45,7 +45,7 @@ final class AnswerReader {
     }
 
     /// @throws IOException the bytes are not a status, or its delay is out of bounds
-    static Status status(byte[] bytes) throws IOException {
+    public static Status status(byte[] bytes) throws IOException {
         com.google.rpc.Status status = com.google.rpc.Status.parseFrom(bytes);
         for (Any detail : status.getDetailsList()) {
             if (detail.is(RetryInfo.class)) {

@@ -1,4 +1,4 @@
-package io.openwit.cli.load;
+package io.openwit.cli.client;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1,4 +1,4 @@
-package io.openwit.cli.load;
+package io.openwit.cli.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
@@ -32,7 +32,7 @@ import java.util.zip.GZIPOutputStream;
 /// OTLP/HTTP over HTTP/1.1 with keep-alive. Opens one connection for each request in flight.
 ///
 /// Source: OTLP specification, "OTLP/HTTP Response", for the answers after which a request can be sent again.
-final class HttpSender implements Sender {
+public final class HttpSender implements Sender {
     private static final String PROTOBUF = "application/x-protobuf";
     private static final String JSON = "application/json";
     private static final int MAX_RESPONSE_BYTES = 4 << 20;
@@ -45,17 +45,18 @@ final class HttpSender implements Sender {
     private final Optional<String> token;
     private final Clocks clocks;
 
-    HttpSender(LoadOptions options, Clocks clocks, Executor executor) {
-        URI target = options.target;
-        String path = target.getPath() == null ? "" : target.getPath().replaceAll("/+$", "");
-        base = (options.usesTls() ? "https://" : "http://") + target.getRawAuthority() + path + "/v1/";
-        token = options.token;
+    /// @param executor runs the callbacks of the HTTP client
+    public HttpSender(SendTarget target, Clocks clocks, Executor executor) {
+        URI uri = target.uri();
+        String path = uri.getPath() == null ? "" : uri.getPath().replaceAll("/+$", "");
+        base = (target.usesTls() ? "https://" : "http://") + uri.getRawAuthority() + path + "/v1/";
+        token = target.token();
         this.clocks = clocks;
         HttpClient.Builder builder = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
                 .connectTimeout(CONNECT_TIMEOUT)
                 .executor(executor);
-        options.tls.ifPresent(clientTls -> builder.sslContext(clientTls.context()));
+        target.tls().ifPresent(clientTls -> builder.sslContext(clientTls.context()));
         client = builder.build();
     }
 

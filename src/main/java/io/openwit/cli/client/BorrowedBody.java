@@ -1,4 +1,4 @@
-package io.openwit.cli.load;
+package io.openwit.cli.client;
 
 import java.net.http.HttpRequest;
 import java.nio.ByteBuffer;

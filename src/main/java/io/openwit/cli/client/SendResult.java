@@ -1,4 +1,4 @@
-package io.openwit.cli.load;
+package io.openwit.cli.client;
 
 import io.openwit.wire.otlp.answer.FirstRejections;
 import java.util.Optional;
@@ -24,10 +24,10 @@ public sealed interface SendResult {
     /// @param delayNanos the delay that the server asked for; -1 if it asked for none
     /// @param throttled whether the server answered, and asked for a later attempt
     record Again(long delayNanos, boolean throttled, String why) implements SendResult {
-        static final long NO_DELAY = -1;
+        public static final long NO_DELAY = -1;
 
         /// There was no answer: the connection was refused or broke, or the time was up.
-        static Again unanswered(String why) {
+        public static Again unanswered(String why) {
             return new Again(NO_DELAY, false, why);
         }
     }
@@ -36,7 +36,7 @@ public sealed interface SendResult {
     ///
     /// @param isTooLarge whether the answer over HTTP blames the size of the request
     record Refused(String why, boolean isTooLarge) implements SendResult {
-        Refused(String why) {
+        public Refused(String why) {
             this(why, false);
         }
     }
