@@ -5,7 +5,7 @@ import * as format from './format.js';
 import {bar} from './parts.js';
 import {link} from './route.js';
 
-const DOORS = {grpc: 'OTLP/gRPC', http: 'OTLP/HTTP', bulk: 'Arrow', kafka: 'Kafka'};
+const SOURCES = {grpc: 'OTLP/gRPC', http: 'OTLP/HTTP', bulk: 'Arrow', kafka: 'Kafka'};
 const FOLLOWERS = {copy: 'Copy of the WAL', handoff: 'Handoff', archive: 'Archive', metastore: 'Postgres'};
 
 /** A follower with a younger backlog only waits for its next round. */
@@ -91,16 +91,16 @@ function followerStage(follower) {
   };
 }
 
-function columnsOf({doors, rates, gateway, wal, followers, storage}) {
+function columnsOf({doors: sources, rates, gateway, wal, followers, storage}) {
   return [
     [
       'Sources',
-      doors.map(door => ({
-        id: `door:${door.name}`,
-        title: DOORS[door.name] ?? door.name,
-        rate: door.rows_per_second,
+      sources.map(source => ({
+        id: `source:${source.name}`,
+        title: SOURCES[source.name] ?? source.name,
+        rate: source.rows_per_second,
         href: link('tenants'),
-        detail: door.rows_per_second > 0 ? `${format.bytes(door.bytes_per_second)}/s` : door.address,
+        detail: source.rows_per_second > 0 ? `${format.bytes(source.bytes_per_second)}/s` : source.address,
       })),
     ],
     [
@@ -154,10 +154,10 @@ function columnsOf({doors, rates, gateway, wal, followers, storage}) {
   ].filter(([, stages]) => stages.length > 0);
 }
 
-function edgesOf({doors, wal, followers}) {
+function edgesOf({doors: sources, wal, followers}) {
   const follow = (from, to, follower) => ({from, to, rate: follower.rows_per_second, isFailing: follower.failing});
   return [
-    ...doors.map(door => ({from: `door:${door.name}`, to: 'gateway', rate: door.rows_per_second})),
+    ...sources.map(source => ({from: `source:${source.name}`, to: 'gateway', rate: source.rows_per_second})),
     {from: 'gateway', to: 'wal', rate: wal?.rows_per_second},
     ...followers.filter(follower => !isCopy(follower)).map(follower => follow('wal', follower.name, follower)),
     ...followers

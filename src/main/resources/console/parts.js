@@ -111,7 +111,7 @@ function severityLevel(number) {
 export function rowLine(row, {isOpen = false} = {}) {
   const pairs = (map, prefix) => Object.entries(map ?? {}).map(([key, value]) => [prefix + key, format.text(value)]);
   return h(
-    `details.row.${row.duplicate ? 'repeat' : ''}`,
+    `details.row.${row.duplicate ? 'duplicate' : ''}`,
     {open: isOpen},
     h(
       'summary',

@@ -65,7 +65,7 @@ public final class AdminGuard {
         }
     }
 
-    /// @return empty if the path needs no viewer
+    /// @return empty if the path needs no caller
     Optional<AdminCaller> admit(AdminAccessLevel access, Request request) throws RouteException {
         if (access == AdminAccessLevel.SCRAPER && hasMetrics && !mayReadMetrics(request)) {
             throw refused(request, HttpStatus.UNAUTHORIZED_401,
@@ -74,17 +74,17 @@ public final class AdminGuard {
         if (!access.needsViewer()) {
             return Optional.empty();
         }
-        AdminCaller viewer = findViewer(request).orElseThrow(() -> refused(request, HttpStatus.UNAUTHORIZED_401,
+        AdminCaller caller = findViewer(request).orElseThrow(() -> refused(request, HttpStatus.UNAUTHORIZED_401,
                 (request.getHeaders().contains(HttpHeader.AUTHORIZATION)
                         ? "the token is unknown or has expired"
                         : "a token is needed: Authorization: Bearer TOKEN")
                         + aboutCertificate(certificateName(request))));
-        if (viewer.tenant().isPresent() && !access.admitsTenant(BrowserOriginGuard.isBrowser(request.getHeaders()))) {
+        if (caller.tenant().isPresent() && !access.admitsTenant(BrowserOriginGuard.isBrowser(request.getHeaders()))) {
             throw new RouteException(HttpStatus.FORBIDDEN_403, "the token of a tenant cannot call "
                     + Request.getPathInContext(request) + ": use the one in admin.token_file"
                     + " (docs/security.md#the-admin-port)");
         }
-        return Optional.of(viewer);
+        return Optional.of(caller);
     }
 
     boolean mayKnowAllTenants(Request request) {

@@ -18,7 +18,10 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;
@@ -115,7 +118,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
 
     private void answer(AdminPath entry, Request request, AdminReply reply)
             throws IOException, InterruptedException, RouteException {
-        Optional<AdminCaller> viewer = guard.admit(entry.access(), request);
+        Optional<AdminCaller> caller = guard.admit(entry.access(), request);
         String id = entry.idIn(Request.getPathInContext(request));
         switch (entry) {
             case CONSOLE -> ConsoleFiles.serve(ConsoleFiles.PAGE, reply);
@@ -126,11 +129,11 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
                 NodeStatus node = guard.mayKnowAllTenants(request) ? status.get() : status.get().withoutTenants();
                 reply.page(node.ready() ? HttpStatus.OK_200 : HttpStatus.SERVICE_UNAVAILABLE_503, node);
             }
-            default -> reply.send(ask(entry, viewer.orElseThrow(), id, request));
+            default -> reply.send(ask(entry, caller.orElseThrow(), id, request));
         }
     }
 
-    private Record ask(AdminPath entry, AdminCaller viewer, String id, Request request)
+    private Record ask(AdminPath entry, AdminCaller caller, String id, Request request)
             throws IOException, InterruptedException, RouteException {
         AdminRoute route = Optional.ofNullable(routes.get(entry)).orElseThrow(entry::missing);
         byte[] body;
@@ -142,7 +145,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
         }
         try {
             return route.answer(new AdminRequest(
-                    viewer, id, Request.extractQueryParameters(request).toMultiMap(), new String(body, UTF_8),
+                    caller, id, Request.extractQueryParameters(request).toMultiMap(), new String(body, UTF_8),
                     Request.getServerName(request), AdminGuard.addressOf(request)));
         } catch (IllegalArgumentException e) {
             throw new RouteException(HttpStatus.BAD_REQUEST_400, String.valueOf(e.getMessage()));
@@ -161,5 +164,51 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         writer.write(body, telemetry.metrics().scrape());
         reply.whole(HttpStatus.OK_200, writer.getContentType(), body.toByteArray());
+    }
+
+    /// Serves the files of the console from the class path. They have no data of the node, so they need no token.
+    private static final class ConsoleFiles {
+        static final String PAGE = "index.html";
+
+        /// The page runs only its own scripts, calls only this node, and cannot turn a text into markup.
+        private static final String POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self';"
+                + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
+                + " require-trusted-types-for 'script'; trusted-types 'none'";
+
+        private static final Pattern NAME = Pattern.compile("[a-z]+\\.(html|js|css|svg)");
+
+        private static final Map<String, String> TYPES = Map.of(
+                "html", "text/html; charset=utf-8",
+                "js", "text/javascript; charset=utf-8",
+                "css", "text/css; charset=utf-8",
+                "svg", "image/svg+xml");
+
+        /// `pom.xml` has the same version.
+        private static final String UPLOT = "/META-INF/resources/webjars/uplot/1.6.30/dist/";
+
+        private static final Map<String, String> LIBRARIES =
+                Map.of("uplot.js", UPLOT + "uPlot.esm.js", "uplot.css", UPLOT + "uPlot.min.css");
+
+        private ConsoleFiles() {}
+
+        /// Every answer of the port gets these headers, because a browser can open any of them as a page.
+        static void protect(Response response) {
+            HttpFields.Mutable headers = response.getHeaders();
+            headers.put("Content-Security-Policy", POLICY);
+            headers.put("X-Content-Type-Options", "nosniff");
+            headers.put("Cross-Origin-Resource-Policy", "same-origin");
+            headers.put(HttpHeader.CACHE_CONTROL, "no-store");
+        }
+
+        static void serve(String name, AdminReply reply) throws IOException, RouteException {
+            Matcher parts = NAME.matcher(name);
+            String resource = LIBRARIES.getOrDefault(name, "/console/" + name);
+            try (InputStream file = parts.matches() ? ConsoleFiles.class.getResourceAsStream(resource) : null) {
+                if (file == null) {
+                    throw RouteException.unknown("the console has no such file");
+                }
+                reply.whole(HttpStatus.OK_200, TYPES.getOrDefault(parts.group(1), ""), file.readAllBytes());
+            }
+        }
     }
 }

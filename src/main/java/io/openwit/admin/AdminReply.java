@@ -23,7 +23,7 @@ final class AdminReply {
         this.callback = callback;
     }
 
-    /// Sends what a [AdminRoute] has returned.
+    /// Sends what an [AdminRoute] has returned.
     void send(Record answer) throws IOException, RouteException {
         if (!(answer instanceof AdminRoute.Streamed(String contentType, AdminRoute.Body body))) {
             page(HttpStatus.OK_200, answer);

@@ -10,7 +10,7 @@ import java.util.Optional;
 /// @param host the name or address by which the caller has reached the node
 /// @param client the caller's address, for the audit file
 public record AdminRequest(
-        AdminCaller viewer, String id, Map<String, List<String>> parameters, String body, String host, String client) {
+        AdminCaller caller, String id, Map<String, List<String>> parameters, String body, String host, String client) {
     /// The first value of a parameter, which may be the empty text.
     public Optional<String> given(String name) {
         return parameters.getOrDefault(name, List.of()).stream().findFirst();

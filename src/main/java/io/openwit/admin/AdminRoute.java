@@ -11,13 +11,13 @@ public interface AdminRoute {
     /// The header of a response that has a warning about its answer.
     String WARNING_HEADER = "X-OpenWit-Warning";
 
-    /// A page for [PageJson], or [Streamed]. It is limited to what the viewer may see.
+    /// A page for [PageJson], or [Streamed]. It is limited to what the caller may see.
     ///
     /// @throws IllegalArgumentException a parameter or the body is malformed; the answer is 400
     /// @throws IOException the answer is 503
-    Record answer(AdminRequest question) throws IOException, InterruptedException, RouteException;
+    Record answer(AdminRequest request) throws IOException, InterruptedException, RouteException;
 
-    /// The page of every answer that refuses a request.
+    /// The page of every answer that rejects a request.
     record Failure(String error) {}
 
     /// An answer that is sent while it is written.

@@ -11,7 +11,8 @@ import java.util.Optional;
 /// @param state why it does or does not, such as `draining`
 /// @param detail what the operator can do about the state; empty if there is nothing to do
 /// @param role of the process, such as `standalone`
-/// @param ports the open ports: name to HOST:PORT, in the order of the `ready` line
+/// @param doors the open ports: name to HOST:PORT, in the order of the `ready` line;
+///     named `doors` because it is a released JSON field
 /// @param syncOnWrite whether this node forces rows to the disk before it acknowledges them
 public record NodeStatus(
         boolean ready,

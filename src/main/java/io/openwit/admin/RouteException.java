@@ -2,7 +2,7 @@ package io.openwit.admin;
 
 import org.eclipse.jetty.http.HttpStatus;
 
-/// Refuses a request with an HTTP status. The message is one line for the caller.
+/// Rejects a request with an HTTP status. The message is one line for the caller.
 public final class RouteException extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -14,7 +14,7 @@ public final class RouteException extends Exception {
         this.status = status;
     }
 
-    /// What a question names does not exist, or belongs to another tenant.
+    /// What a request names does not exist, or belongs to another tenant.
     public static RouteException unknown(String message) {
         return new RouteException(HttpStatus.NOT_FOUND_404, message);
     }

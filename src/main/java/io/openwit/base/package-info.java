@@ -10,7 +10,7 @@
 /// | `keys`, `reload` | keys of the configuration with their values; files that are read again when they change |
 /// | `fairness` | room and turns, divided among tenants |
 /// | `disk`, `objects`, `postgres` | files that survive a crash, buckets, the database |
-/// | `deadletter` | what was refused because of its content |
+/// | `deadletter` | what was rejected because of its content |
 /// | `net`, `tls` | host names, proxies, limits of connections, certificates |
 /// | `natives`, `system` | what native code needs from the machine; what only Linux has |
 @NullMarked

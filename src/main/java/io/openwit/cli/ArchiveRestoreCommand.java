@@ -171,7 +171,7 @@ final class ArchiveRestoreCommand extends Subcommand {
                     ResendTarget.storage(config, clocks).checked());
             Path answers = stateOr(usualState(reader, address.toString()));
             ResendProgress counts = ArchiveRestore.toStorage(source, address, disk, answers, report::resume);
-            shares.forEach((node, share) -> share.leftOut()
+            shares.forEach((node, filter) -> filter.leftOut()
                     .forEach(line -> say("left out of " + node.name() + ": " + line)));
             report.printSum(counts, true);
             return counts.complete() && shares.values().stream().noneMatch(RestoreFilter::hasLeftOutUnknown);
@@ -188,7 +188,7 @@ final class ArchiveRestoreCommand extends Subcommand {
         try (answered) {
             ResendProgress counts = report.resume(answered).run(source);
             report.printSum(counts, false);
-            // An OTLP backend stores a repeat, so the answers stay until it has everything.
+            // An OTLP backend stores a duplicate, so the answers stay until it has everything.
             if (counts.complete()) {
                 answered.remove();
             }
@@ -234,11 +234,11 @@ final class ArchiveRestoreCommand extends Subcommand {
         if (request.gapsOnly()) {
             return "sending the batches of " + recordedGaps + " gaps" + to;
         }
-        String repeats = output.isOtlp()
+        String duplicates = output.isOtlp()
                 ? ", which stores again what it already has"
                 : ", which drops a batch whose id it knows"
                         + (request.allRows() ? ", even if it has only the selected rows of it" : "");
-        return "sending every selected batch" + to + repeats + "; " + recordedGaps
+        return "sending every selected batch" + to + duplicates + "; " + recordedGaps
                 + " gaps are recorded, and --gaps sends only those";
     }
 
@@ -248,13 +248,13 @@ final class ArchiveRestoreCommand extends Subcommand {
             HandoffConfig config, ArchiveReader reader, ArchiveSelection selection, ResendReport report)
             throws CommandException, IOException, InterruptedException {
         FlightEndpoint address = config.endpoint();
-        RestoreFilter share = all ? RestoreFilter.all() : share(reader, address);
-        BatchSource source = new ArchiveRestore(reader, selection, share, ResendTarget.storage(config, clocks).checked());
+        RestoreFilter filter = all ? RestoreFilter.all() : share(reader, address);
+        BatchSource source = new ArchiveRestore(reader, selection, filter, ResendTarget.storage(config, clocks).checked());
         Path usual = reader.directory().resolve("restore-" + address.host() + "-" + address.port() + ".state");
         ResendProgress counts = ArchiveRestore.toStorage(source, address, disk, stateOr(usual), report::resume);
-        share.leftOut().forEach(line -> say("left out: " + line));
+        filter.leftOut().forEach(line -> say("left out: " + line));
         report.printSum(counts, true);
-        return counts.complete() && !share.hasLeftOutUnknown();
+        return counts.complete() && !filter.hasLeftOutUnknown();
     }
 
     private RestoreFilter share(ArchiveReader reader, FlightEndpoint to) throws CommandException {

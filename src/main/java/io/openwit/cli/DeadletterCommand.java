@@ -34,8 +34,8 @@ import picocli.CommandLine.Parameters;
 final class DeadletterCommand extends CommandGroup {
     private static final String PATH = "/api/deadletters";
 
-    /// A command that can be limited to the letters of one output.
-    abstract static class LetterCommand extends AdminCommand {
+    /// A command that can be limited to the dead letters of one output.
+    abstract static class OutputSubcommand extends AdminCommand {
         @Option(names = "--output", paramLabel = "NAME", description = "Only for this output.")
         private @Nullable String output;
 
@@ -50,7 +50,7 @@ final class DeadletterCommand extends CommandGroup {
             name = "ls",
             description = "Lists batches, Kafka records and rows, and why each was rejected. The newest of each kind"
                     + " come first.")
-    static final class Ls extends LetterCommand {
+    static final class Ls extends OutputSubcommand {
         private static final String FORM = "%-28s %-16s %-8s %8s  %-30s %s%n";
 
         @Option(names = "--limit", paramLabel = "N", defaultValue = "100",
@@ -60,27 +60,27 @@ final class DeadletterCommand extends CommandGroup {
         @Override
         int run(AdminClient admin) throws CommandException, InterruptedException {
             PrintWriter out = out();
-            List<?> letters =
+            List<?> deadLetters =
                     admin.get(narrowed(PATH + "?limit=" + limit, '&'), DeadLetterPages.Listing.class).deadLetters();
-            if (letters.isEmpty()) {
+            if (deadLetters.isEmpty()) {
                 out.println("there are no dead letters");
                 return ExitCode.DONE;
             }
             out.printf(FORM, "id", "tenant", "signal", "rows", "at", "place: reason");
-            for (Object letter : letters) {
-                Line of = PageJson.as(Line.class, letter);
+            for (Object deadLetter : deadLetters) {
+                Line of = PageJson.as(Line.class, deadLetter);
                 out.printf(FORM, known(of.id), known(of.tenant), known(of.signal), known(of.rows), known(of.at),
                         of.output.map(name -> "output " + name + " at ").orElse("") + of.place() + ": " + of.reason);
             }
             return ExitCode.DONE;
         }
 
-        /// What is printed of the letters of all kinds. A damaged letter may lack fields.
+        /// What is printed of the dead letters of all kinds. A damaged dead letter may lack fields.
         private record Line(
                 String id, @Nullable String tenant, @Nullable String signal, @Nullable Long rows, @Nullable String at,
                 Optional<String> output, @Nullable String topic, long partition, long offset,
                 Optional<String> endpoint, @Nullable String source, String reason) {
-            /// The Kafka record, the endpoint that refused the batch, or the source that refused the rows.
+            /// The Kafka record, the endpoint that rejected the batch, or the source that rejected the rows.
             String place() {
                 return topic != null ? topic + "/" + partition + " offset " + offset : endpoint.orElse(known(source));
             }
@@ -96,7 +96,7 @@ final class DeadletterCommand extends CommandGroup {
             name = "show",
             description = "Prints one dead letter as lines of JSON: the rows of a batch or request as OTLP, or a record"
                     + " with key, headers and value.")
-    static final class Show extends LetterCommand {
+    static final class Show extends OutputSubcommand {
         @Parameters(paramLabel = "ID", description = "An id from `deadletter ls`, or a batch for all its dead letters.")
         private String id;
 
@@ -113,7 +113,7 @@ final class DeadletterCommand extends CommandGroup {
             description = "Sends batches to storage or their output again, and records and rows to the gateway, and"
                     + " waits for the answers. Storage does not store accepted rows twice, but an OTLP output may get"
                     + " them twice if an answer is lost or the node is killed.")
-    static final class Redrive extends LetterCommand {
+    static final class Redrive extends OutputSubcommand {
         @Parameters(paramLabel = "ID", arity = "0..*",
                 description = "Ids from `deadletter ls`, or batches for all their dead letters. Default: all.")
         private @Nullable List<String> ids;
@@ -124,7 +124,7 @@ final class DeadletterCommand extends CommandGroup {
             RedriveResult result = admin.post(narrowed(PATH + "/redrive", '?'), chosen, RedriveResult.class);
             result.reasons().forEach(err()::println);
             say(result.stored() + " stored, " + result.refused() + " refused");
-            // A `partial_success` leaves no letter, but a reason.
+            // A `partial_success` leaves no dead letter, but a reason.
             return result.refused() == 0 && result.reasons().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
         }
     }
@@ -134,14 +134,14 @@ final class DeadletterCommand extends CommandGroup {
             name = "set-aside",
             description = "Moves a batch to the dead letters of storage and of each output that it waits for. Only"
                     + " `deadletter redrive` sends it again.")
-    static final class SetAside extends LetterCommand {
+    static final class SetAside extends OutputSubcommand {
         @Parameters(paramLabel = "ID", description = "The batch that alarm batch-refused or output-failing names.")
         private String id;
 
         @Override
         int run(AdminClient admin) throws CommandException, InterruptedException {
             DeadLetterPages.Moved moved = admin.post(narrowed(PATH + "/set-aside", '?'), id, DeadLetterPages.Moved.class);
-            moved.letters().orElse(List.of(id)).forEach(letter -> say(letter + " is a dead letter"));
+            moved.letters().orElse(List.of(id)).forEach(deadLetter -> say(deadLetter + " is a dead letter"));
             return ExitCode.DONE;
         }
     }

@@ -122,7 +122,7 @@ final class EraseCommand extends AdminCommand {
     }
 
     /// With several nodes, all ingest nodes pause the tenant until each storage has deleted its files. Otherwise a
-    /// storage would get later rows first and refuse the order, or a former owner would take later rows for duplicates
+    /// storage would get later rows first and reject the order, or a former owner would take later rows for duplicates
     /// of erased ones.
     private void erase(ErasureScope scope) throws InterruptedException {
         List<ErasingNode> held = new ArrayList<>();

@@ -44,7 +44,7 @@ final class ErasureScope implements AutoCloseable {
     /// Asks the given nodes, and the members of their clusters.
     ///
     /// @param without names that do not count as missing
-    /// @throws CommandException a given node does not answer, or refuses the request
+    /// @throws CommandException a given node does not answer, or rejects the request
     void find(AdminClient first, List<String> furtherUrls, List<String> without)
             throws CommandException, InterruptedException {
         List<AdminClient> given = new ArrayList<>(List.of(first));
@@ -86,23 +86,23 @@ final class ErasureScope implements AutoCloseable {
 
     /// @param listing the admin address of the node that knows the member
     private void reach(String name, ClusterPage.Shown member, URI listing) throws InterruptedException {
-        String source = member.doors().get("admin");
-        if (!member.alive() || source == null) {
+        String address = member.doors().get("admin");
+        if (!member.alive() || address == null) {
             missing.put(name, "it is " + member.state());
             return;
         }
         // The token must not go to whatever listens on that port of this machine.
-        if (HostPort.isLoopback(HostPort.parse(source).host())
+        if (HostPort.isLoopback(HostPort.parse(address).host())
                 && !HostPort.isLoopback(Objects.requireNonNull(HostParser.of(listing)))) {
             missing.put(name, "its admin port listens only on its own machine" + HINT);
             return;
         }
         try {
-            ErasingNode node = new ErasingNode(open(listing.getScheme() + "://" + source), tenant);
+            ErasingNode node = new ErasingNode(open(listing.getScheme() + "://" + address), tenant);
             if (name.equals(node.name())) {
                 add(node);
             } else {
-                missing.put(name, "the node at its admin address " + source + " is " + node.name() + HINT);
+                missing.put(name, "the node at its admin address " + address + " is " + node.name() + HINT);
             }
         } catch (CommandException e) {
             missing.put(name, e.getMessage() + HINT);

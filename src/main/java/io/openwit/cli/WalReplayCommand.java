@@ -126,11 +126,11 @@ final class WalReplayCommand extends WalCommand.Reading {
             @Nullable AnsweredBatches before)
             throws CommandException, IOException, InterruptedException {
         Map<String, Boolean> known = copy.outputs();
-        List<String> owed = known.entrySet().stream().filter(Map.Entry::getValue).map(Map.Entry::getKey).toList();
+        List<String> undelivered = known.entrySet().stream().filter(Map.Entry::getValue).map(Map.Entry::getKey).toList();
         ResendReport report = new ResendReport(ResendReport.Source.WAL_COPY, spec.commandLine(), Optional.empty());
         boolean isComplete;
         if (output.isPresent()) {
-            // Without any head, nothing is known about the outputs, and nothing is owed to them.
+            // Without any head, nothing is known about the outputs, and nothing counts as undelivered.
             if (copy.hasEndpoints() || !known.isEmpty()) {
                 requireAmong(known.keySet(), output.get());
             }
@@ -139,11 +139,11 @@ final class WalReplayCommand extends WalCommand.Reading {
             isComplete = send(copy.toOutput(output.get().name(), to), output, before, report).complete();
         } else if (!copy.hasEndpoints() && !known.isEmpty()) {
             say(NO_HANDOFF);
-            isComplete = owed.isEmpty();
+            isComplete = undelivered.isEmpty();
         } else {
             isComplete = send(copy.toStorage(storage), output, before, report).complete();
         }
-        nameOthers(output, output.isPresent() && copy.hasEndpoints(), owed);
+        nameOthers(output, output.isPresent() && copy.hasEndpoints(), undelivered);
         return isComplete;
     }
 
@@ -160,14 +160,14 @@ final class WalReplayCommand extends WalCommand.Reading {
             throw noWal();
         }
         OfflineRecipients recipients = new OfflineRecipients(disk, wal);
-        List<String> owed = recipients.owedOutputs();
-        Set<String> withLetters = nameLetters(wal, recipients);
+        List<String> undelivered = recipients.owedOutputs();
+        Set<String> withDeadLetters = nameDeadLetters(wal, recipients);
         boolean isComplete;
         if (output.isPresent()) {
-            isComplete = toOutput(wal, recipients, output.get()) && !withLetters.contains(output.get().name());
+            isComplete = toOutput(wal, recipients, output.get()) && !withDeadLetters.contains(output.get().name());
         } else if (recipients.hasOnlyOutputs()) {
             say(NO_HANDOFF);
-            isComplete = owed.isEmpty() && withLetters.isEmpty();
+            isComplete = undelivered.isEmpty() && withDeadLetters.isEmpty();
         } else {
             WalReplay replay = WalReplay.toStorage(disk, wal, storage);
             for (ResendTarget to : storage.values()) {
@@ -177,9 +177,9 @@ final class WalReplayCommand extends WalCommand.Reading {
                     throw CommandException.failed("--token-file cannot be used: " + FailureText.of(e), e);
                 }
             }
-            isComplete = fromDirectory(replay, output, storage) && !withLetters.contains(STORAGE);
+            isComplete = fromDirectory(replay, output, storage) && !withDeadLetters.contains(STORAGE);
         }
-        nameOthers(output, output.isPresent() && recipients.isStorageOwed(), owed);
+        nameOthers(output, output.isPresent() && recipients.isStorageOwed(), undelivered);
         return isComplete ? ExitCode.DONE : ExitCode.FAILED;
     }
 
@@ -215,7 +215,7 @@ final class WalReplayCommand extends WalCommand.Reading {
             bar.expect(replay::backlogBytes);
             ResendReport report = new ResendReport(ResendReport.Source.WAL, spec.commandLine(), Optional.of(bar));
             ResendProgress counts = send(replay, output, before, report);
-            // An OTLP backend stores a repeat, so the answers of an output stay until it has everything.
+            // An OTLP backend stores a duplicate, so the answers of an output stay until it has everything.
             if (before != null && (output.isPresent() ? counts.complete() : counts.failures() == 0)) {
                 before.remove();
             }
@@ -223,10 +223,10 @@ final class WalReplayCommand extends WalCommand.Reading {
         }
     }
 
-    /// Reports the batches that any recipient refused before the node was lost. They are no longer in the WAL.
+    /// Reports the batches that any recipient rejected before the node was lost. They are no longer in the WAL.
     ///
     /// @return the names of the outputs that have some, and [#STORAGE]
-    private Set<String> nameLetters(WalVerifier wal, OfflineRecipients recipients) throws IOException {
+    private Set<String> nameDeadLetters(WalVerifier wal, OfflineRecipients recipients) throws IOException {
         Set<String> names = new HashSet<>();
         if (hasRefusedBatches(wal.directory().resolveSibling("deadletter"), "storage", "the deadletter directory")) {
             names.add(STORAGE);
@@ -242,12 +242,12 @@ final class WalReplayCommand extends WalCommand.Reading {
     /// Reports the dead letters in one directory.
     ///
     /// @param place where another node expects the files
-    private boolean hasRefusedBatches(Path letters, String recipient, String place) throws IOException {
-        long count = disk.exists(letters)
-                ? disk.list(letters).stream().filter(name -> name.endsWith(".arrows")).count()
+    private boolean hasRefusedBatches(Path deadLetters, String recipient, String place) throws IOException {
+        long count = disk.exists(deadLetters)
+                ? disk.list(deadLetters).stream().filter(name -> name.endsWith(".arrows")).count()
                 : 0;
         if (count > 0) {
-            tell("not delivered: " + count + " batches that " + recipient + " has rejected are in " + letters
+            tell("not delivered: " + count + " batches that " + recipient + " has rejected are in " + deadLetters
                     + ": copy their files to " + place + " of another node while it is stopped");
         }
         return count > 0;

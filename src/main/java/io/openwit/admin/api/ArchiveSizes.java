@@ -27,9 +27,9 @@ public record ArchiveSizes(Wiring wiring, Optional<Function<NodeId, ArchiveTable
             String node, long days, long bytes, Optional<List<String>> outputsWithGaps, Optional<Boolean> inBucket) {}
 
     @Override
-    public Size answer(AdminRequest question) throws IOException {
+    public Size answer(AdminRequest request) throws IOException {
         NodeId node = wiring.get(NodeSettings.NODE_ID_KEY);
-        NodeId chosen = ClusterPage.named(question.given("node").orElse(""), node);
+        NodeId chosen = ClusterPage.named(request.given("node").orElse(""), node);
         if (chosen.equals(node)) {
             Path data = wiring.directory().path();
             ArchiveReader own = new ArchiveReader(new FileDisk(), data.resolve("archive"));

@@ -1,5 +1,6 @@
 package io.openwit.admin.api;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardOpenOption.WRITE;
@@ -7,8 +8,10 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.stepper.IdleStepper;
 import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Audit;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.BufferedOutputStream;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -19,7 +22,9 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /// Writes the audit events of this process to `audit.jsonl`, one JSON line each. A full file becomes `audit.1.jsonl`,
@@ -123,6 +128,33 @@ public final class AuditFile implements IdleStepper {
                 // Otherwise a line that a full disk has cut would stay, and the same events would follow it.
                 channel.truncate(end);
                 throw e;
+            }
+        }
+    }
+
+    /// Saves the newest lines of each kind of event from an audit file that is about to be replaced. So frequent
+    /// events, such as refusals, cannot push rare ones out.
+    private static final class AuditHistory {
+        private AuditHistory() {}
+
+        /// Copies lines in their order. It reads the file twice, so that it holds one line at a time.
+        ///
+        /// @param maxBytesOfKind most bytes that are copied of one kind of event
+        static void copyNewest(Path file, long maxBytesOfKind, OutputStream to) throws IOException {
+            Map<String, Long> bytesLeft = new HashMap<>();
+            // ISO 8859-1 has one character for each byte, and takes the bytes of a damaged file too.
+            try (BufferedReader lines = Files.newBufferedReader(file, ISO_8859_1)) {
+                for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                    bytesLeft.merge(Audit.eventOf(line), line.length() + 1L, Long::sum);
+                }
+            }
+            try (BufferedReader lines = Files.newBufferedReader(file, ISO_8859_1)) {
+                for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                    long bytes = line.length() + 1L;
+                    if (bytesLeft.merge(Audit.eventOf(line), -bytes, Long::sum) + bytes <= maxBytesOfKind) {
+                        to.write((line + "\n").getBytes(ISO_8859_1));
+                    }
+                }
             }
         }
     }

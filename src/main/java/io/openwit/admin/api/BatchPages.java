@@ -74,10 +74,10 @@ public final class BatchPages {
         routes.add(AdminPath.BATCHES, this::search);
     }
 
-    private Page find(AdminRequest question) throws IOException, RouteException {
-        BatchId id = BatchId.parse(question.id());
+    private Page find(AdminRequest request) throws IOException, RouteException {
+        BatchId id = BatchId.parse(request.id());
         return page(one.of(id)
-                .filter(batch -> question.viewer().maySee(batch.tenant()))
+                .filter(batch -> request.caller().maySee(batch.tenant()))
                 .orElseThrow(() -> RouteException.unknown("batch " + id + " is not known (yet)")));
     }
 
@@ -88,7 +88,7 @@ public final class BatchPages {
             throw new IllegalArgumentException("batches can be searched by " + SEARCHED + ", not by " + unknown);
         }
         BatchSearch search = new BatchSearch(
-                wanted.viewer().tenant().or(() -> value(wanted, "tenant", TenantId::new)),
+                wanted.caller().tenant().or(() -> value(wanted, "tenant", TenantId::new)),
                 value(wanted, "from", Instant::parse),
                 value(wanted, "to", Instant::parse),
                 value(wanted, "state", BatchInfo.State::valueOf),

@@ -47,6 +47,7 @@ public record ClusterPage(
     /// @param node the one that answers
     public record Members(String node, @Nullable String leader, long term, List<Shown> members) {}
 
+    /// @param doors the open ports; named `doors` because it is a released JSON field
     /// @param waitsFor only the draining node itself knows what it waits for
     public record Shown(
             String node, List<String> roles, String state, boolean alive, int usedPercent, int waiting,
@@ -55,8 +56,8 @@ public record ClusterPage(
 
     public void addTo(AdminServer routes) {
         routes.add(AdminPath.CLUSTER, _ -> members());
-        routes.add(AdminPath.DRAIN, question -> drain(question, true));
-        routes.add(AdminPath.UNDRAIN, question -> drain(question, false));
+        routes.add(AdminPath.DRAIN, request -> drain(request, true));
+        routes.add(AdminPath.UNDRAIN, request -> drain(request, false));
     }
 
     private Members members() {
@@ -111,9 +112,9 @@ public record ClusterPage(
     }
 
     /// Empties a node, or lets it take work again. Does not wait until it is empty.
-    private Members drain(AdminRequest question, boolean wanted) throws IOException {
+    private Members drain(AdminRequest request, boolean wanted) throws IOException {
         ClusterView seen = view.get();
-        NodeId chosen = named(question.body(), node);
+        NodeId chosen = named(request.body(), node);
         if (wanted || !isKnown(seen, chosen)) {
             check(seen, chosen);
         }
@@ -126,7 +127,7 @@ public record ClusterPage(
                     + ", of a control node or of an ingest node");
         }
         wake.run();
-        audit.drainOrdered(chosen.value(), wanted, question.client());
+        audit.drainOrdered(chosen.value(), wanted, request.client());
         return members();
     }
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param pattern their reason without numbers, positions and quoted values
 /// @param tenant null if unknown
-/// @param source as the label of `openwit_dead_letters_total`; null for a damaged letter of input
+/// @param source as the label of `openwit_dead_letters_total`; null for a damaged dead letter of input
 /// @param signal null if unknown
 record DeadLetterCause(String pattern, @Nullable TenantId tenant, @Nullable String source, @Nullable Signal signal) {
     /// Patterns and reasons of groups are cut to this length.

@@ -12,9 +12,10 @@ import org.jspecify.annotations.Nullable;
 /// What one dead letter holds. It may have secrets.
 ///
 /// @param tenant null if unknown
-/// @param batch the id of a refused batch; null for input
+/// @param batch the id of a rejected batch; null for input
 /// @param signal present if `value` is an OTLP request in protobuf whose rows have been read before
-/// @param value empty if the letter is damaged, or its content was too large to keep; of a batch only the first rows
+/// @param value empty if the dead letter is damaged, or its content was too large to keep; of a batch only the first
+///     rows
 /// @param hasHashes whether the operator's rules may have dropped and hashed parts of `value`
 /// @param request makes the request that a redrive submits to the gateway; empty if a redrive submits none
 @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -26,7 +27,7 @@ public record DeadLetterContent(
         byte[] value,
         boolean hasHashes,
         Optional<Function<RequestBody, ExportRequest>> request) {
-    /// Most rows of a letter that the console shows.
+    /// Most rows of a dead letter that the console shows.
     public static final int SHOWN_ROWS = 20;
 
     static DeadLetterContent without(String reason, @Nullable TenantId tenant) {

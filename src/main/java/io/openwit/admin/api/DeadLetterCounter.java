@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.stream.Stream;
 
-/// Counts the letters in the files of refused input by their cause. It remembers the counts of each file, and reads
-/// only the files that have changed. Thread-safe.
+/// Counts the dead letters in the files of rejected input by their cause. It remembers the counts of each file, and
+/// reads only the files that have changed. Thread-safe.
 final class DeadLetterCounter {
     /// Only so many of the newest files are counted. A file has about 1 MiB.
     private static final int MAX_FILES = 512;
@@ -27,24 +27,24 @@ final class DeadLetterCounter {
     /// No further file is counted when the newer ones have so many tallies together.
     private static final int MAX_TALLIES = 4096;
 
-    private final InputDeadLetterStore letters;
+    private final InputDeadLetterStore deadLetters;
     private final Map<Long, Counted> files = new HashMap<>();
 
     private record Counted(Stamp stamp, List<Tally> tallies) {}
 
-    /// The letters of one file that have one cause.
+    /// The dead letters of one file that have one cause.
     ///
-    /// @param reason of the newest letter
-    /// @param places where the letters begin in the file, the newest first
+    /// @param reason of the newest dead letter
+    /// @param places where the dead letters begin in the file, the newest first
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Tally(DeadLetterCause cause, String reason, long rows, Instant newest, int[] places) {}
 
-    DeadLetterCounter(InputDeadLetterStore letters) {
-        this.letters = letters;
+    DeadLetterCounter(InputDeadLetterStore deadLetters) {
+        this.deadLetters = deadLetters;
     }
 
-    synchronized void count(AdminCaller viewer, DeadLetterGroups groups) throws IOException {
-        NavigableMap<Long, Stamp> stamps = letters.stamps(MAX_FILES + 1);
+    synchronized void count(AdminCaller caller, DeadLetterGroups groups) throws IOException {
+        NavigableMap<Long, Stamp> stamps = deadLetters.stamps(MAX_FILES + 1);
         files.entrySet().removeIf(file -> !file.getValue().stamp().equals(stamps.get(file.getKey())));
         int counted = 0;
         int read = 0;
@@ -66,20 +66,20 @@ final class DeadLetterCounter {
                 files.put(number, file);
             }
             tallies += file.tallies().size();
-            add(number, file, viewer, groups);
+            add(number, file, caller, groups);
         }
     }
 
     private List<Tally> tallies(long file) throws IOException {
         Map<String, String> patterns = new HashMap<>();
         Map<DeadLetterCause, List<Kept>> byCause = new HashMap<>();
-        for (Kept kept : letters.read(file, false).reversed()) {
-            InputDeadLetter letter = kept.letter();
+        for (Kept kept : deadLetters.read(file, false).reversed()) {
+            InputDeadLetter deadLetter = kept.letter();
             DeadLetterCause cause = new DeadLetterCause(
-                    patterns.computeIfAbsent(letter.reason(), DeadLetterCause::patternOf),
-                    letter.tenant(),
-                    letter.source().isEmpty() ? null : letter.source(),
-                    letter.signal());
+                    patterns.computeIfAbsent(deadLetter.reason(), DeadLetterCause::patternOf),
+                    deadLetter.tenant(),
+                    deadLetter.source().isEmpty() ? null : deadLetter.source(),
+                    deadLetter.signal());
             byCause.computeIfAbsent(cause, _ -> new ArrayList<>()).add(kept);
         }
         return byCause.entrySet().stream().map(same -> tally(same.getKey(), same.getValue())).toList();
@@ -95,10 +95,10 @@ final class DeadLetterCounter {
                 newestFirst.stream().mapToInt(Kept::at).toArray());
     }
 
-    private void add(long number, Counted file, AdminCaller viewer, DeadLetterGroups groups) {
+    private void add(long number, Counted file, AdminCaller caller, DeadLetterGroups groups) {
         for (Tally tally : file.tallies()) {
-            if (viewer.maySee(tally.cause().tenant())) {
-                Stream<String> ids = Arrays.stream(tally.places()).mapToObj(at -> letters.id(number, at));
+            if (caller.maySee(tally.cause().tenant())) {
+                Stream<String> ids = Arrays.stream(tally.places()).mapToObj(at -> deadLetters.id(number, at));
                 groups.add(tally.cause(), tally.reason(), tally.places().length, tally.rows(), tally.newest(), ids);
             }
         }

@@ -48,11 +48,12 @@ public final class DeadLetterGroups {
             String reason, @Nullable TenantId tenant, @Nullable String source, @Nullable Signal signal, long letters,
             @Nullable Long rows, @Nullable Instant newest, String example, List<String> ids) {}
 
-    /// Adds letters with one cause. Add the newest first, because a group shows the first reason and the first ids.
+    /// Adds dead letters with one cause. Add the newest first, because a group shows the first reason and the first
+    /// ids.
     ///
     /// @param rows 0 if unknown
     /// @param newest [Instant#EPOCH] if unknown
-    /// @param ids of at least one of the letters
+    /// @param ids of at least one of the dead letters
     void add(DeadLetterCause cause, String reason, long letters, long rows, Instant newest, Stream<String> ids) {
         Group group = groups.computeIfAbsent(cause, _ -> new Group(cause, reason));
         group.letters += letters;
@@ -61,7 +62,7 @@ public final class DeadLetterGroups {
         ids.limit(MAX_IDS - group.ids.size()).forEach(group.ids::add);
     }
 
-    /// Notes that older letters were not counted.
+    /// Notes that older dead letters were not counted.
     void leaveOutRest() {
         isComplete = false;
     }

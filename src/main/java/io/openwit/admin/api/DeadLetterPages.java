@@ -15,10 +15,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Serves `/api/deadletters` and the paths below it, for all kinds of dead letters on this node. A viewer reaches only
-/// its own letters. Thread-safe.
+/// Serves `/api/deadletters` and the paths below it, for all kinds of dead letters on this node. A caller reaches only
+/// its own dead letters. Thread-safe.
 public record DeadLetterPages(List<DeadLetterCollection> all) {
-    /// Limits the letters of each kind in one answer.
+    /// Limits the dead letters of each kind in one answer.
     private static final int MAX_LETTERS = 1000;
 
     private static final String DEFAULT_LETTERS = "100";
@@ -26,7 +26,7 @@ public record DeadLetterPages(List<DeadLetterCollection> all) {
     /// @param deadLetters each kind has a record of its own
     public record Listing(List<Object> deadLetters) {}
 
-    /// @param letters empty if the only letter has the id that was given
+    /// @param letters empty if the only dead letter has the id that was given
     public record Moved(String id, Optional<List<String>> letters) {}
 
     public void addTo(AdminServer routes) {
@@ -36,37 +36,37 @@ public record DeadLetterPages(List<DeadLetterCollection> all) {
         routes.add(AdminPath.REDRIVE, this::redrive);
     }
 
-    private Listing list(AdminRequest question) throws IOException, RouteException {
-        List<DeadLetterCollection> kinds = kinds(question);
-        String text = question.given("limit").orElse(DEFAULT_LETTERS);
+    private Listing list(AdminRequest request) throws IOException, RouteException {
+        List<DeadLetterCollection> kinds = kinds(request);
+        String text = request.given("limit").orElse(DEFAULT_LETTERS);
         int limit = text.matches("\\d{1,4}") ? Integer.parseInt(text) : 0;
         if (limit < 1 || limit > MAX_LETTERS) {
             throw new IllegalArgumentException("limit must be 1 to " + MAX_LETTERS);
         }
         List<Object> found = new ArrayList<>();
         for (DeadLetterCollection kind : kinds) {
-            found.addAll(kind.newest(question.viewer(), limit));
+            found.addAll(kind.newest(request.caller(), limit));
         }
         return new Listing(found);
     }
 
-    private AdminRoute.Streamed show(AdminRequest question) {
+    private AdminRoute.Streamed show(AdminRequest request) {
         return new AdminRoute.Streamed("application/x-ndjson", (out, _) -> {
-            for (DeadLetterCollection kind : kindsOf(question.id(), question)) {
-                kind.show(question.id(), out);
+            for (DeadLetterCollection kind : kindsOf(request.id(), request)) {
+                kind.show(request.id(), out);
             }
         });
     }
 
     /// Moves a batch to the dead letters of each recipient that it waits for. Succeeds if the batch is there already.
-    private Moved setAside(AdminRequest question) throws IOException, InterruptedException, RouteException {
-        String id = question.body().strip();
+    private Moved setAside(AdminRequest request) throws IOException, InterruptedException, RouteException {
+        String id = request.body().strip();
         String batch = id.split("@", -1)[0];
         List<String> moved = new ArrayList<>();
         List<String> failures = new ArrayList<>();
-        for (DeadLetterCollection kind : kinds(question)) {
+        for (DeadLetterCollection kind : kinds(request)) {
             try {
-                if (kind.has(id, question.viewer()) || kind.setAside(id, question.viewer())) {
+                if (kind.has(id, request.caller()) || kind.setAside(id, request.caller())) {
                     moved.add(batch + kind.output().map(name -> "@" + name).orElse(""));
                 }
             } catch (IOException e) {
@@ -74,7 +74,7 @@ public record DeadLetterPages(List<DeadLetterCollection> all) {
             }
         }
         if (!failures.isEmpty()) {
-            moved.forEach(letter -> failures.add(letter + " is a dead letter"));
+            moved.forEach(deadLetter -> failures.add(deadLetter + " is a dead letter"));
             throw new IOException(String.join("; ", failures));
         }
         if (moved.isEmpty()) {
@@ -84,32 +84,32 @@ public record DeadLetterPages(List<DeadLetterCollection> all) {
         return new Moved(id, moved.equals(List.of(id)) ? Optional.empty() : Optional.of(moved));
     }
 
-    /// Sends letters again. Sends none if one of the ids does not exist.
-    private RedriveResult redrive(AdminRequest question) throws IOException, InterruptedException, RouteException {
+    /// Sends dead letters again. Sends none if one of the ids does not exist.
+    private RedriveResult redrive(AdminRequest request) throws IOException, InterruptedException, RouteException {
         Map<DeadLetterCollection, List<String>> chosen = new LinkedHashMap<>();
-        if (question.body().isBlank()) {
-            kinds(question).forEach(kind -> chosen.put(kind, List.of()));
+        if (request.body().isBlank()) {
+            kinds(request).forEach(kind -> chosen.put(kind, List.of()));
         } else {
-            for (String id : new LinkedHashSet<>(List.of(question.body().strip().split("\\s+")))) {
-                kindsOf(id, question).forEach(kind -> chosen.computeIfAbsent(kind, _ -> new ArrayList<>()).add(id));
+            for (String id : new LinkedHashSet<>(List.of(request.body().strip().split("\\s+")))) {
+                kindsOf(id, request).forEach(kind -> chosen.computeIfAbsent(kind, _ -> new ArrayList<>()).add(id));
             }
         }
         RedriveResult sum = RedriveResult.NONE;
         for (Map.Entry<DeadLetterCollection, List<String>> kind : chosen.entrySet()) {
             List<String> ids = kind.getValue();
             try {
-                sum = sum.plus(kind.getKey().redrive(ids, question.viewer()));
+                sum = sum.plus(kind.getKey().redrive(ids, request.caller()));
             } catch (IOException e) {
-                // A failure counts as a refusal, so that the other kinds are still sent.
+                // A failure counts as a rejection, so that the other kinds are still sent.
                 sum = sum.plus(new RedriveResult(0, Math.max(1, ids.size()), List.of(FailureText.of(e))));
             }
         }
         return sum;
     }
 
-    /// All kinds, or that of the output which the question names.
-    private List<DeadLetterCollection> kinds(AdminRequest question) throws RouteException {
-        Optional<String> output = question.given("output");
+    /// All kinds, or that of the output which the request names.
+    private List<DeadLetterCollection> kinds(AdminRequest request) throws RouteException {
+        Optional<String> output = request.given("output");
         List<DeadLetterCollection> kinds =
                 all.stream().filter(kind -> output.isEmpty() || kind.output().equals(output)).toList();
         if (kinds.isEmpty()) {
@@ -118,11 +118,11 @@ public record DeadLetterPages(List<DeadLetterCollection> all) {
         return kinds;
     }
 
-    /// A batch can have a letter for storage, and one for each output.
-    private List<DeadLetterCollection> kindsOf(String id, AdminRequest question) throws IOException, RouteException {
+    /// A batch can have a dead letter for storage, and one for each output.
+    private List<DeadLetterCollection> kindsOf(String id, AdminRequest request) throws IOException, RouteException {
         List<DeadLetterCollection> found = new ArrayList<>();
-        for (DeadLetterCollection kind : kinds(question)) {
-            if (kind.has(id, question.viewer())) {
+        for (DeadLetterCollection kind : kinds(request)) {
+            if (kind.has(id, request.caller())) {
                 found.add(kind);
             }
         }

@@ -19,7 +19,7 @@ import java.util.BitSet;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 
-/// Prints the rows of refused batches as lines of JSON. A node opens one batch at a time, because that takes much
+/// Prints the rows of rejected batches as lines of JSON. A node opens one batch at a time, because that takes much
 /// memory. Thread-safe.
 public final class DeadLetterPrinter {
     /// Memory for the opened rows of one batch.
@@ -35,14 +35,14 @@ public final class DeadLetterPrinter {
         void read(SealedRows rows) throws IOException, MalformedBatchException, MalformedRequestException;
     }
 
-    /// @param output empty for a letter of storage
-    void print(BatchDeadLetterStore letters, BatchDeadLetter letter, Optional<String> output, OutputStream out) throws IOException {
-        String head = "{\"batch_id\":\"" + letter.batch() + output.map(name -> "\",\"output\":\"" + name).orElse("");
+    /// @param output empty for a dead letter of storage
+    void print(BatchDeadLetterStore deadLetters, BatchDeadLetter deadLetter, Optional<String> output, OutputStream out) throws IOException {
+        String head = "{\"batch_id\":\"" + deadLetter.batch() + output.map(name -> "\",\"output\":\"" + name).orElse("");
         RowJson json = new RowJson();
-        open(letters, letter, rows -> {
+        open(deadLetters, deadLetter, rows -> {
             OtlpWriter writer = new OtlpWriter(rows);
             for (int row = 0; row < rows.rows(); row++) {
-                json.read(letter.signal(), writer, row);
+                json.read(deadLetter.signal(), writer, row);
                 out.write((head + "\",\"row\":" + row + ",\"otlp\":").getBytes(UTF_8));
                 json.writeTo(out);
                 out.write(END_OF_LINE);
@@ -51,9 +51,9 @@ public final class DeadLetterPrinter {
     }
 
     /// The first rows of a batch as a request in protobuf. It has fewer rows if they are large.
-    byte[] firstRows(BatchDeadLetterStore letters, BatchDeadLetter letter) throws IOException {
+    byte[] firstRows(BatchDeadLetterStore deadLetters, BatchDeadLetter deadLetter) throws IOException {
         ByteSink request = new ByteSink(ByteSink.MAX_BYTES);
-        open(letters, letter, rows -> {
+        open(deadLetters, deadLetter, rows -> {
             BitSet first = new BitSet();
             first.set(0, Math.min(rows.rows(), DeadLetterContent.SHOWN_ROWS));
             new OtlpWriter(rows).write(first, MAX_FIRST_BYTES, request);
@@ -61,15 +61,15 @@ public final class DeadLetterPrinter {
         return Arrays.copyOf(request.array(), request.length());
     }
 
-    private void open(BatchDeadLetterStore letters, BatchDeadLetter letter, Reader reader) throws IOException {
+    private void open(BatchDeadLetterStore deadLetters, BatchDeadLetter deadLetter, Reader reader) throws IOException {
         if (!showing.tryAcquire()) {
             throw new IOException("another batch is being shown; try again when that has finished");
         }
         try {
             reader.read(
-                    new RowOpener(MAX_OPENED_BYTES).open(letter.signal(), DeadLetterCodec.messages(letters.rows(letter))));
+                    new RowOpener(MAX_OPENED_BYTES).open(deadLetter.signal(), DeadLetterCodec.messages(deadLetters.rows(deadLetter))));
         } catch (MalformedBatchException | MalformedRequestException e) {
-            throw new IOException("batch " + letter.batch() + " cannot be opened: " + e.getMessage(), e);
+            throw new IOException("batch " + deadLetter.batch() + " cannot be opened: " + e.getMessage(), e);
         } finally {
             showing.release();
         }

@@ -42,23 +42,23 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Serves the dead letters of one kind of refused input at the admin address. Thread-safe.
+/// Serves the dead letters of one kind of rejected input at the admin address. Thread-safe.
 ///
-/// One caller at a time lists or shows letters, because a letter may be as large as a request.
+/// One caller at a time lists or shows dead letters, because a dead letter may be as large as a request.
 final class InputDeadLetterService implements DeadLetterCollection {
-    /// Letters that are sent again at the same time.
-    private static final int MAX_UNDER_WAY = 64;
+    /// Dead letters that are sent again at the same time.
+    private static final int MAX_IN_FLIGHT = 64;
 
     /// Rows that are larger as JSON are shown as their protobuf, in base64.
     private static final int MAX_JSON_BYTES = 16 << 20;
 
     private static final JsonFactory JSON = new JsonFactory();
 
-    private final InputDeadLetterStore letters;
+    private final InputDeadLetterStore deadLetters;
     private final InputRedrive redrive;
-    private final DeadLetterCounter census;
+    private final DeadLetterCounter counter;
 
-    /// Held while letters are sent again. Only one redrive runs at a time, because it reads whole files.
+    /// Held while dead letters are sent again. Only one redrive runs at a time, because it reads whole files.
     private final Semaphore sending = new Semaphore(1);
 
     private record Listed(
@@ -66,56 +66,56 @@ final class InputDeadLetterService implements DeadLetterCollection {
             @Nullable Long rows, Optional<String> topic, Optional<Integer> partition, Optional<Long> offset,
             String reason) {}
 
-    InputDeadLetterService(InputDeadLetterStore letters, InputRedrive redrive) {
-        this.letters = letters;
+    InputDeadLetterService(InputDeadLetterStore deadLetters, InputRedrive redrive) {
+        this.deadLetters = deadLetters;
         this.redrive = redrive;
-        census = new DeadLetterCounter(letters);
+        counter = new DeadLetterCounter(deadLetters);
     }
 
     @Override
-    public synchronized List<Record> newest(AdminCaller viewer, int limit) throws IOException {
-        return letters.newest(viewer::maySee, limit).stream().map(this::listed).toList();
+    public synchronized List<Record> newest(AdminCaller caller, int limit) throws IOException {
+        return deadLetters.newest(caller::maySee, limit).stream().map(this::listed).toList();
     }
 
     private Record listed(Kept kept) {
-        InputDeadLetter letter = kept.letter();
-        Optional<SourceRange> record = Optional.ofNullable(letter.record());
+        InputDeadLetter deadLetter = kept.letter();
+        Optional<SourceRange> record = Optional.ofNullable(deadLetter.record());
         return new Listed(
-                letters.id(kept), letter.at(), letter.source(), letter.tenant(), letter.signal(),
-                letter.rows() == 0 ? null : (long) letter.rows(), record.map(SourceRange::topic),
-                record.map(SourceRange::partition), record.map(SourceRange::first), letter.reason());
+                deadLetters.id(kept), deadLetter.at(), deadLetter.source(), deadLetter.tenant(), deadLetter.signal(),
+                deadLetter.rows() == 0 ? null : (long) deadLetter.rows(), record.map(SourceRange::topic),
+                record.map(SourceRange::partition), record.map(SourceRange::first), deadLetter.reason());
     }
 
     @Override
-    public boolean has(String id, AdminCaller viewer) throws IOException {
-        return letters.find(id, false).filter(kept -> viewer.maySee(kept.letter().tenant())).isPresent();
+    public boolean has(String id, AdminCaller caller) throws IOException {
+        return deadLetters.find(id, false).filter(kept -> caller.maySee(kept.letter().tenant())).isPresent();
     }
 
     // --- console
 
     @Override
-    public void count(AdminCaller viewer, DeadLetterGroups groups) throws IOException {
-        census.count(viewer, groups);
+    public void count(AdminCaller caller, DeadLetterGroups groups) throws IOException {
+        counter.count(caller, groups);
     }
 
     @Override
-    public Optional<DeadLetterContent> content(String id, AdminCaller viewer) throws IOException {
-        return letters.find(id, true).filter(kept -> viewer.maySee(kept.letter().tenant())).map(this::content);
+    public Optional<DeadLetterContent> content(String id, AdminCaller caller) throws IOException {
+        return deadLetters.find(id, true).filter(kept -> caller.maySee(kept.letter().tenant())).map(this::content);
     }
 
     private DeadLetterContent content(Kept kept) {
-        InputDeadLetter letter = kept.letter();
-        byte[] value = letter.payload().value();
+        InputDeadLetter deadLetter = kept.letter();
+        byte[] value = deadLetter.payload().value();
         if (value == null) {
-            return DeadLetterContent.without(letter.reason(), letter.tenant());
+            return DeadLetterContent.without(deadLetter.reason(), deadLetter.tenant());
         }
-        Optional<Encoding> encoding = encodingOf(letter.payload().encoding());
-        boolean hasRows = letter.rows() > 0 && encoding.filter(Encoding::isProtobuf).isPresent();
+        Optional<Encoding> encoding = encodingOf(deadLetter.payload().encoding());
+        boolean hasRows = deadLetter.rows() > 0 && encoding.filter(Encoding::isProtobuf).isPresent();
         return new DeadLetterContent(
-                letter.reason(),
-                letter.tenant(),
+                deadLetter.reason(),
+                deadLetter.tenant(),
                 null,
-                hasRows ? Optional.ofNullable(letter.signal()) : Optional.empty(),
+                hasRows ? Optional.ofNullable(deadLetter.signal()) : Optional.empty(),
                 value,
                 encoding.filter(Encoding::isRedacted).isPresent(),
                 request(kept));
@@ -123,9 +123,9 @@ final class InputDeadLetterService implements DeadLetterCollection {
 
     private Optional<Function<RequestBody, ExportRequest>> request(Kept kept) {
         try {
-            return Optional.of(redrive.request(letters.id(kept), kept.letter()));
+            return Optional.of(redrive.request(deadLetters.id(kept), kept.letter()));
         } catch (IllegalArgumentException _) {
-            return Optional.empty(); // no rule for rows gives the letter a tenant or a signal
+            return Optional.empty(); // no rule for rows gives the dead letter a tenant or a signal
         }
     }
 
@@ -133,7 +133,7 @@ final class InputDeadLetterService implements DeadLetterCollection {
 
     @Override
     public synchronized void show(String id, OutputStream out) throws IOException {
-        Kept kept = letters.find(id, true)
+        Kept kept = deadLetters.find(id, true)
                 .orElseThrow(() -> new IOException("dead letter " + id + " has just been sent or removed"));
         InputDeadLetter.Payload payload = kept.letter().payload();
         try (JsonGenerator json = JSON.createGenerator(out).disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET)) {
@@ -202,23 +202,23 @@ final class InputDeadLetterService implements DeadLetterCollection {
 
     // --- redrive
 
-    /// Sends the letters file by file, the oldest first. A letter is removed when the gateway has accepted it. If the
-    /// node ends in between, the letter is sent again and dropped as a duplicate.
+    /// Sends the dead letters file by file, the oldest first. A dead letter is removed when the gateway has accepted
+    /// it. If the node ends in between, the dead letter is sent again and dropped as a duplicate.
     @Override
-    public RedriveResult redrive(List<String> ids, AdminCaller viewer) throws IOException {
+    public RedriveResult redrive(List<String> ids, AdminCaller caller) throws IOException {
         if (!sending.tryAcquire()) {
             throw new IOException("another redrive is running; try again when it has finished");
         }
         try {
             RedriveResult all = RedriveResult.NONE;
             Set<String> named = Set.copyOf(ids);
-            for (long file : ids.isEmpty() ? letters.files() : letters.filesOf(ids)) {
-                List<Kept> chosen = letters.read(file, true).stream()
-                        .filter(kept -> viewer.maySee(kept.letter().tenant()))
-                        .filter(kept -> ids.isEmpty() || named.contains(letters.id(kept)))
+            for (long file : ids.isEmpty() ? deadLetters.files() : deadLetters.filesOf(ids)) {
+                List<Kept> chosen = deadLetters.read(file, true).stream()
+                        .filter(kept -> caller.maySee(kept.letter().tenant()))
+                        .filter(kept -> ids.isEmpty() || named.contains(deadLetters.id(kept)))
                         .toList();
-                for (int from = 0; from < chosen.size(); from += MAX_UNDER_WAY) {
-                    all = all.plus(send(chosen.subList(from, Math.min(chosen.size(), from + MAX_UNDER_WAY))));
+                for (int from = 0; from < chosen.size(); from += MAX_IN_FLIGHT) {
+                    all = all.plus(send(chosen.subList(from, Math.min(chosen.size(), from + MAX_IN_FLIGHT))));
                 }
             }
             return all;
@@ -229,11 +229,11 @@ final class InputDeadLetterService implements DeadLetterCollection {
 
     private RedriveResult send(List<Kept> some) throws IOException {
         List<CompletableFuture<Outcome>> answers =
-                some.stream().map(kept -> redrive.send(letters.id(kept), kept.letter())).toList();
+                some.stream().map(kept -> redrive.send(deadLetters.id(kept), kept.letter())).toList();
         List<Kept> taken = new ArrayList<>();
         List<String> refused = new ArrayList<>();
         for (int i = 0; i < some.size(); i++) {
-            String id = letters.id(some.get(i));
+            String id = deadLetters.id(some.get(i));
             switch (answers.get(i).join()) {
                 case Accepted accepted -> {
                     taken.add(some.get(i));
@@ -249,7 +249,7 @@ final class InputDeadLetterService implements DeadLetterCollection {
                 case Unavailable unavailable -> refused.add(id + " waits: " + unavailable.detail());
             }
         }
-        letters.remove(taken);
+        deadLetters.remove(taken);
         return new RedriveResult(some.size() - refused.size(), refused.size(), refused);
     }
 }

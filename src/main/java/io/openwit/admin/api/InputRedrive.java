@@ -25,10 +25,10 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Sends dead letters to the gateway again. Each letter has a name that identifies it, so a letter that is sent twice
+/// Sends dead letters to the gateway again. Each has a name that identifies it, so one that is sent twice
 /// is stored once. Thread-safe.
 final class InputRedrive {
-    /// The prefix of the letters' names. A client cannot send such a name, because no header can contain a NUL.
+    /// The prefix of the dead letters' names. A client cannot send such a name, because no header can contain a NUL.
     private static final String LETTER = "\0\0letter ";
 
     private final List<TopicRule> topics;
@@ -48,20 +48,20 @@ final class InputRedrive {
         return name != null && name.startsWith(LETTER);
     }
 
-    /// @param id of the letter
-    CompletableFuture<Outcome> send(String id, InputDeadLetter letter) {
+    /// @param id of the dead letter
+    CompletableFuture<Outcome> send(String id, InputDeadLetter deadLetter) {
         Gateway to = gateway;
-        byte[] value = letter.payload().value();
+        byte[] value = deadLetter.payload().value();
         if (to == null) {
             return CompletableFuture.completedFuture(new Unavailable("the node is starting"));
         }
         if (value == null) {
-            return refused(letter.reason());
+            return refused(deadLetter.reason());
         }
-        TenantId tenant = letter.tenant();
+        TenantId tenant = deadLetter.tenant();
         try {
-            Function<RequestBody, ExportRequest> request = request(id, letter);
-            RequestBody body = to.newBody(tenant == null ? TenantId.DEFAULT : tenant, letter.source());
+            Function<RequestBody, ExportRequest> request = request(id, deadLetter);
+            RequestBody body = to.newBody(tenant == null ? TenantId.DEFAULT : tenant, deadLetter.source());
             try {
                 body.write(value, 0, value.length);
                 BodyReader.unpackValue(body);
@@ -81,48 +81,49 @@ final class InputRedrive {
         return CompletableFuture.completedFuture(new Rejected(Refusal.MALFORMED, why));
     }
 
-    /// Makes the request for a letter, around a body with its value.
+    /// Makes the request for a dead letter, around a body with its value.
     ///
-    /// @throws IllegalArgumentException the letter does not tell its tenant, signal or encoding; the message says what
-    ///     is missing
-    Function<RequestBody, ExportRequest> request(String id, InputDeadLetter letter) {
-        SourceRange record = letter.record();
-        String encoding = letter.payload().encoding();
-        if (record != null && (encoding == null || letter.rows() == 0)) {
+    /// @throws IllegalArgumentException the dead letter does not tell its tenant, signal or encoding; the message says
+    ///     what is missing
+    Function<RequestBody, ExportRequest> request(String id, InputDeadLetter deadLetter) {
+        SourceRange record = deadLetter.record();
+        String encoding = deadLetter.payload().encoding();
+        if (record != null && (encoding == null || deadLetter.rows() == 0)) {
             TopicRule rule = ruleOf(record)
                     .orElseThrow(() -> new IllegalArgumentException(
                             "no pattern in ingestion.kafka.topics matches " + record.topic()));
-            List<KafkaRecord.Header> headers = letter.payload().headers().stream()
+            List<KafkaRecord.Header> headers = deadLetter.payload().headers().stream()
                     .map(header -> new KafkaRecord.Header(header.getKey(), header.getValue()))
                     .toList();
             TopicRule.Stream stream = rule.streamOf(record.topic(), headers);
             return body -> {
-                ExportRequest request = rule.request(stream, body, record, letter.recordMillis(), false);
+                ExportRequest request = rule.request(stream, body, record, deadLetter.recordMillis(), false);
                 return encoding == null ? request : request.in(encodingOf(encoding, record));
             };
         }
-        TenantId tenant = letter.tenant();
-        Signal signal = letter.signal();
+        TenantId tenant = deadLetter.tenant();
+        Signal signal = deadLetter.signal();
         if (encoding == null || tenant == null || signal == null) {
             throw new IllegalArgumentException("the dead letter has no tenant, signal or encoding");
         }
         return body -> new ExportRequest(
-                new Caller(tenant, letter.source(), Set.of(signal)),
+                new Caller(tenant, deadLetter.source(), Set.of(signal)),
                 signal,
                 encodingOf(encoding, record),
                 body,
-                record == null ? LETTER + letter.at() + " " + id : null,
+                record == null ? LETTER + deadLetter.at() + " " + id : null,
                 record,
-                letter.recordMillis(),
+                deadLetter.recordMillis(),
                 false,
-                letter.source());
+                deadLetter.source());
     }
 
     private Optional<TopicRule> ruleOf(SourceRange record) {
         return topics.stream().filter(each -> each.matches(record.topic())).findFirst();
     }
 
-    /// A letter keeps all lines under the label of JSON lines. They are plain text if their topic says so at present.
+    /// A dead letter keeps all lines under the label of JSON lines. They are plain text if their topic says so at
+    /// present.
     private Encoding encodingOf(String label, @Nullable SourceRange record) {
         Encoding kept = Stream.of(Encoding.values()).filter(each -> each.name().equalsIgnoreCase(label)).findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("unknown encoding " + label));

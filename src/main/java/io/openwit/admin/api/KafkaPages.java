@@ -27,7 +27,7 @@ public record KafkaPages(Config config, Supplier<Optional<KafkaStatus>> source) 
             @Nullable Long end, @Nullable Long lag, @Nullable Instant pausedSince, @Nullable String pausedWhy) {}
 
     @Override
-    public Record answer(AdminRequest question) throws RouteException {
+    public Record answer(AdminRequest request) throws RouteException {
         KafkaStatus status = source.get().orElseThrow(AdminPath.KAFKA::missing);
         String reading = status.partitions().isEmpty() ? "waiting" : "reading";
         return new Page(
@@ -37,7 +37,7 @@ public record KafkaPages(Config config, Supplier<Optional<KafkaStatus>> source) 
                 status.failure() != null ? "failing" : reading,
                 status.failure(),
                 status.partitions().stream()
-                        .filter(partition -> question.viewer().maySee(partition.tenant().orElse(null)))
+                        .filter(partition -> request.caller().maySee(partition.tenant().orElse(null)))
                         .map(KafkaPages::shown)
                         .toList());
     }

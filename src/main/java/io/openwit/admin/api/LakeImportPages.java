@@ -24,9 +24,9 @@ public record LakeImportPages(Optional<LakeImport> importer, Telemetry telemetry
 
     public void addTo(AdminServer routes) {
         routes.add(AdminPath.LAKE_IMPORT_STATE, _ -> state());
-        routes.add(AdminPath.LAKE_IMPORT, question -> {
+        routes.add(AdminPath.LAKE_IMPORT, request -> {
             found().order();
-            telemetry.audit().importOrdered(question.client());
+            telemetry.audit().importOrdered(request.client());
             return state();
         });
     }

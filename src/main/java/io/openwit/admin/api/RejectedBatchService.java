@@ -25,13 +25,13 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The batches that storage or one output has refused, and what the admin address does with them. The letter of an
-/// output has the id `BATCH@NAME`, and is also found by the id of its batch. Thread-safe.
+/// The batches that storage or one output has rejected, and what the admin address does with them. The dead letter of
+/// an output has the id `BATCH@NAME`, and is also found by the id of its batch. Thread-safe.
 public final class RejectedBatchService implements DeadLetterCollection {
     /// A handoff sets a batch aside in its next step, unless its disk or thread hangs.
     private static final int SET_ASIDE_SECONDS = 30;
 
-    /// Only so many of the newest letters are grouped.
+    /// Only so many of the newest dead letters are grouped.
     private static final int MAX_COUNTED = 10_000;
 
     private final Optional<String> output;
@@ -41,7 +41,7 @@ public final class RejectedBatchService implements DeadLetterCollection {
     /// Precedes a message for the operator; empty for storage.
     private final String whose;
 
-    private final BatchDeadLetterStore letters;
+    private final BatchDeadLetterStore deadLetters;
     private final RecipientDeadLetters sender;
     private final DeadLetterPrinter printer;
 
@@ -55,7 +55,7 @@ public final class RejectedBatchService implements DeadLetterCollection {
         this.sender = sender;
         this.printer = printer;
         output = sender.output();
-        letters = sender.letters();
+        deadLetters = sender.letters();
         suffix = sender.suffix();
         whose = output.map(name -> "output " + name + ": ").orElse("");
     }
@@ -66,32 +66,32 @@ public final class RejectedBatchService implements DeadLetterCollection {
     }
 
     @Override
-    public List<Record> newest(AdminCaller viewer, int limit) {
+    public List<Record> newest(AdminCaller caller, int limit) {
         List<Record> newest = new ArrayList<>();
-        if (viewer.maySee(null)) {
-            letters.damaged().forEach((batch, what) -> newest.add(new Damaged(batch + suffix, output, what)));
+        if (caller.maySee(null)) {
+            deadLetters.damaged().forEach((batch, what) -> newest.add(new Damaged(batch + suffix, output, what)));
         }
-        letters.all().reversed().stream()
-                .filter(letter -> viewer.maySee(letter.tenant()))
+        deadLetters.all().reversed().stream()
+                .filter(deadLetter -> caller.maySee(deadLetter.tenant()))
                 .map(this::listed)
                 .forEach(newest::add);
         return newest.subList(0, Math.min(limit, newest.size()));
     }
 
-    private Listed listed(BatchDeadLetter letter) {
+    private Listed listed(BatchDeadLetter deadLetter) {
         return new Listed(
-                letter.batch() + suffix, output, letter.tenant(), letter.signal(), letter.rows(), letter.bytes(),
-                letter.at(), letter.stage(), letter.endpoint(), letter.reason());
+                deadLetter.batch() + suffix, output, deadLetter.tenant(), deadLetter.signal(), deadLetter.rows(), deadLetter.bytes(),
+                deadLetter.at(), deadLetter.stage(), deadLetter.endpoint(), deadLetter.reason());
     }
 
     @Override
-    public boolean has(String id, AdminCaller viewer) {
+    public boolean has(String id, AdminCaller caller) {
         Optional<BatchId> batch = batchOf(id);
-        return batch.flatMap(letters::find).filter(letter -> viewer.maySee(letter.tenant())).isPresent()
-                || batch.filter(letters.damaged()::containsKey).isPresent() && viewer.maySee(null);
+        return batch.flatMap(deadLetters::find).filter(deadLetter -> caller.maySee(deadLetter.tenant())).isPresent()
+                || batch.filter(deadLetters.damaged()::containsKey).isPresent() && caller.maySee(null);
     }
 
-    /// @return empty if the id names no batch, or the letter of another output
+    /// @return empty if the id names no batch, or the dead letter of another output
     private Optional<BatchId> batchOf(String id) {
         String batch = id.endsWith(suffix) ? id.substring(0, id.length() - suffix.length()) : id;
         try {
@@ -102,46 +102,46 @@ public final class RejectedBatchService implements DeadLetterCollection {
     }
 
     @Override
-    public void count(AdminCaller viewer, DeadLetterGroups groups) {
+    public void count(AdminCaller caller, DeadLetterGroups groups) {
         String source = output.map(name -> "output:" + name).orElse("handoff");
-        if (viewer.maySee(null)) {
+        if (caller.maySee(null)) {
             DeadLetterCause damage = new DeadLetterCause("damaged", null, source, null);
-            letters.damaged()
+            deadLetters.damaged()
                     .forEach((batch, what) -> groups.add(damage, what, 1, 0, Instant.EPOCH, Stream.of(batch + suffix)));
         }
-        List<BatchDeadLetter> visible = letters.all().reversed().stream()
-                .filter(letter -> viewer.maySee(letter.tenant()))
+        List<BatchDeadLetter> visible = deadLetters.all().reversed().stream()
+                .filter(deadLetter -> caller.maySee(deadLetter.tenant()))
                 .limit(MAX_COUNTED + 1)
                 .toList();
         if (visible.size() > MAX_COUNTED) {
             groups.leaveOutRest();
         }
         Map<String, String> patterns = new HashMap<>();
-        for (BatchDeadLetter letter : visible) {
-            String pattern = patterns.computeIfAbsent(letter.reason(), DeadLetterCause::patternOf);
-            DeadLetterCause cause = new DeadLetterCause(pattern, letter.tenant(), source, letter.signal());
-            groups.add(cause, letter.reason(), 1, letter.rows(), letter.at(), Stream.of(letter.batch() + suffix));
+        for (BatchDeadLetter deadLetter : visible) {
+            String pattern = patterns.computeIfAbsent(deadLetter.reason(), DeadLetterCause::patternOf);
+            DeadLetterCause cause = new DeadLetterCause(pattern, deadLetter.tenant(), source, deadLetter.signal());
+            groups.add(cause, deadLetter.reason(), 1, deadLetter.rows(), deadLetter.at(), Stream.of(deadLetter.batch() + suffix));
         }
     }
 
     @Override
-    public Optional<DeadLetterContent> content(String id, AdminCaller viewer) throws IOException {
+    public Optional<DeadLetterContent> content(String id, AdminCaller caller) throws IOException {
         Optional<BatchId> batch = batchOf(id);
-        Optional<String> damage = batch.map(letters.damaged()::get).filter(_ -> viewer.maySee(null));
-        Optional<BatchDeadLetter> found = batch.flatMap(letters::find).filter(letter -> viewer.maySee(letter.tenant()));
+        Optional<String> damage = batch.map(deadLetters.damaged()::get).filter(_ -> caller.maySee(null));
+        Optional<BatchDeadLetter> found = batch.flatMap(deadLetters::find).filter(deadLetter -> caller.maySee(deadLetter.tenant()));
         if (damage.isPresent() || found.isEmpty()) {
             return damage.map(what -> DeadLetterContent.without(what, null));
         }
-        BatchDeadLetter letter = found.get();
-        if (letter.stage().equals(BatchDeadLetter.READ)) {
-            return Optional.of(DeadLetterContent.without(letter.reason(), letter.tenant()));
+        BatchDeadLetter deadLetter = found.get();
+        if (deadLetter.stage().equals(BatchDeadLetter.READ)) {
+            return Optional.of(DeadLetterContent.without(deadLetter.reason(), deadLetter.tenant()));
         }
         return Optional.of(new DeadLetterContent(
-                letter.reason(),
-                letter.tenant(),
-                letter.batch(),
-                Optional.of(letter.signal()),
-                printer.firstRows(letters, letter),
+                deadLetter.reason(),
+                deadLetter.tenant(),
+                deadLetter.batch(),
+                Optional.of(deadLetter.signal()),
+                printer.firstRows(deadLetters, deadLetter),
                 true,
                 Optional.empty()));
     }
@@ -149,28 +149,28 @@ public final class RejectedBatchService implements DeadLetterCollection {
     @Override
     public void show(String id, OutputStream out) throws IOException {
         BatchId batch = batchOf(id).orElseThrow();
-        String damage = letters.damaged().get(batch);
+        String damage = deadLetters.damaged().get(batch);
         if (damage != null) {
             throw new IOException(whose + "batch " + batch + " cannot be shown: " + damage);
         }
-        Optional<BatchDeadLetter> letter = letters.find(batch);
-        if (letter.isPresent()) {
-            printer.print(letters, letter.get(), output, out);
+        Optional<BatchDeadLetter> deadLetter = deadLetters.find(batch);
+        if (deadLetter.isPresent()) {
+            printer.print(deadLetters, deadLetter.get(), output, out);
         }
     }
 
     @Override
-    public RedriveResult redrive(List<String> ids, AdminCaller viewer) throws IOException, InterruptedException {
+    public RedriveResult redrive(List<String> ids, AdminCaller caller) throws IOException, InterruptedException {
         Set<BatchId> named = ids.stream().flatMap(id -> batchOf(id).stream()).collect(Collectors.toSet());
         List<String> damages = new ArrayList<>();
-        letters.damaged().forEach((batch, what) -> {
-            if (viewer.maySee(null) && (ids.isEmpty() || named.contains(batch))) {
+        deadLetters.damaged().forEach((batch, what) -> {
+            if (caller.maySee(null) && (ids.isEmpty() || named.contains(batch))) {
                 damages.add("batch " + batch + " is not sent: " + what);
             }
         });
-        List<BatchDeadLetter> chosen = letters.all().stream()
-                .filter(letter -> viewer.maySee(letter.tenant()))
-                .filter(letter -> ids.isEmpty() || named.contains(letter.batch()))
+        List<BatchDeadLetter> chosen = deadLetters.all().stream()
+                .filter(deadLetter -> caller.maySee(deadLetter.tenant()))
+                .filter(deadLetter -> ids.isEmpty() || named.contains(deadLetter.batch()))
                 .toList();
         RedriveResult all = new RedriveResult(0, damages.size(), damages).plus(sender.send(chosen));
         return new RedriveResult(all.stored(), all.refused(), all.reasons().stream().map(why -> whose + why).toList());
@@ -178,7 +178,7 @@ public final class RejectedBatchService implements DeadLetterCollection {
 
     /// Asks one handoff after the other, because only one of them has the batch.
     @Override
-    public boolean setAside(String id, AdminCaller viewer) throws IOException, InterruptedException {
+    public boolean setAside(String id, AdminCaller caller) throws IOException, InterruptedException {
         Optional<BatchId> batch = batchOf(id);
         if (batch.isEmpty()) {
             return false;
@@ -186,7 +186,7 @@ public final class RejectedBatchService implements DeadLetterCollection {
         for (Handoff handoff : sender.handoffs()) {
             SetAsideResult result;
             try {
-                result = handoff.setAside(batch.get(), viewer::maySee).get(SET_ASIDE_SECONDS, TimeUnit.SECONDS);
+                result = handoff.setAside(batch.get(), caller::maySee).get(SET_ASIDE_SECONDS, TimeUnit.SECONDS);
             } catch (ExecutionException | TimeoutException e) {
                 throw new IOException(whose + "the thread that delivers batches is not responding: see the node's"
                         + " alarms", e);

@@ -24,17 +24,17 @@ import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 
-/// Keeps the input that the sources of this process refuse for its content: Kafka records, and rejected rows.
+/// Keeps the input that the sources of this process reject for its content: Kafka records, and rejected rows.
 /// Thread-safe.
 public final class RejectedInputRecorder implements RejectedRowSink {
-    /// Each of the two kinds may take this fraction of `deadletter.max_bytes`. Refused batches have the other half.
+    /// Each of the two kinds may take this fraction of `deadletter.max_bytes`. Rejected batches have the other half.
     private static final int SHARE = 4;
 
     /// Limits the rejected rows that are kept of one request. Its client is told about all of them.
     private static final int MAX_ROWS_BYTES = 1 << 20;
 
-    /// Limits the rejected rows that are kept of a Kafka record, or of a letter that is sent again. A letter is in the
-    /// heap several times while it is written or read.
+    /// Limits the rejected rows that are kept of a Kafka record, or of a dead letter that is sent again. A dead letter
+    /// is in the heap several times while it is written or read.
     private static final int MAX_AWAITED_ROWS_BYTES = 16 << 20;
 
     private final Clocks clocks;
@@ -71,7 +71,7 @@ public final class RejectedInputRecorder implements RejectedRowSink {
         return List.of(recordsQueue, rowsQueue);
     }
 
-    /// Allows letters to be sent again, through this gateway.
+    /// Allows dead letters to be sent again, through this gateway.
     public void redriveThrough(Gateway gateway) {
         redrive.through(gateway);
     }
@@ -81,7 +81,7 @@ public final class RejectedInputRecorder implements RejectedRowSink {
     }
 
     /// Whether the request is answered only after its rejected rows are kept. That answer settles the offset of a
-    /// record, or removes a letter that is sent again.
+    /// record, or removes a dead letter that is sent again.
     private static boolean isAwaited(ExportRequest request) {
         return request.record() != null || InputRedrive.isRedriven(request);
     }
@@ -103,7 +103,7 @@ public final class RejectedInputRecorder implements RejectedRowSink {
         CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
         for (Rows of : rejected) {
             if (of.isWholeRequest() && InputRedrive.isRedriven(request)) {
-                return CompletableFuture.completedFuture(false); // its letter stays
+                return CompletableFuture.completedFuture(false); // its dead letter stays
             }
             DeadLetterQueue queue = request.record() == null ? rowsQueue : recordsQueue;
             boolean isAwaited = of.isWholeRequest() || isAwaited(request);

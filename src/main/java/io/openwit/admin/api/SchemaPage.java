@@ -16,12 +16,12 @@ public record SchemaPage(BiFunction<TenantId, Signal, SeenSchemas.Schema> schema
     private record Key(String key, String type, Map<String, Long> types, long conflicts) {}
 
     @Override
-    public Record answer(AdminRequest question) {
+    public Record answer(AdminRequest request) {
         try {
-            TenantId tenant = question.viewer().tenant()
-                    .or(() -> question.given("tenant").map(TenantId::new))
+            TenantId tenant = request.caller().tenant()
+                    .or(() -> request.given("tenant").map(TenantId::new))
                     .orElse(TenantId.DEFAULT);
-            Signal signal = Signal.ofLabel(question.given("signal").orElse(""));
+            Signal signal = Signal.ofLabel(request.given("signal").orElse(""));
             SeenSchemas.Schema schema = schemas.apply(tenant, signal);
             return new Page(tenant, signal, schema.isComplete(), schema.keys().stream()
                     .map(key -> new Key(key.name(), key.firstType(), key.types(), key.conflicts()))

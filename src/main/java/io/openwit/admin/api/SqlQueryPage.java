@@ -35,26 +35,26 @@ import org.jspecify.annotations.Nullable;
 /// @param otherStorage a warning for every answer, if other storage nodes have rows too
 public record SqlQueryPage(SqlQuery store, Supplier<Optional<String>> otherStorage) implements AdminRoute {
     @Override
-    public Streamed answer(AdminRequest question) {
-        boolean cuts = !question.given("cut").equals(Optional.of("false"));
-        return switch (question.given("format").orElse("json")) {
-            case "json" -> streamed(question, "application/json", QueryJson::new);
-            case "csv" -> streamed(question, "text/csv; charset=utf-8", QueryCsv::new);
-            case "spreadsheet" -> streamed(question, "text/csv; charset=utf-8", QuerySpreadsheet::new);
-            case "table" -> streamed(question, "text/plain; charset=utf-8", out -> new QueryTable(out, cuts));
-            case "vertical" -> streamed(question, "text/plain; charset=utf-8", QueryVertical::new);
+    public Streamed answer(AdminRequest request) {
+        boolean cuts = !request.given("cut").equals(Optional.of("false"));
+        return switch (request.given("format").orElse("json")) {
+            case "json" -> streamed(request, "application/json", QueryJson::new);
+            case "csv" -> streamed(request, "text/csv; charset=utf-8", QueryCsv::new);
+            case "spreadsheet" -> streamed(request, "text/csv; charset=utf-8", QuerySpreadsheet::new);
+            case "table" -> streamed(request, "text/plain; charset=utf-8", out -> new QueryTable(out, cuts));
+            case "vertical" -> streamed(request, "text/plain; charset=utf-8", QueryVertical::new);
             default -> throw new IllegalArgumentException("format must be json, csv, spreadsheet, table or vertical");
         };
     }
 
-    private Streamed streamed(AdminRequest question, String contentType, Function<Appendable, RowSink> format) {
-        VisibleTenants visible = question.viewer().tenant().map(VisibleTenants::only).orElse(VisibleTenants.ALL);
+    private Streamed streamed(AdminRequest request, String contentType, Function<Appendable, RowSink> format) {
+        VisibleTenants visible = request.caller().tenant().map(VisibleTenants::only).orElse(VisibleTenants.ALL);
         return new Streamed(contentType, (out, warnings) -> {
             Writer text = new OutputStreamWriter(out, UTF_8);
             RowSink rows = format.apply(text);
             List<String> found = new ArrayList<>(otherStorage.get().stream().toList());
             try {
-                store.query(question.body(), visible, new Warned(rows, found, warnings));
+                store.query(request.body(), visible, new Warned(rows, found, warnings));
             } catch (QueryFailedException e) {
                 throw new RouteException(status(e), String.valueOf(e.getMessage()));
             }

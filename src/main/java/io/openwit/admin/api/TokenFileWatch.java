@@ -139,7 +139,7 @@ public final class TokenFileWatch {
                 config,
                 wiring.tls().server(AdminSettings.ADMIN_TLS),
                 token(ProcessSettings.PROMETHEUS_TOKEN_FILE, "metrics-token", Alarm.METRICS_TOKEN_FILE),
-                (certificateName, header) -> viewer(clients, operators, certificateName, header),
+                (certificateName, header) -> caller(clients, operators, certificateName, header),
                 wiring.telemetry().audit());
     }
 
@@ -163,7 +163,7 @@ public final class TokenFileWatch {
     }
 
     /// See [AdminGuard.Viewers#find].
-    private Optional<AdminCaller> viewer(
+    private Optional<AdminCaller> caller(
             Optional<Tokens> clients,
             Optional<Supplier<String>> operators,
             Optional<String> certificateName,

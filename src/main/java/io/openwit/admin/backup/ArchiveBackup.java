@@ -12,7 +12,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 /// Takes the archive as of one of its commits: the state, and of each day the catalogue and the bytes that it lists.
-record ArchiveBackup(Disk disk, BackupFileCollector copier, Path directory) {
+record ArchiveBackup(Disk disk, BackupFileCollector collector, Path directory) {
     /// The open day counts as damaged when its files have not matched this many states.
     private static final int MAX_MISMATCHES = 3;
 
@@ -22,40 +22,40 @@ record ArchiveBackup(Disk disk, BackupFileCollector copier, Path directory) {
         }
         int mismatches = 0;
         for (int attempt = 0; attempt < BackupFileCollector.MAX_ATTEMPTS; attempt++) {
-            ArchiveSnapshot cut = new ArchiveSnapshot(disk, directory);
-            if (!cut.isDayUnchanged()) {
+            ArchiveSnapshot snapshot = new ArchiveSnapshot(disk, directory);
+            if (!snapshot.isDayUnchanged()) {
                 continue;
             }
             // Only the open day depends on the state. After a merge or an erasure it needs a later one.
-            Optional<LocalDate> open = cut.openDay();
-            if (open.isPresent() && !takeDay(cut, open.get())) {
-                if (!cut.isDayUnchanged() || ++mismatches < MAX_MISMATCHES) {
+            Optional<LocalDate> open = snapshot.openDay();
+            if (open.isPresent() && !takeDay(snapshot, open.get())) {
+                if (!snapshot.isDayUnchanged() || ++mismatches < MAX_MISMATCHES) {
                     continue;
                 }
-                takeDamaged(cut.folder(open.get()));
+                takeDamaged(snapshot.folder(open.get()));
             }
-            takeRest(cut);
+            takeRest(snapshot);
             return;
         }
         throw BackupFileCollector.restless(directory);
     }
 
-    private void takeRest(ArchiveSnapshot cut) throws IOException {
-        for (LocalDate day : cut.closedDays()) {
-            if (!takeDay(cut, day)) {
-                takeDamaged(cut.folder(day));
+    private void takeRest(ArchiveSnapshot snapshot) throws IOException {
+        for (LocalDate day : snapshot.closedDays()) {
+            if (!takeDay(snapshot, day)) {
+                takeDamaged(snapshot.folder(day));
             }
         }
-        if (cut.state().isPresent()) {
-            copier.writePosition(cut.stateFile(), cut.state().get());
+        if (snapshot.state().isPresent()) {
+            collector.writePosition(snapshot.stateFile(), snapshot.state().get());
         }
-        copier.takeTree(directory, path -> ArchiveSnapshot.isPlain(String.valueOf(path.getFileName())));
+        collector.takeTree(directory, path -> ArchiveSnapshot.isPlain(String.valueOf(path.getFileName())));
     }
 
     /// @return false if the files of the day do not match its catalogue; none of them is taken then
-    private boolean takeDay(ArchiveSnapshot cut, LocalDate day) throws IOException {
+    private boolean takeDay(ArchiveSnapshot snapshot, LocalDate day) throws IOException {
         Map<Path, Long> taken = new HashMap<>();
-        Optional<Map<Path, Long>> listed = takeListed(cut, day, taken);
+        Optional<Map<Path, Long>> listed = takeListed(snapshot, day, taken);
         if (listed.isPresent() && listed.get().equals(taken)) {
             return true;
         }
@@ -66,8 +66,8 @@ record ArchiveBackup(Disk disk, BackupFileCollector copier, Path directory) {
     /// Takes a day as it is, unless retention has deleted it.
     private void takeDamaged(Path day) throws IOException {
         if (disk.exists(day)) {
-            copier.damaged(day + " does not match its catalogue");
-            copier.takeTree(day, _ -> true);
+            collector.damaged(day + " does not match its catalogue");
+            collector.takeTree(day, _ -> true);
         }
     }
 
@@ -75,32 +75,32 @@ record ArchiveBackup(Disk disk, BackupFileCollector copier, Path directory) {
     ///
     /// @param taken receives the files that exist, with their lengths
     /// @return as [ArchiveSnapshot#files]
-    private Optional<Map<Path, Long>> takeListed(ArchiveSnapshot cut, LocalDate day, Map<Path, Long> taken)
+    private Optional<Map<Path, Long>> takeListed(ArchiveSnapshot snapshot, LocalDate day, Map<Path, Long> taken)
             throws IOException {
-        Optional<Map<Path, Long>> listed = cut.files(day);
+        Optional<Map<Path, Long>> listed = snapshot.files(day);
         for (int attempt = 0; attempt < BackupFileCollector.MAX_ATTEMPTS; attempt++) {
             keepOnly(listed.orElse(Map.of()), taken);
             for (Map.Entry<Path, Long> file : listed.orElse(Map.of()).entrySet()) {
                 Path path = file.getKey();
                 boolean isStream = ArchiveSnapshot.isStream(path);
-                BackupChecksumCheck check = isStream ? cut::verifyStream : BackupChecksumCheck.NONE;
-                if (!taken.containsKey(path) && copier.takePrefix(path, file.getValue(), isStream, check)) {
+                BackupChecksumCheck check = isStream ? snapshot::verifyStream : BackupChecksumCheck.NONE;
+                if (!taken.containsKey(path) && collector.takePrefix(path, file.getValue(), isStream, check)) {
                     taken.put(path, file.getValue());
                 }
             }
-            Optional<Map<Path, Long>> again = cut.files(day);
+            Optional<Map<Path, Long>> again = snapshot.files(day);
             if (again.equals(listed)) {
                 return listed;
             }
             listed = again;
         }
-        throw BackupFileCollector.restless(cut.folder(day));
+        throw BackupFileCollector.restless(snapshot.folder(day));
     }
 
     private void keepOnly(Map<Path, Long> wanted, Map<Path, Long> taken) throws IOException {
         for (Path file : List.copyOf(taken.keySet())) {
             if (!Objects.equals(taken.get(file), wanted.get(file))) {
-                copier.forget(file);
+                collector.forget(file);
                 taken.remove(file);
             }
         }

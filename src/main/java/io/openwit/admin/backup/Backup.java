@@ -19,7 +19,7 @@ import java.util.function.LongConsumer;
 /// Rows move in one direction, and the node deletes them in one place only when the next place has them:
 ///
 /// ```
-/// input letters ─► WAL ─► dead letters ─► staging files ─► Parquet ─► merged Parquet
+/// rejected input ─► WAL ─► rejected batches ─► staging files ─► Parquet ─► merged Parquet
 ///                     └─► archive, outputs
 /// ```
 ///
@@ -74,33 +74,33 @@ public record Backup(Disk disk, Clocks clocks, boolean acceptsDamage, int maxOpe
     private Summary replace(Path data, BackupDirectory backup, BackupManifest present, BackupManifest next) throws IOException {
         backup.begin();
         try (FileCopy bytes = new FileCopy(disk, backup.root(), progress);
-                BackupFileCollector copier = new BackupFileCollector(disk, clocks, data, backup, present, next, bytes, maxOpenFiles)) {
-            takeAll(data, copier);
-            copier.finish();
-            List<String> damages = copier.damages();
+                BackupFileCollector collector = new BackupFileCollector(disk, clocks, data, backup, present, next, bytes, maxOpenFiles)) {
+            takeAll(data, collector);
+            collector.finish();
+            List<String> damages = collector.damages();
             if (!damages.isEmpty() && backup.isComplete() && !acceptsDamage) {
                 throw new IOException("the node's files are damaged, and the earlier backup may have good copies: "
                         + damages.getFirst() + "; repair the node, give another directory, or add --accept-damage");
             }
             backup.commit(present, next);
-            return new Summary(next.began(), next.files().size(), bytes.bytesWritten(), copier.bytesKept(), damages);
+            return new Summary(next.began(), next.files().size(), bytes.bytesWritten(), collector.bytesKept(), damages);
         }
     }
 
-    private void takeAll(Path data, BackupFileCollector copier) throws IOException {
+    private void takeAll(Path data, BackupFileCollector collector) throws IOException {
         Optional<String> start = lastStart(data);
-        // A redrive moves input letters to the WAL, and then marks them as done in place.
-        copier.takeTree(data.resolve("deadletter"), file -> file.toString().endsWith(".jsonl"));
-        copier.flush();
-        WalBackup wal = new WalBackup(disk, copier, data.resolve("wal"));
-        try (PostgresBackup postgres = PostgresBackup.begin(disk, clocks, copier, data.resolve("postgres"))) {
+        // A redrive moves dead letters of input to the WAL, and then marks them as done in place.
+        collector.takeTree(data.resolve("deadletter"), file -> file.toString().endsWith(".jsonl"));
+        collector.flush();
+        WalBackup wal = new WalBackup(disk, collector, data.resolve("wal"));
+        try (PostgresBackup postgres = PostgresBackup.begin(disk, clocks, collector, data.resolve("postgres"))) {
             wal.takeHeads();
             postgres.end();
         }
         wal.take();
-        copier.takeTree(data, path -> !NOT_PLAIN.contains(data.relativize(path).toString()));
-        new StorageBackup(disk, copier, data.resolve("storage")).take();
-        new ArchiveBackup(disk, copier, data.resolve("archive")).take();
+        collector.takeTree(data, path -> !NOT_PLAIN.contains(data.relativize(path).toString()));
+        new StorageBackup(disk, collector, data.resolve("storage")).take();
+        new ArchiveBackup(disk, collector, data.resolve("archive")).take();
         if (!lastStart(data).equals(start)) {
             // A start repairs files and may rename followers, which the order above does not cover.
             throw new IOException("the node was started during the backup; run the backup again");

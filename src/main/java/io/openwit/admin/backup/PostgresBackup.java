@@ -20,7 +20,7 @@ import java.util.TreeMap;
 ///
 /// @param cluster `DATA_DIR/postgres/data`
 /// @param session empty if no server answers
-record PostgresBackup(Disk disk, BackupFileCollector copier, Path cluster, Optional<BaseBackup> session) implements Closeable {
+record PostgresBackup(Disk disk, BackupFileCollector collector, Path cluster, Optional<BaseBackup> session) implements Closeable {
     /// Belong to the running server.
     private static final Set<String> LEFT_OUT = Set.of("postmaster.pid", "postmaster.opts", "pg_internal.init");
 
@@ -37,10 +37,10 @@ record PostgresBackup(Disk disk, BackupFileCollector copier, Path cluster, Optio
     /// Copies the tables. Does nothing if the node has no embedded Postgres.
     ///
     /// @param directory `DATA_DIR/postgres`
-    static PostgresBackup begin(Disk disk, Clocks clocks, BackupFileCollector copier, Path directory) throws IOException {
+    static PostgresBackup begin(Disk disk, Clocks clocks, BackupFileCollector collector, Path directory) throws IOException {
         long began = clocks.monotonicNanos();
         while (clocks.monotonicNanos() - began < PATIENCE_NANOS) {
-            PostgresBackup copy = new PostgresBackup(disk, copier, directory.resolve("data"), BaseBackup.begin(directory));
+            PostgresBackup copy = new PostgresBackup(disk, collector, directory.resolve("data"), BaseBackup.begin(directory));
             try {
                 if (copy.copyTables()) {
                     return copy;
@@ -62,15 +62,15 @@ record PostgresBackup(Disk disk, BackupFileCollector copier, Path cluster, Optio
         }
         Map<Path, String> before = stamps();
         for (Path path : before.keySet()) {
-            copier.take(path);
+            collector.take(path);
         }
-        copier.flush();
+        collector.flush();
         boolean isValid = session.isPresent() || stamps().equals(before);
         for (Path path : before.keySet()) {
             if (!isValid) {
-                copier.forget(path);
+                collector.forget(path);
             } else if (BackupFileCollector.isDirectory(path)) {
-                copier.takeDirectory(path);
+                collector.takeDirectory(path);
             }
         }
         return isValid;
@@ -84,7 +84,7 @@ record PostgresBackup(Disk disk, BackupFileCollector copier, Path cluster, Optio
     }
 
     private void addStamps(Path parent, Map<Path, String> stamps) throws IOException {
-        for (String name : copier.list(parent)) {
+        for (String name : collector.list(parent)) {
             Path path = parent.resolve(name);
             Optional<FileStatus> status = LEFT_OUT.contains(name) ? Optional.empty() : FileStatus.of(path);
             if (status.isPresent()) {
@@ -100,21 +100,21 @@ record PostgresBackup(Disk disk, BackupFileCollector copier, Path cluster, Optio
     void end() throws IOException {
         if (session.isPresent()) {
             BaseBackup.Ended ended = session.get().end();
-            copier.write(cluster.resolve("backup_label"), label -> disk.replace(label, UTF_8.encode(ended.label())));
+            collector.write(cluster.resolve("backup_label"), label -> disk.replace(label, UTF_8.encode(ended.label())));
             for (String name : ended.segments()) {
                 Path segment = cluster.resolve("pg_wal").resolve(name);
-                if (!copier.take(segment)) {
+                if (!collector.take(segment)) {
                     throw new IOException(segment + " is missing");
                 }
             }
             // Postgres may reuse the segments in place when the session has ended.
-            copier.flush();
+            collector.flush();
             session.get().confirm();
         }
-        if (copier.has(cluster.resolve("PG_VERSION"))) {
-            copier.take(cluster.resolveSibling("password"));
+        if (collector.has(cluster.resolve("PG_VERSION"))) {
+            collector.take(cluster.resolveSibling("password"));
             // The note is written before Postgres learns an epoch, so it is read after the tables.
-            copier.take(cluster.resolveSibling("epoch"));
+            collector.take(cluster.resolveSibling("epoch"));
         }
     }
 

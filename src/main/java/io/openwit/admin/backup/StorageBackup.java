@@ -23,13 +23,13 @@ import java.util.Set;
 /// goes on, so a whole copy of them would promise batches and files that the backup lacks.
 final class StorageBackup {
     private final Disk disk;
-    private final BackupFileCollector copier;
+    private final BackupFileCollector collector;
     private final StorageLayout layout;
     private final ByteBuffer chunk = ByteBuffer.allocateDirect(FileCopy.CHUNK_BYTES);
 
-    StorageBackup(Disk disk, BackupFileCollector copier, Path directory) {
+    StorageBackup(Disk disk, BackupFileCollector collector, Path directory) {
         this.disk = disk;
-        this.copier = copier;
+        this.collector = collector;
         layout = new StorageLayout(disk, directory);
     }
 
@@ -37,7 +37,7 @@ final class StorageBackup {
         Path root = layout.root();
         // Only these bits tell that storage has taken the batches that retention or an erasure has deleted. They are
         // taken first, so that the backup finds every other batch that has a bit.
-        copier.takeTree(layout.known(), path -> !path.equals(ConvertedBatchFilter.completeMark(layout)));
+        collector.takeTree(layout.known(), path -> !path.equals(ConvertedBatchFilter.completeMark(layout)));
         takeStagingFiles();
         takePartitions(layout.parquet());
         takeMarksOfLost(layout.staging());
@@ -45,18 +45,18 @@ final class StorageBackup {
         // A start would count the running conversion in `attempts` as the cause of a crash.
         Set<Path> notPlain = Set.of(layout.staging(), layout.parquet(), layout.known(), layout.temporary(),
                 layout.expected().mirror(root).normalize(), root.resolve("lock"), root.resolve("attempts"));
-        copier.takeTree(root, path -> !notPlain.contains(path));
-        for (String name : copier.list(layout.quarantine())) {
+        collector.takeTree(root, path -> !notPlain.contains(path));
+        for (String name : collector.list(layout.quarantine())) {
             if (name.endsWith(MissingRowGaps.SUFFIX)) {
-                copier.damaged("storage lacks the rows that " + layout.quarantine().resolve(name) + " describes");
+                collector.damaged("storage lacks the rows that " + layout.quarantine().resolve(name) + " describes");
             }
         }
     }
 
     private void takeStagingFiles() throws IOException {
-        for (String name : copier.list(layout.staging())) {
+        for (String name : collector.list(layout.staging())) {
             if (StagingFileSnapshot.isFileName(name)) {
-                copier.take(layout.staging().resolve(name), (file, copy, _) -> StagingFile.verify(disk, file, copy));
+                collector.take(layout.staging().resolve(name), (file, copy, _) -> StagingFile.verify(disk, file, copy));
             }
         }
     }
@@ -66,7 +66,7 @@ final class StorageBackup {
             takePartition(directory);
             return;
         }
-        for (String name : copier.list(directory)) {
+        for (String name : collector.list(directory)) {
             if (BackupFileCollector.isDirectory(directory.resolve(name))) {
                 takePartitions(directory.resolve(name));
             }
@@ -77,18 +77,18 @@ final class StorageBackup {
     /// repeated until it stays the same. A further round takes only the files that are new.
     private void takePartition(Path directory) throws IOException {
         Set<String> taken = new HashSet<>();
-        List<String> names = copier.list(directory);
+        List<String> names = collector.list(directory);
         for (int attempt = 0; attempt < BackupFileCollector.MAX_ATTEMPTS; attempt++) {
             for (String name : names) {
-                if (name.endsWith(ParquetFile.SUFFIX) && copier.take(directory.resolve(name), this::verifyParquet)) {
+                if (name.endsWith(ParquetFile.SUFFIX) && collector.take(directory.resolve(name), this::verifyParquet)) {
                     taken.add(name);
                 }
             }
-            List<String> again = copier.list(directory);
+            List<String> again = collector.list(directory);
             if (again.equals(names)) {
                 names.forEach(taken::remove);
                 for (String merged : taken) {
-                    copier.forget(directory.resolve(merged));
+                    collector.forget(directory.resolve(merged));
                 }
                 return;
             }
@@ -109,13 +109,13 @@ final class StorageBackup {
     /// Finds files that have disappeared, even if storage has not noticed yet. Their marks tell the restored storage.
     private void takeMarksOfLost(Path directory) throws IOException {
         Path marks = layout.expected().mirror(directory);
-        for (String name : copier.list(marks)) {
+        for (String name : collector.list(marks)) {
             Path file = directory.resolve(ExpectedFileMarkers.fileName(name));
             if (disk.isDirectory(marks.resolve(name))) {
                 takeMarksOfLost(file);
-            } else if (!copier.has(file) && !disk.exists(file) && copier.take(marks.resolve(name))) {
+            } else if (!collector.has(file) && !disk.exists(file) && collector.take(marks.resolve(name))) {
                 // Storage removes a mark before it deletes the file.
-                copier.damaged(file + " has disappeared");
+                collector.damaged(file + " has disappeared");
             }
         }
     }

@@ -20,16 +20,16 @@ import java.util.TreeSet;
 /// Segments are recycled from the oldest on, and copied from the newest on, so the copy has no hole.
 final class WalBackup {
     private final Disk disk;
-    private final BackupFileCollector copier;
+    private final BackupFileCollector collector;
     private final Path directory;
     private final WalSnapshot wal;
 
     /// The numbers of all heads files that have been taken.
     private final NavigableSet<Long> heads = new TreeSet<>();
 
-    WalBackup(Disk disk, BackupFileCollector copier, Path directory) {
+    WalBackup(Disk disk, BackupFileCollector collector, Path directory) {
         this.disk = disk;
-        this.copier = copier;
+        this.collector = collector;
         this.directory = directory;
         wal = new WalSnapshot(disk, directory);
     }
@@ -43,22 +43,22 @@ final class WalBackup {
     }
 
     private void takeHeads(long number) throws IOException {
-        if (copier.take(wal.heads(number))) {
+        if (collector.take(wal.heads(number))) {
             heads.add(number);
         }
     }
 
     void take() throws IOException {
         long end = takeSegments();
-        for (String name : copier.list(directory)) {
+        for (String name : collector.list(directory)) {
             Path file = directory.resolve(name);
             if (WalSnapshot.isPosition(name)) {
                 takePosition(file, end);
             }
         }
-        copier.takeTree(directory, file -> WalSnapshot.isPlain(String.valueOf(file.getFileName())));
+        collector.takeTree(directory, file -> WalSnapshot.isPlain(String.valueOf(file.getFileName())));
         if (disk.exists(directory)) {
-            copier.write(wal.restoredMark(), mark -> disk.replace(mark, UTF_8.encode("this WAL is a backup\n")));
+            collector.write(wal.restoredMark(), mark -> disk.replace(mark, UTF_8.encode("this WAL is a backup\n")));
         }
     }
 
@@ -75,7 +75,7 @@ final class WalBackup {
             if (end.isPresent()) {
                 // A damaged last group looks unfinished, but no follower reads an unfinished group.
                 if (WalSnapshot.isBehind(read, end.getAsLong())) {
-                    copier.damaged(wal.segment(numbers.last()) + " is damaged: its groups end at position "
+                    collector.damaged(wal.segment(numbers.last()) + " is damaged: its groups end at position "
                             + end.getAsLong() + ", but a WAL reader has reached " + read);
                 }
                 takeOlder(numbers.last(), numbers.first());
@@ -93,7 +93,7 @@ final class WalBackup {
         }
         // A later heads file would describe batches that the copy lacks.
         for (long later : heads.tailSet(number, rows.isPresent())) {
-            copier.forget(wal.heads(later));
+            collector.forget(wal.heads(later));
         }
         return rows.isPresent() ? OptionalLong.of(rows.get().end()) : wal.endOfHeads(number);
     }
@@ -103,13 +103,13 @@ final class WalBackup {
         for (long number = last - 1; number >= (heads.isEmpty() ? first : Math.min(first, heads.first())); number--) {
             boolean hasRows = takeRows(number).isPresent();
             takeHeads(number);
-            if (!hasRows && !copier.has(wal.heads(number))) {
+            if (!hasRows && !collector.has(wal.heads(number))) {
                 hole = number;
             } else if (hole > 0 && !hasRows && !disk.exists(wal.heads(number))) {
                 // The node has deleted this file and the one behind it. A start would take the hole for damage.
-                copier.forget(wal.heads(number));
+                collector.forget(wal.heads(number));
             } else if (hole > 0) {
-                copier.damaged(wal.segment(hole) + " is missing");
+                collector.damaged(wal.segment(hole) + " is missing");
                 hole = 0;
             }
         }
@@ -119,13 +119,13 @@ final class WalBackup {
     private Optional<WalSnapshot.Extent> takeRows(long number) throws IOException {
         Path file = wal.segment(number);
         Optional<WalSnapshot.Extent> extent = wal.extent(number);
-        if (extent.isPresent() && copier.takePrefix(file, extent.get().bytes(), true, wal::verify)) {
-            copier.flush();
+        if (extent.isPresent() && collector.takePrefix(file, extent.get().bytes(), true, wal::verify)) {
+            collector.flush();
             if (disk.exists(file)) {
                 return extent;
             }
         }
-        copier.forget(file);
+        collector.forget(file);
         return Optional.empty();
     }
 
@@ -139,10 +139,10 @@ final class WalBackup {
             return;
         }
         if (value.isEmpty()) {
-            copier.damaged(file + " cannot be read");
-            copier.take(file);
+            collector.damaged(file + " cannot be read");
+            collector.take(file);
             return;
         }
-        copier.writePosition(file, new PositionFile.Value(Math.min(end, value.get().position()), value.get().note()));
+        collector.writePosition(file, new PositionFile.Value(Math.min(end, value.get().position()), value.get().note()));
     }
 }

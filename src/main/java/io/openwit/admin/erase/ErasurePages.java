@@ -24,7 +24,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// The erasures of this node, for the admin address. Thread-safe.
-public record ErasurePages(NodeId node, ErasureRunner erasures, ErasurePeers neighbours) {
+public record ErasurePages(NodeId node, ErasureRunner erasures, ErasurePeers peers) {
     private static final String ERASING = "it is being erased";
 
     /// What an erasure would delete, and the [ErasurePeers] that may have rows of the tenant.
@@ -47,22 +47,22 @@ public record ErasurePages(NodeId node, ErasureRunner erasures, ErasurePeers nei
             boolean paused, List<String> done, Map<String, String> unfinished, List<String> turnedOff) {}
 
     public void addTo(AdminServer routes) {
-        routes.add(AdminPath.ERASE_PLAN, question -> plan(tenantOf(question)));
-        routes.add(AdminPath.ERASE, question -> order(tenantOf(question), question));
-        routes.add(AdminPath.ERASE_HOLD, question -> hold(tenantOf(question), isHeld(question)));
-        routes.add(AdminPath.ERASE_STATE, question -> state(tenantOf(question)));
+        routes.add(AdminPath.ERASE_PLAN, request -> plan(tenantOf(request)));
+        routes.add(AdminPath.ERASE, request -> order(tenantOf(request), request));
+        routes.add(AdminPath.ERASE_HOLD, request -> hold(tenantOf(request), isHeld(request)));
+        routes.add(AdminPath.ERASE_STATE, request -> state(tenantOf(request)));
     }
 
-    private static TenantId tenantOf(AdminRequest question) {
-        List<String> tenants = question.parameters().getOrDefault("tenant", List.of());
+    private static TenantId tenantOf(AdminRequest request) {
+        List<String> tenants = request.parameters().getOrDefault("tenant", List.of());
         if (tenants.size() != 1) {
             throw new IllegalArgumentException("the parameter `tenant` must name one tenant");
         }
         return new TenantId(tenants.getFirst());
     }
 
-    private static boolean isHeld(AdminRequest question) {
-        return question.given("hold").orElse("").equals("true");
+    private static boolean isHeld(AdminRequest request) {
+        return request.given("hold").orElse("").equals("true");
     }
 
     private Plan plan(TenantId tenant) throws IOException {
@@ -71,13 +71,13 @@ public record ErasurePages(NodeId node, ErasureRunner erasures, ErasurePeers nei
         return new Plan(
                 node.value(),
                 places,
-                neighbours.storage().isPresent() ? erasures.watch(tenant) : "",
+                peers.storage().isPresent() ? erasures.watch(tenant) : "",
                 turnedOff(erasures.buckets().names()),
-                neighbours.storage().map(StorageNode::startName).orElse(null),
-                neighbours.senders().stream().map(NodeId::value).sorted().toList(),
-                neighbours.endpoints().stream().map(ErasurePeers::identify).toList(),
-                neighbours.outputs(),
-                neighbours.cutOff());
+                peers.storage().map(StorageNode::startName).orElse(null),
+                peers.senders().stream().map(NodeId::value).sorted().toList(),
+                peers.endpoints().stream().map(ErasurePeers::identify).toList(),
+                peers.outputs(),
+                peers.cutOff());
     }
 
     private List<String> turnedOff(Set<String> buckets) {
@@ -93,21 +93,21 @@ public record ErasurePages(NodeId node, ErasureRunner erasures, ErasurePeers nei
     }
 
     /// Begins an erasure, and does not wait for its end.
-    private State order(TenantId tenant, AdminRequest question) throws IOException {
+    private State order(TenantId tenant, AdminRequest request) throws IOException {
         List<BatchId> cuts = new ArrayList<>();
         Set<NodeId> takingPart = new HashSet<>();
-        for (String line : question.body().lines().map(String::strip).filter(line -> !line.isEmpty()).toList()) {
+        for (String line : request.body().lines().map(String::strip).filter(line -> !line.isEmpty()).toList()) {
             String[] words = line.split(" ", 2);
             takingPart.add(new NodeId(words[0]));
             if (words.length == 2) {
                 cuts.add(BatchId.parse(words[1]));
             }
         }
-        String id = question.given("order").orElse("");
-        String client = question.client().replaceFirst("^/", "");
+        String id = request.given("order").orElse("");
+        String client = request.client().replaceFirst("^/", "");
         erasures.order(
-                new ErasureRunner.Order(tenant, id, client, cuts, takingPart, isHeld(question), neighbours.senders()),
-                question.given("watch").orElse(""));
+                new ErasureRunner.Order(tenant, id, client, cuts, takingPart, isHeld(request), peers.senders()),
+                request.given("watch").orElse(""));
         return state(tenant);
     }
 
@@ -132,8 +132,8 @@ public record ErasurePages(NodeId node, ErasureRunner erasures, ErasurePeers nei
                 unfinished.put(eraser.place().label(), waits.getOrDefault(eraser.place().label(), ERASING));
             }
         }
-        Set<String> owed = last.map(Erasure::owed).orElse(Set.of());
-        for (String name : new TreeSet<>(owed)) {
+        Set<String> pendingBuckets = last.map(Erasure::pendingBuckets).orElse(Set.of());
+        for (String name : new TreeSet<>(pendingBuckets)) {
             if (erasures.buckets().whyOutOfReach(name).isEmpty()) {
                 unfinished.put(erasures.buckets().findTurnedOn(name).map(ErasureBucket::toString).orElse(name),
                         waits.getOrDefault(name, ERASING));
@@ -148,6 +148,6 @@ public record ErasurePages(NodeId node, ErasureRunner erasures, ErasurePeers nei
                 erasures.isPaused(tenant),
                 done,
                 unfinished,
-                turnedOff(owed));
+                turnedOff(pendingBuckets));
     }
 }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/// Erases the Kafka records, requests and rows of a tenant that were refused before the order.
+/// Erases the Kafka records, requests and rows of a tenant that were rejected before the order.
 public record InputDeadLetterEraser(List<DeadLetterQueue> queues) implements Eraser {
     @Override
     public ErasurePlace place() {

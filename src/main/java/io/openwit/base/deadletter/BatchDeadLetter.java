@@ -15,11 +15,11 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/// A batch that storage refused because of its content, or the rows of a batch that an output lacks for that reason.
+/// A batch that storage rejected because of its content, or the rows of a batch that an output lacks for that reason.
 ///
 /// @param origin the name that the gateway gave to the batch; empty if it is not known
 /// @param rows number of rows, without duplicates
-/// @param at time at which the endpoint first refused the batch
+/// @param at time at which the endpoint first rejected the batch
 /// @param stage [#READ], [#TRANSFER] or [#SET_ASIDE]
 /// @param endpoint the endpoint to which the batch was sent
 /// @param reason the endpoint's message, in one line
@@ -37,13 +37,13 @@ public record BatchDeadLetter(
         String reason,
         long bytes,
         int checksum) {
-    /// The stage of a letter whose rows cannot be opened. Such a letter is not sent again.
+    /// The stage of a dead letter whose rows cannot be opened. Such a dead letter is not sent again.
     public static final String READ = "read";
 
-    /// The stage of a letter that the endpoint has refused.
+    /// The stage of a dead letter that the endpoint has rejected.
     public static final String TRANSFER = "transfer";
 
-    /// The stage of a letter that an operator has set aside.
+    /// The stage of a dead letter that an operator has set aside.
     public static final String SET_ASIDE = "set-aside";
 
     private static final String NOTE_CHECKSUM = "note_crc32c: ";
@@ -58,7 +58,7 @@ public record BatchDeadLetter(
         }
     }
 
-    /// This letter with the number, the length and the checksum of these rows.
+    /// This dead letter with the number, the length and the checksum of these rows.
     BatchDeadLetter describing(int count, ByteBuffer... pieces) {
         long length = Arrays.stream(pieces).mapToLong(ByteBuffer::remaining).sum();
         return new BatchDeadLetter(

@@ -23,20 +23,21 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// Batches that storage or one output has refused, or that an operator has set aside. Each is forced to disk before it
+/// Batches that storage or one output has rejected, or that an operator has set aside. Each is forced to disk before it
 /// is released from the WAL, and is kept until its recipient has accepted it. Thread-safe.
 ///
 /// ```
 /// DATA_DIR/deadletter/
 ///   n1-5e0f93aa-3-8192.arrows   the rows, as an Arrow stream
-///   n1-5e0f93aa-3-8192.txt      the note, with one line per field; written last, so that it marks a complete letter
-///   n1-5e0f93aa-3-8192.tmp      empty; exists while the letter is written or deleted. Without it, rows that have no
+///   n1-5e0f93aa-3-8192.txt      the note, with one line per field; written last, to mark a complete dead letter
+///   n1-5e0f93aa-3-8192.tmp      empty; exists while the files are written or deleted. Without it, rows that have no
 ///                               note are damage, and not the remains of a crash
-///   n1-5e0f93aa-3-8192.rest     exists while the letter shrinks: its new rows, which count if the note describes them
+///   n1-5e0f93aa-3-8192.rest     the new rows of a shrinking dead letter, which count if the note describes them
 /// ```
 ///
 /// Alarm `dead-letters` is active while there are any. If a note is damaged, the tenant of the rows is unknown. Such a
-/// letter is kept but cannot be sent, and alarm `dead-letters-damaged` names the file. The same holds for damaged rows.
+/// dead letter is kept but cannot be sent, and alarm `dead-letters-damaged` names the file. The same holds for damaged
+/// rows.
 public final class BatchDeadLetterStore implements PacedScrub.Check {
     private static final Logger LOG = Logger.getLogger(BatchDeadLetterStore.class.getName());
     private static final String HANDOFF = "handoff";
@@ -49,7 +50,7 @@ public final class BatchDeadLetterStore implements PacedScrub.Check {
     /// Maximum number of characters of a damaged note that the alarm quotes.
     private static final int MAX_SHOWN = 400;
 
-    /// A letter counts as at least this many bytes, which also limits the number of letters.
+    /// A dead letter counts as at least this many bytes, which also limits the number of dead letters.
     private static final long MIN_BYTES = 64 << 10;
 
     private final Disk disk;
@@ -64,36 +65,36 @@ public final class BatchDeadLetterStore implements PacedScrub.Check {
 
     /// Both maps change only under this object's lock. They are read without it, because it is held while the disk
     /// works.
-    private final ConcurrentSkipListMap<BatchId, BatchDeadLetter> letters = new ConcurrentSkipListMap<>();
+    private final ConcurrentSkipListMap<BatchId, BatchDeadLetter> deadLetters = new ConcurrentSkipListMap<>();
     private final ConcurrentSkipListMap<BatchId, Damaged> damaged = new ConcurrentSkipListMap<>();
 
-    /// Letters that were loaded or written intact, and whose files are damaged; with a description for each.
+    /// Dead letters that were loaded or written intact, and whose files are damaged; with a description for each.
     private final TreeMap<BatchId, String> spoiled = new TreeMap<>();
 
     private long usedBytes;
     private ErasedTenants erased = ErasedTenants.NOTHING;
 
-    /// The letter that [#checkNext] has checked last; null before a round. Used by the scrub's thread alone.
+    /// The dead letter that [#checkNext] has checked last; null before a round. Used by the scrub's thread alone.
     private @Nullable BatchId checked;
 
-    /// The last result of [#all]; null if a letter has been added or removed since.
+    /// The last result of [#all]; null if a dead letter has been added or removed since.
     private volatile @Nullable List<BatchDeadLetter> listed;
 
-    /// A letter whose note is damaged.
+    /// A dead letter whose note is damaged.
     ///
     /// @param what names the file, and quotes the readable part of it
     /// @param bytes length of the rows
     private record Damaged(String what, long bytes) {}
 
-    /// The letters of the handoff.
+    /// The dead letters of the handoff.
     public BatchDeadLetterStore(Disk disk, Path directory, long maxBytes, Telemetry telemetry) throws IOException {
         this(disk, directory, maxBytes, HANDOFF, telemetry);
     }
 
-    /// Loads the notes of the existing letters.
+    /// Loads the notes of the existing dead letters.
     ///
-    /// @param directory is created with the first letter
-    /// @param maxBytes limit for the rows of all letters, where a small letter counts as 64 KiB; letters above it are
+    /// @param directory is created with the first dead letter
+    /// @param maxBytes limit for the rows of all dead letters, where a small one counts as 64 KiB; those above it are
     ///     not kept
     /// @param source `handoff`, or the follower of an output
     public BatchDeadLetterStore(Disk disk, Path directory, long maxBytes, String source, Telemetry telemetry)
@@ -159,9 +160,9 @@ public final class BatchDeadLetterStore implements PacedScrub.Check {
         String text = "";
         try {
             text = read(disk, note);
-            BatchDeadLetter letter = BatchDeadLetter.parse(text);
-            letters.put(letter.batch(), letter);
-            usedBytes += room(letter.bytes());
+            BatchDeadLetter deadLetter = BatchDeadLetter.parse(text);
+            deadLetters.put(deadLetter.batch(), deadLetter);
+            usedBytes += room(deadLetter.bytes());
         } catch (IOException | IllegalArgumentException e) {
             learnDamaged(note, text, String.valueOf(e.getMessage()));
         }
@@ -199,8 +200,8 @@ public final class BatchDeadLetterStore implements PacedScrub.Check {
         String option = subject.isEmpty() ? "" : " --output " + subject;
         String restore = "restore their rows from the archive with `openwit archive restore" + option + "`";
         Alarms alarms = telemetry.alarms();
-        alarms.set(Alarm.DEAD_LETTERS, subject, Optional.ofNullable(letters.lastEntry()).map(Map.Entry::getValue)
-                .map(last -> whose + letters.size() + (letters.size() == 1 ? " batch was" : " batches were")
+        alarms.set(Alarm.DEAD_LETTERS, subject, Optional.ofNullable(deadLetters.lastEntry()).map(Map.Entry::getValue)
+                .map(last -> whose + deadLetters.size() + (deadLetters.size() == 1 ? " batch was" : " batches were")
                         + " rejected, the last " + last.batch() + " by " + last.endpoint() + ": " + last.reason()
                         + "; see `openwit deadletter ls" + option + "`"));
         alarms.set(Alarm.DEAD_LETTERS_DAMAGED, directory.toString(), Optional.ofNullable(spoiled.firstEntry())
@@ -211,20 +212,20 @@ public final class BatchDeadLetterStore implements PacedScrub.Check {
                         + ", the first " + first.getKey() + ": " + first.getValue().what() + "; try to " + restore));
     }
 
-    /// Stores a batch as a dead letter. It is durable when this returns `true`. An intact letter for the batch stays
-    /// unchanged, and an erased batch gets none.
+    /// Stores a batch as a dead letter. It is durable when this returns `true`. An intact dead letter for the batch
+    /// stays unchanged, and an erased batch gets none.
     ///
-    /// @param letter the letter; its `bytes` and `checksum` are computed here
+    /// @param deadLetter the dead letter; its `bytes` and `checksum` are computed here
     /// @param rows the rows as an Arrow stream in pieces, each from position to limit
     /// @return whether there was room
-    /// @throws IOException the disk has failed, and no letter was stored
-    public synchronized boolean keep(BatchDeadLetter letter, ByteBuffer... rows) throws IOException {
-        if (erased.covers(letter.tenant(), letter.batch())
-                || letters.containsKey(letter.batch()) && !spoiled.containsKey(letter.batch())) {
+    /// @throws IOException the disk has failed, and no dead letter was stored
+    public synchronized boolean keep(BatchDeadLetter deadLetter, ByteBuffer... rows) throws IOException {
+        if (erased.covers(deadLetter.tenant(), deadLetter.batch())
+                || deadLetters.containsKey(deadLetter.batch()) && !spoiled.containsKey(deadLetter.batch())) {
             return true;
         }
-        BatchDeadLetter kept = letter.describing(letter.rows(), rows);
-        long others = usedBytes - roomOf(letter.batch());
+        BatchDeadLetter kept = deadLetter.describing(deadLetter.rows(), rows);
+        long others = usedBytes - roomOf(deadLetter.batch());
         if (others + room(kept.bytes()) > maxBytes) {
             return false;
         }
@@ -234,29 +235,29 @@ public final class BatchDeadLetterStore implements PacedScrub.Check {
         disk.replace(path(kept.batch(), NOTE), ByteBuffer.wrap(kept.note().getBytes(UTF_8)));
         disk.delete(path(kept.batch(), CHANGING));
         forget(kept.batch());
-        letters.put(kept.batch(), kept);
+        deadLetters.put(kept.batch(), kept);
         usedBytes += room(kept.bytes());
         telemetry.metrics().deadLetters.labelValues(source, kept.stage()).inc();
         sayWhatIsThere();
         return true;
     }
 
-    /// Replaces the rows of a letter by some of them. After a crash the letter has either the old or the new rows. Does
-    /// nothing if the letter was removed or replaced meanwhile.
+    /// Replaces the rows of a dead letter by some of them. After a crash the dead letter has either the old or the new
+    /// rows. Does nothing if the dead letter was removed or replaced meanwhile.
     ///
     /// @param count the number of rows that stay
     /// @param rows as for [#keep]
-    public synchronized void shrink(BatchDeadLetter letter, int count, ByteBuffer... rows) throws IOException {
-        BatchId batch = letter.batch();
-        if (!letter.equals(letters.get(batch))) {
+    public synchronized void shrink(BatchDeadLetter deadLetter, int count, ByteBuffer... rows) throws IOException {
+        BatchId batch = deadLetter.batch();
+        if (!deadLetter.equals(deadLetters.get(batch))) {
             return;
         }
-        BatchDeadLetter rest = letter.describing(count, rows);
+        BatchDeadLetter rest = deadLetter.describing(count, rows);
         finishShrinking(batch.toString());
         disk.replace(path(batch, REST), rows);
         disk.replace(path(batch, NOTE), ByteBuffer.wrap(rest.note().getBytes(UTF_8)));
-        letters.put(batch, rest);
-        usedBytes += room(rest.bytes()) - room(letter.bytes());
+        deadLetters.put(batch, rest);
+        usedBytes += room(rest.bytes()) - room(deadLetter.bytes());
         listed = null;
         disk.rename(path(batch, REST), path(batch, ROWS));
         disk.syncDirectory(directory);
@@ -286,145 +287,145 @@ public final class BatchDeadLetterStore implements PacedScrub.Check {
         return directory.resolve(batch + suffix);
     }
 
-    /// The room that the letter of a batch takes; 0 if there is none.
+    /// The room that the dead letter of a batch takes; 0 if there is none.
     private long roomOf(BatchId batch) {
-        BatchDeadLetter letter = letters.get(batch);
+        BatchDeadLetter deadLetter = deadLetters.get(batch);
         Damaged lost = damaged.get(batch);
-        return (letter == null ? 0 : room(letter.bytes())) + (lost == null ? 0 : room(lost.bytes()));
+        return (deadLetter == null ? 0 : room(deadLetter.bytes())) + (lost == null ? 0 : room(lost.bytes()));
     }
 
     private void forget(BatchId batch) {
         usedBytes -= roomOf(batch);
-        letters.remove(batch);
+        deadLetters.remove(batch);
         damaged.remove(batch);
         spoiled.remove(batch);
         listed = null;
     }
 
-    /// All letters, ordered by batch id. Returns the same list object until a letter is added or removed.
+    /// All dead letters, ordered by batch id. Returns the same list object until a dead letter is added or removed.
     public List<BatchDeadLetter> all() {
         List<BatchDeadLetter> known = listed;
         return known == null ? list() : known;
     }
 
     private synchronized List<BatchDeadLetter> list() {
-        List<BatchDeadLetter> known = List.copyOf(letters.values());
+        List<BatchDeadLetter> known = List.copyOf(deadLetters.values());
         listed = known;
         return known;
     }
 
-    /// The letters with damaged notes, each with a description for operators.
+    /// The dead letters with damaged notes, each with a description for operators.
     public Map<BatchId, String> damaged() {
         Map<BatchId, String> known = new TreeMap<>();
-        damaged.forEach((batch, letter) -> known.put(batch, letter.what()));
+        damaged.forEach((batch, deadLetter) -> known.put(batch, deadLetter.what()));
         return known;
     }
 
     public Optional<BatchDeadLetter> find(BatchId batch) {
-        return Optional.ofNullable(letters.get(batch));
+        return Optional.ofNullable(deadLetters.get(batch));
     }
 
     /// The rows as they were given to [#keep], in one piece.
     ///
     /// @throws IOException the rows cannot be read, or are damaged; an alarm names the file
-    public ByteBuffer rows(BatchDeadLetter letter) throws IOException {
-        Path path = path(letter.batch(), ROWS);
+    public ByteBuffer rows(BatchDeadLetter deadLetter) throws IOException {
+        Path path = path(deadLetter.batch(), ROWS);
         try {
-            return readDescribed(path, letter)
+            return readDescribed(path, deadLetter)
                     .orElseThrow(() -> new IOException("it does not match the checksum in its note"));
         } catch (IOException e) {
-            throw spoil(letter, path, e);
+            throw spoil(deadLetter, path, e);
         }
     }
 
-    /// @return empty if the file has other rows than the letter describes
-    private Optional<ByteBuffer> readDescribed(Path path, BatchDeadLetter letter) throws IOException {
+    /// @return empty if the file has other rows than the dead letter describes
+    private Optional<ByteBuffer> readDescribed(Path path, BatchDeadLetter deadLetter) throws IOException {
         // One more byte shows a file that is too long.
-        ByteBuffer rows = ByteBuffer.wrap(disk.readUpTo(path, letter.bytes() + 1));
-        return letter.describing(letter.rows(), rows).equals(letter) ? Optional.of(rows) : Optional.empty();
+        ByteBuffer rows = ByteBuffer.wrap(disk.readUpTo(path, deadLetter.bytes() + 1));
+        return deadLetter.describing(deadLetter.rows(), rows).equals(deadLetter) ? Optional.of(rows) : Optional.empty();
     }
 
-    /// Raises the alarm for a damaged file of a letter.
+    /// Raises the alarm for a damaged file of a dead letter.
     ///
     /// @return an exception that names the file
-    private synchronized IOException spoil(BatchDeadLetter letter, Path file, Exception cause) {
+    private synchronized IOException spoil(BatchDeadLetter deadLetter, Path file, Exception cause) {
         String why = cause instanceof NoSuchFileException ? "it is missing" : cause.getMessage();
         String damage = file + " is damaged: " + why;
-        // The letter may have been removed or replaced while its files were read.
-        if (letter.equals(letters.get(letter.batch()))) {
-            spoiled.put(letter.batch(), damage);
+        // The dead letter may have been removed or replaced while its files were read.
+        if (deadLetter.equals(deadLetters.get(deadLetter.batch()))) {
+            spoiled.put(deadLetter.batch(), damage);
             sayWhatIsThere();
         }
         return new IOException(damage, cause);
     }
 
-    /// Checks both files of the next letter.
+    /// Checks both files of the next dead letter.
     @Override
     public OptionalLong checkNext() {
-        Map.Entry<BatchId, BatchDeadLetter> next = checked == null ? letters.firstEntry() : letters.higherEntry(checked);
+        Map.Entry<BatchId, BatchDeadLetter> next = checked == null ? deadLetters.firstEntry() : deadLetters.higherEntry(checked);
         checked = next == null ? null : next.getKey();
         if (next == null) {
             return OptionalLong.empty();
         }
-        BatchDeadLetter letter = next.getValue();
+        BatchDeadLetter deadLetter = next.getValue();
         try {
-            rows(letter);
-            checkNote(letter);
-            foundIntact(letter);
+            rows(deadLetter);
+            checkNote(deadLetter);
+            foundIntact(deadLetter);
         } catch (IOException _) {
             // The alarm names the damaged file.
         }
-        return OptionalLong.of(letter.bytes());
+        return OptionalLong.of(deadLetter.bytes());
     }
 
-    private void checkNote(BatchDeadLetter letter) throws IOException {
-        Path note = path(letter.batch(), NOTE);
+    private void checkNote(BatchDeadLetter deadLetter) throws IOException {
+        Path note = path(deadLetter.batch(), NOTE);
         try {
-            if (!BatchDeadLetter.parse(read(disk, note)).equals(letter)) {
+            if (!BatchDeadLetter.parse(read(disk, note)).equals(deadLetter)) {
                 throw new IOException("it differs from what was written");
             }
         } catch (IOException | IllegalArgumentException e) {
-            throw spoil(letter, note, e);
+            throw spoil(deadLetter, note, e);
         }
     }
 
-    private synchronized void foundIntact(BatchDeadLetter letter) {
-        if (spoiled.remove(letter.batch()) != null) {
+    private synchronized void foundIntact(BatchDeadLetter deadLetter) {
+        if (spoiled.remove(deadLetter.batch()) != null) {
             sayWhatIsThere();
         }
     }
 
-    /// Deletes the letter of a batch that its recipient has accepted.
+    /// Deletes the dead letter of a batch that its recipient has accepted.
     ///
-    /// @return whether there was a letter
+    /// @return whether there was a dead letter
     public boolean remove(BatchId batch) throws IOException {
         return has(batch) && removeFiles(batch);
     }
 
-    /// Deletes the letters of erased batches, and keeps no further ones.
+    /// Deletes the dead letters of erased batches, and keeps no further ones.
     public synchronized void erase(ErasedTenants erasures) throws IOException {
         erased = erasures;
-        for (BatchDeadLetter letter : all()) {
-            if (erased.covers(letter.tenant(), letter.batch())) {
-                removeFiles(letter.batch());
+        for (BatchDeadLetter deadLetter : all()) {
+            if (erased.covers(deadLetter.tenant(), deadLetter.batch())) {
+                removeFiles(deadLetter.batch());
             }
         }
     }
 
-    /// Deletes the letters of erased batches in a directory that no object of this class uses.
+    /// Deletes the dead letters of erased batches in a directory that no object of this class uses.
     public static void erase(Disk disk, Path directory, ErasedTenants erased) throws IOException {
-        for (BatchDeadLetter letter : peek(disk, directory)) {
-            if (erased.covers(letter.tenant(), letter.batch())) {
+        for (BatchDeadLetter deadLetter : peek(disk, directory)) {
+            if (erased.covers(deadLetter.tenant(), deadLetter.batch())) {
                 // The note goes last, because it tells whose the rows are.
                 for (String suffix : List.of(REST, ROWS, NOTE)) {
-                    disk.deleteTree(directory.resolve(letter.batch() + suffix));
+                    disk.deleteTree(directory.resolve(deadLetter.batch() + suffix));
                 }
             }
         }
     }
 
     private boolean has(BatchId batch) {
-        return letters.containsKey(batch) || damaged.containsKey(batch);
+        return deadLetters.containsKey(batch) || damaged.containsKey(batch);
     }
 
     private synchronized boolean removeFiles(BatchId batch) throws IOException {

@@ -13,13 +13,13 @@ import java.util.Optional;
 /// A line in a file of [InputDeadLetterStore]: its place, and what its head says about it.
 ///
 /// ```
-/// {"open":1,"done":0,"crc32c":"1f3a77c0",…}    an open letter; the checksum covers what follows the head
-/// {"open":0,"done":1,"crc32c":"1f3a77c0",…}    the same letter after it has been dealt with
-/// {"open":1,"crc32c":"1f3a77c0",…}             a letter of an earlier release
+/// {"open":1,"done":0,"crc32c":"1f3a77c0",…}    an open dead letter; the checksum covers what follows the head
+/// {"open":0,"done":1,"crc32c":"1f3a77c0",…}    the same dead letter after it has been dealt with
+/// {"open":1,"crc32c":"1f3a77c0",…}             a dead letter of an earlier release
 /// ```
 ///
 /// The marks change in place, so the checksum cannot cover them. There are two, so that one flipped bit neither hides
-/// an open letter nor brings back one that was sent.
+/// an open dead letter nor brings back one that was sent.
 ///
 /// @param from where the line begins in its file
 /// @param to where it ends, without the line break
@@ -38,14 +38,14 @@ record DeadLetterLine(int from, int to, State state) {
         DAMAGED
     }
 
-    /// Writes the head of an open letter into the first [#HEAD_BYTES] of a line that ends with its line break.
+    /// Writes the head of an open dead letter into the first [#HEAD_BYTES] of a line that ends with its line break.
     static void putHead(byte[] line) {
         byte[] head = (OPEN + checksum(line, HEAD_BYTES, line.length - 1)).getBytes(US_ASCII);
         System.arraycopy(head, 0, line, 0, HEAD_BYTES);
     }
 
     /// The lines of a file. A last line without a line break was cut off by a crash and is left out, unless it is a
-    /// complete letter whose line break is damaged.
+    /// complete dead letter whose line break is damaged.
     static List<DeadLetterLine> all(byte[] text) {
         List<DeadLetterLine> lines = new ArrayList<>();
         int from = 0;
@@ -63,7 +63,7 @@ record DeadLetterLine(int from, int to, State state) {
         return lines;
     }
 
-    /// The open letter that begins at an offset; empty if any other line does, or none.
+    /// The open dead letter that begins at an offset; empty if any other line does, or none.
     static Optional<DeadLetterLine> openAt(byte[] text, int from) {
         if (from >= text.length || (from > 0 && text[from - 1] != '\n')) {
             return Optional.empty();
@@ -100,8 +100,8 @@ record DeadLetterLine(int from, int to, State state) {
         return "\"crc32c\":\"" + HexFormat.of().toHexDigits(crc) + "\",";
     }
 
-    /// Overwrites this line with one of the same length that is done and has no content. The ids of the later letters
-    /// in the file are their offsets, and stay valid.
+    /// Overwrites this line with one of the same length that is done and has no content. The ids of the later dead
+    /// letters in the file are their offsets, and stay valid.
     void blank(byte[] text) {
         Arrays.fill(text, from, to, (byte) ' ');
         byte[] content = "\"erased\":1}".getBytes(US_ASCII);
@@ -111,9 +111,9 @@ record DeadLetterLine(int from, int to, State state) {
         text[to] = '\n';
     }
 
-    /// The bytes that replace the beginning of an open letter when it is done.
+    /// The bytes that replace the beginning of an open dead letter when it is done.
     ///
-    /// @param head the first [#HEAD_BYTES] of the letter's line
+    /// @param head the first [#HEAD_BYTES] of the dead letter's line
     static byte[] doneMarks(byte[] head) {
         return (has(head, 0, OPEN) || has(head, 0, DONE) ? DONE : EARLIER_DONE).getBytes(US_ASCII);
     }

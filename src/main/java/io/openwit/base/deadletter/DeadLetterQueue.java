@@ -18,22 +18,23 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
-/// Writes input letters to disk on a separate thread, so that requests are not delayed. All queued letters are written
-/// together. They are forced if a caller waits for one of them. Any thread may add letters; one thread calls [#step].
+/// Writes dead letters of input to disk on a separate thread, so that requests are not delayed. All queued dead letters
+/// are written together. They are forced if a caller waits for one of them. Any thread may add dead letters; one thread
+/// calls [#step].
 ///
-/// Letters without a waiting caller are dropped and counted if the queue or the disk has no room. Letters with a
-/// waiting caller need no limit of their own, because a request keeps its permits until it is answered.
+/// Dead letters without a waiting caller are dropped and counted if the queue or the disk has no room. Dead letters
+/// with a waiting caller need no limit of their own, because a request keeps its permits until it is answered.
 public final class DeadLetterQueue implements IdleStepper {
-    /// Maximum size of one write, and of the queue for letters without a waiting caller.
+    /// Maximum size of one write, and of the queue for dead letters without a waiting caller.
     private static final long MAX_BYTES = 16 << 20;
 
-    /// Estimated size of a letter without its payload.
+    /// Estimated size of a dead letter without its payload.
     private static final int LETTER_BYTES = 1 << 10;
 
     /// How often the directory is checked, because an operator may have moved files away.
     private static final Duration LOOK = Duration.ofSeconds(10);
 
-    private final InputDeadLetterStore letters;
+    private final InputDeadLetterStore deadLetters;
     private final Job looking;
     private final Telemetry telemetry;
     private final Queue<Waiting> queue = new ConcurrentLinkedQueue<>();
@@ -45,19 +46,19 @@ public final class DeadLetterQueue implements IdleStepper {
 
     private record Waiting(InputDeadLetter letter, boolean awaited, long bytes, CompletableFuture<Boolean> kept) {}
 
-    public DeadLetterQueue(InputDeadLetterStore letters, Clocks clocks, Telemetry telemetry) {
-        this.letters = letters;
+    public DeadLetterQueue(InputDeadLetterStore deadLetters, Clocks clocks, Telemetry telemetry) {
+        this.deadLetters = deadLetters;
         this.telemetry = telemetry;
         looking = Job.every(LOOK, clocks, this::look);
     }
 
-    /// Whether the queue has room for a letter without a waiting caller.
+    /// Whether the queue has room for a dead letter without a waiting caller.
     public boolean hasRoom() {
         return !full && queuedBytes.get() < MAX_BYTES;
     }
 
-    /// @param awaited whether the caller needs the letter to be durable
-    /// @return completes with true if the letter was stored; if it is not awaited, completes immediately
+    /// @param awaited whether the caller needs the dead letter to be durable
+    /// @return completes with true if the dead letter was stored; if it is not awaited, completes immediately
     public CompletableFuture<Boolean> add(InputDeadLetter letter, boolean awaited) {
         long bytes = LETTER_BYTES + letter.payload().bytes();
         if (!awaited && !hasRoom()) {
@@ -72,17 +73,17 @@ public final class DeadLetterQueue implements IdleStepper {
         return awaited ? kept : CompletableFuture.completedFuture(true);
     }
 
-    /// Gives a test of whether all letters that are queued at this moment have been written or dropped.
+    /// Gives a test of whether all dead letters that are queued at this moment have been written or dropped.
     public BooleanSupplier flush() {
         long queued = added.get();
         return () -> settled.get() >= queued;
     }
 
     public InputDeadLetterStore letters() {
-        return letters;
+        return deadLetters;
     }
 
-    /// Counts a letter that is lost because it was not stored.
+    /// Counts a dead letter that is lost because it was not stored.
     public void drop(String source) {
         telemetry.metrics().deadLettersDropped.labelValues(source).inc();
     }
@@ -129,32 +130,32 @@ public final class DeadLetterQueue implements IdleStepper {
     private BitSet keep(List<Waiting> taken) {
         boolean awaited = taken.stream().anyMatch(Waiting::awaited);
         try {
-            BitSet kept = letters.keep(taken.stream().map(Waiting::letter).toList(), awaited);
+            BitSet kept = deadLetters.keep(taken.stream().map(Waiting::letter).toList(), awaited);
             full = kept.cardinality() < taken.size();
             if (full) {
-                telemetry.alarms().raise(Alarm.DEAD_LETTERS_FULL, letters.toString(), letters
+                telemetry.alarms().raise(Alarm.DEAD_LETTERS_FULL, deadLetters.toString(), deadLetters
                         + " have reached their size limit: redrive them or raise deadletter.max_bytes");
             } else {
-                telemetry.alarms().clear(Alarm.DEAD_LETTERS_FULL, letters.toString());
+                telemetry.alarms().clear(Alarm.DEAD_LETTERS_FULL, deadLetters.toString());
             }
             return kept;
         } catch (IOException e) {
-            telemetry.alarms().raise(Alarm.DEAD_LETTERS_FULL, letters.toString(),
-                    letters + " cannot be written: " + FailureText.of(e));
+            telemetry.alarms().raise(Alarm.DEAD_LETTERS_FULL, deadLetters.toString(),
+                    deadLetters + " cannot be written: " + FailureText.of(e));
             return new BitSet();
         }
     }
 
     private void look() {
         try {
-            letters.look();
-            if (full && letters.room() > 0) {
+            deadLetters.look();
+            if (full && deadLetters.room() > 0) {
                 full = false;
-                telemetry.alarms().clear(Alarm.DEAD_LETTERS_FULL, letters.toString());
+                telemetry.alarms().clear(Alarm.DEAD_LETTERS_FULL, deadLetters.toString());
             }
         } catch (IOException e) {
-            telemetry.alarms().raise(Alarm.DEAD_LETTERS_FULL, letters.toString(),
-                    letters + " cannot be read: " + FailureText.of(e));
+            telemetry.alarms().raise(Alarm.DEAD_LETTERS_FULL, deadLetters.toString(),
+                    deadLetters + " cannot be read: " + FailureText.of(e));
         }
     }
 }

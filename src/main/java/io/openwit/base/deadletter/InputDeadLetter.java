@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// Input that was refused because of its content: a whole Kafka record, or the rejected rows of a request.
+/// Input that was rejected because of its content: a whole Kafka record, or the rejected rows of a request.
 ///
 /// @param source where the input came from: `grpc`, `http` or `kafka`
 /// @param tenant null if unknown
@@ -43,7 +43,7 @@ public record InputDeadLetter(
     private static final Pattern CONTROLS = Pattern.compile("\\p{Cntrl}+");
     private static final JsonFactory JSON = new JsonFactory();
 
-    /// The refused content.
+    /// The rejected content.
     ///
     /// @param encoding encoding of the value, in the gateway's terms; null if the configuration of the record's topic
     ///     determines it
@@ -72,7 +72,7 @@ public record InputDeadLetter(
         reason = CONTROLS.matcher(reason).replaceAll(" ");
     }
 
-    /// Creates a letter without the time of a record.
+    /// Creates a dead letter without the time of a record.
     public InputDeadLetter(
             Instant at,
             String source,
@@ -85,7 +85,7 @@ public record InputDeadLetter(
         this(at, source, tenant, signal, reason, rows, record, 0, payload);
     }
 
-    /// The letter as a line of JSON, with the head of a [DeadLetterLine].
+    /// The dead letter as a line of JSON, with the head of a [DeadLetterLine].
     byte[] line() throws IOException {
         // A buffer that had to grow would hold a large payload three times.
         ByteArrayOutputStream text = new ByteArrayOutputStream(Math.toIntExact(payload.bytes() / 3 * 4 + FIELDS_BYTES));
@@ -138,7 +138,7 @@ public record InputDeadLetter(
 
     /// @param text contains an intact line from `from` to `to`, without its line break
     /// @param whole whether to read the payload too
-    /// @throws IOException the line is not a letter
+    /// @throws IOException the line is not a dead letter
     static InputDeadLetter parse(byte[] text, int from, int to, boolean whole) throws IOException {
         Map<String, String> fields = new HashMap<>();
         Payload payload = Payload.NONE;

@@ -29,19 +29,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// Stores input that was refused because of its content, until it is dealt with. Thread-safe.
+/// Stores input that was rejected because of its content, until it is dealt with. Thread-safe.
 ///
 /// ```
-/// DATA_DIR/deadletter/records-000012.jsonl    one letter per line, as JSON; bytes are in base64
+/// DATA_DIR/deadletter/records-000012.jsonl    one dead letter per line, as JSON; bytes are in base64
 ///   {"open":1,"done":0,"crc32c":"1f3a77c0","at":"2026-12-17T18:00:00Z","source":"kafka",…,
 ///       "topic":"otlp_logs","partition":0,"offset":99,…,"value":"…"}
 /// ```
 ///
-/// A new file begins at every start and after 1 MiB. A letter that has been dealt with is marked in place
-/// ([DeadLetterLine]). A file is deleted when all of its letters are done. An operator may move files away at any time.
-/// A line without a line break was cut off by a crash and is ignored: its sender was never told that it was stored.
+/// A new file begins at every start and after 1 MiB. A dead letter that has been dealt with is marked in place
+/// ([DeadLetterLine]). A file is deleted when all of its dead letters are done. An operator may move files away at any
+/// time. A line without a line break was cut off by a crash and is ignored: its sender was never told that it was
+/// stored.
 ///
-/// A damaged letter is kept but never sent, and alarm `dead-letters-damaged` names its file. A file that becomes
+/// A damaged dead letter is kept but never sent, and alarm `dead-letters-damaged` names its file. A file that becomes
 /// shorter while the node runs gets a line break at its end, so that its last line counts as damaged after a start too.
 public final class InputDeadLetterStore implements PacedScrub.Check {
     private static final long FILE_BYTES = 1 << 20;
@@ -65,19 +66,19 @@ public final class InputDeadLetterStore implements PacedScrub.Check {
     /// The files with damage, each with a description of the first one.
     private final TreeMap<Long, String> damaged = new TreeMap<>();
 
-    /// How often letters of a file were marked as done or erased since the start.
+    /// How often dead letters of a file were marked as done or erased since the start.
     private final Map<Long, Integer> edits = new HashMap<>();
 
     /// The file that [#checkNext] has checked last; -1 before a round.
     private long checked = -1;
 
-    /// The file that is being written; 0 if the next letter begins a new one.
+    /// The file that is being written; 0 if the next dead letter begins a new one.
     private long current;
 
-    /// The highest file number used so far. Numbers are not reused, so an id always means the same letter.
+    /// The highest file number used so far. Numbers are not reused, so an id always means the same dead letter.
     private long highest;
 
-    /// The two kinds of letters. They are stored separately, so that one kind cannot use up the room of the other.
+    /// The two kinds of dead letters. They are stored separately, so that one kind cannot use up the room of the other.
     public enum Kind {
         /// Kafka records and rows from them. Alarm `dead-records` is active while there are any, because the sender of
         /// a Kafka record gets no answer.
@@ -90,14 +91,14 @@ public final class InputDeadLetterStore implements PacedScrub.Check {
         }
     }
 
-    /// A stored letter with its position.
+    /// A stored dead letter with its position.
     public record Kept(long file, int at, InputDeadLetter letter) {}
 
-    /// The state of a file. A file has the same open letters for as long as its stamp is equal.
+    /// The state of a file. A file has the same open dead letters for as long as its stamp is equal.
     public record Stamp(long bytes, int edits, boolean isDamaged) {}
 
-    /// @param directory created with the first letter
-    /// @param maxBytes limit for all files together; letters above it are not stored
+    /// @param directory created with the first dead letter
+    /// @param maxBytes limit for all files together; dead letters above it are not stored
     public InputDeadLetterStore(Disk disk, Path directory, Kind kind, long maxBytes, Telemetry telemetry) throws IOException {
         this.disk = disk;
         this.directory = directory;
@@ -157,26 +158,26 @@ public final class InputDeadLetterStore implements PacedScrub.Check {
         return maxBytes - files.values().stream().mapToLong(bytes -> Math.max(MIN_BYTES, bytes)).sum();
     }
 
-    /// Stores a letter. It is durable when this returns `true`.
+    /// Stores a dead letter. It is durable when this returns `true`.
     ///
     /// @return whether there was room
-    /// @throws IOException the disk has failed; store the letter again
+    /// @throws IOException the disk has failed; store the dead letter again
     public boolean keep(InputDeadLetter letter) throws IOException {
         return keep(List.of(letter), true).get(0);
     }
 
-    /// Stores letters with one write. If a letter does not fit, smaller ones after it can still be stored.
+    /// Stores dead letters with one write. If a dead letter does not fit, smaller ones after it can still be stored.
     ///
-    /// @param force whether the letters must be durable when this returns
-    /// @return the indexes in `letters` of those that were stored
-    /// @throws IOException the disk has failed; store all of the letters again
-    public synchronized BitSet keep(List<InputDeadLetter> letters, boolean force) throws IOException {
+    /// @param force whether the dead letters must be durable when this returns
+    /// @return the indexes in `deadLetters` of those that were stored
+    /// @throws IOException the disk has failed; store all of the dead letters again
+    public synchronized BitSet keep(List<InputDeadLetter> deadLetters, boolean force) throws IOException {
         look();
         long room = room();
         List<ByteBuffer> lines = new ArrayList<>();
         BitSet kept = new BitSet();
-        for (int i = 0; i < letters.size(); i++) {
-            byte[] line = letters.get(i).line();
+        for (int i = 0; i < deadLetters.size(); i++) {
+            byte[] line = deadLetters.get(i).line();
             if (Math.max(MIN_BYTES, line.length) <= room) {
                 lines.add(ByteBuffer.wrap(line));
                 room -= line.length;
@@ -185,7 +186,7 @@ public final class InputDeadLetterStore implements PacedScrub.Check {
         }
         if (!kept.isEmpty()) {
             append(lines, force);
-            kept.stream().mapToObj(letters::get).forEach(letter -> telemetry
+            kept.stream().mapToObj(deadLetters::get).forEach(letter -> telemetry
                     .metrics()
                     .deadLetters
                     .labelValues(letter.source(), letter.rows() == 0 ? "unreadable" : "rejected")
@@ -248,15 +249,15 @@ public final class InputDeadLetterStore implements PacedScrub.Check {
         return id(kept.file, kept.at);
     }
 
-    /// The id of the letter that begins at this offset of a file.
+    /// The id of the dead letter that begins at this offset of a file.
     public String id(long file, int at) {
         return kind.label() + "-" + file + "-" + at;
     }
 
-    /// Lists open letters, newest first.
+    /// Lists open dead letters, newest first.
     ///
-    /// @param tenants selects the tenants; null stands for letters with an unknown tenant
-    /// @return the letters, without their payloads
+    /// @param tenants selects the tenants; null stands for dead letters with an unknown tenant
+    /// @return the dead letters, without their payloads
     public List<Kept> newest(Predicate<@Nullable TenantId> tenants, int limit) throws IOException {
         List<Kept> newest = new ArrayList<>();
         for (long number : files().reversed()) {
@@ -299,19 +300,19 @@ public final class InputDeadLetterStore implements PacedScrub.Check {
         return stamps;
     }
 
-    /// The open letters of a file, oldest first; none if the file no longer exists. A damaged letter has neither tenant
-    /// nor payload.
+    /// The open dead letters of a file, oldest first; none if the file no longer exists. A damaged dead letter has
+    /// neither tenant nor payload.
     public synchronized List<Kept> read(long number, boolean whole) throws IOException {
         byte[] text = text(number);
-        List<Kept> letters = new ArrayList<>();
+        List<Kept> deadLetters = new ArrayList<>();
         for (DeadLetterLine line : lines(number, text)) {
             switch (line.state()) {
-                case OPEN -> letters.add(new Kept(number, line.from(), letter(number, text, line, whole)));
-                case DAMAGED -> letters.add(new Kept(number, line.from(), damaged(number, line, WRONG_CHECKSUM)));
+                case OPEN -> deadLetters.add(new Kept(number, line.from(), letter(number, text, line, whole)));
+                case DAMAGED -> deadLetters.add(new Kept(number, line.from(), damaged(number, line, WRONG_CHECKSUM)));
                 case DONE -> {}
             }
         }
-        return letters;
+        return deadLetters;
     }
 
     /// Finds the lines of a file, and updates the alarm.
@@ -368,7 +369,7 @@ public final class InputDeadLetterStore implements PacedScrub.Check {
 
     /// @param id an id in the format of [#id]
     /// @param whole whether to read the payload too
-    /// @return the letter; empty if there is none, or if it is done
+    /// @return the dead letter; empty if there is none, or if it is done
     public synchronized Optional<Kept> find(String id, boolean whole) throws IOException {
         Matcher matcher = ID.matcher(id);
         if (!matcher.matches() || !matcher.group(1).equals(kind.label())) {
@@ -376,7 +377,7 @@ public final class InputDeadLetterStore implements PacedScrub.Check {
         }
         int at = Integer.parseInt(matcher.group(3));
         long number = Long.parseLong(matcher.group(2));
-        // A redrive looks up many letters of one file, so an intact letter is read without the others.
+        // A redrive looks up many dead letters of one file, so an intact dead letter is read without the others.
         byte[] text = text(number);
         Optional<DeadLetterLine> open = DeadLetterLine.openAt(text, at);
         if (open.isPresent()) {
@@ -385,11 +386,11 @@ public final class InputDeadLetterStore implements PacedScrub.Check {
         return read(number, whole).stream().filter(kept -> kept.at == at).findFirst();
     }
 
-    // --- marking letters as done
+    // --- marking dead letters as done
 
-    /// Marks letters as done, durably.
+    /// Marks dead letters as done, durably.
     ///
-    /// @param done letters of one file
+    /// @param done dead letters of one file
     public synchronized void remove(Collection<Kept> done) throws IOException {
         if (done.isEmpty()) {
             return;
@@ -410,9 +411,9 @@ public final class InputDeadLetterStore implements PacedScrub.Check {
         look();
     }
 
-    /// Removes the content of a tenant's letters from a file, durably, also of those that are done.
+    /// Removes the content of a tenant's dead letters from a file, durably, also of those that are done.
     ///
-    /// @param until later letters stay
+    /// @param until later dead letters stay
     public synchronized void erase(long number, TenantId tenant, Instant until) throws IOException {
         byte[] text = text(number);
         if (new TenantDeadLetterFinder(tenant, until).blank(text)) {

@@ -3,9 +3,9 @@ package io.openwit.base.deadletter;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// The result of letters that were sent again.
+/// The result of dead letters that were sent again.
 ///
-/// @param reasons one line for each refused letter, for the first [#MAX_REASONS] of them
+/// @param reasons one line for each rejected dead letter, for the first [#MAX_REASONS] of them
 public record RedriveResult(long stored, long refused, List<String> reasons) {
     public static final int MAX_REASONS = 100;
     public static final RedriveResult NONE = new RedriveResult(0, 0, List.of());

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 /// Finds the lines of a tenant in a file of [InputDeadLetterStore]. It reads no JSON, so that it also finds the lines
 /// that are damaged or cut off.
 ///
-/// @param until letters with a later time are left out
+/// @param until dead letters with a later time are left out
 record TenantDeadLetterFinder(TenantId tenant, Instant until) {
     /// The first fields of a line, as [InputDeadLetter#line] writes them.
     private static final Pattern FIELDS =

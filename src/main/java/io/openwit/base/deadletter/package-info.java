@@ -1,5 +1,5 @@
-/// Input and batches that were refused because of their content. They are kept until an operator or a redrive has dealt
-/// with them.
+/// Input and batches that were rejected because of their content. They are kept until an operator or a redrive has
+/// dealt with them.
 @NullMarked
 package io.openwit.base.deadletter;
 

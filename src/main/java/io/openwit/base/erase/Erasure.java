@@ -31,7 +31,7 @@ import java.util.TreeSet;
 /// @param cuts for each ingest node, the last batch that it accepted before this erasure or an earlier one
 /// @param takingPart the ingest nodes that get the same order
 /// @param absent the other nodes that had sent rows to this node's storage
-/// @param owed the names of the [UsedBuckets] that are not erased yet
+/// @param pendingBuckets the names of the [UsedBuckets] that are not erased yet
 /// @param done the places that are erased, or that this node does not have
 public record Erasure(
         TenantId tenant,
@@ -41,7 +41,7 @@ public record Erasure(
         Map<NodeId, BatchId> cuts,
         Set<NodeId> takingPart,
         Set<NodeId> absent,
-        Set<String> owed,
+        Set<String> pendingBuckets,
         Set<ErasurePlace> done) {
     static final String KIND = "erasure";
 
@@ -52,7 +52,7 @@ public record Erasure(
         cuts = Map.copyOf(cuts);
         takingPart = Set.copyOf(takingPart);
         absent = Set.copyOf(absent);
-        owed = Set.copyOf(owed);
+        pendingBuckets = Set.copyOf(pendingBuckets);
         done = Set.copyOf(done);
     }
 
@@ -68,17 +68,17 @@ public record Erasure(
     }
 
     public boolean isFinished() {
-        return done.size() == ErasurePlace.values().length && owed.isEmpty();
+        return done.size() == ErasurePlace.values().length && pendingBuckets.isEmpty();
     }
 
     Erasure with(ErasurePlace erased) {
         Set<ErasurePlace> more = new HashSet<>(done);
         more.add(erased);
-        return new Erasure(tenant, orderId, ordered, client, cuts, takingPart, absent, owed, more);
+        return new Erasure(tenant, orderId, ordered, client, cuts, takingPart, absent, pendingBuckets, more);
     }
 
     Erasure withoutOwed(String bucket) {
-        Set<String> fewer = new HashSet<>(owed);
+        Set<String> fewer = new HashSet<>(pendingBuckets);
         fewer.remove(bucket);
         return new Erasure(tenant, orderId, ordered, client, cuts, takingPart, absent, fewer, done);
     }
@@ -91,7 +91,7 @@ public record Erasure(
         new TreeSet<>(cuts.values()).forEach(cut -> lines.add("cut " + cut));
         new TreeSet<>(takingPart).forEach(node -> lines.add("with " + node));
         new TreeSet<>(absent).forEach(node -> lines.add("without " + node));
-        new TreeSet<>(owed).forEach(bucket -> lines.add("owed " + bucket));
+        new TreeSet<>(pendingBuckets).forEach(bucket -> lines.add("owed " + bucket));
         new TreeSet<>(done).forEach(place -> lines.add("done " + place.label()));
         return lines;
     }
@@ -101,7 +101,7 @@ public record Erasure(
         Map<NodeId, BatchId> cuts = new HashMap<>();
         Set<NodeId> takingPart = new HashSet<>();
         Set<NodeId> absent = new HashSet<>();
-        Set<String> owed = new HashSet<>();
+        Set<String> pendingBuckets = new HashSet<>();
         Set<ErasurePlace> done = new HashSet<>();
         for (String line : lines.subList(2, lines.size())) {
             String[] words = line.split(" ", -1);
@@ -113,12 +113,12 @@ public record Erasure(
                 }
                 case "with" -> takingPart.add(new NodeId(words[1]));
                 case "without" -> absent.add(new NodeId(words[1]));
-                case "owed" -> owed.add(words[1]);
+                case "owed" -> pendingBuckets.add(words[1]);
                 case "done" -> done.add(ErasurePlace.ofLabel(words[1]));
                 default -> throw new IllegalArgumentException("unknown line: " + words[0]);
             }
         }
         return new Erasure(
-                tenant, orderId, Instant.parse(lines.get(0)), lines.get(1), cuts, takingPart, absent, owed, done);
+                tenant, orderId, Instant.parse(lines.get(0)), lines.get(1), cuts, takingPart, absent, pendingBuckets, done);
     }
 }

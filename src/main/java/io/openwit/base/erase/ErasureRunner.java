@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// An order pauses the tenant, takes the id of the WAL's last batch as its *cut*, and is forced to a file. From then on
 /// all followers, the dead letters and storage drop the tenant's batches up to the cut ([ErasedTenants]). Each [Eraser]
 /// then deletes what its place already has, and the file notes that. A start repeats the places that the file lacks.
-/// An order is also owed to each of the [UsedBuckets], until a start that has it turned on has erased it.
+/// An order is also pending for each of the [UsedBuckets], until a start that has it turned on has erased it.
 ///
 /// The pause ends when the file notes all of [ErasurePlace#WITH_PAUSE], and no command holds it for another node.
 public final class ErasureRunner implements ErasedTenants, IdleStepper {
@@ -54,7 +54,7 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
     /// The pause after a place has failed.
     private static final Duration RETRY = Duration.ofSeconds(1);
 
-    /// A further watch ends all others, so that their orders are refused.
+    /// A further watch ends all others, so that their orders are rejected.
     private static final int MAX_WATCHES = 256;
 
     private static final Optional<String> PAUSE_FIRST = Optional.of("storage and the archive come first");
@@ -356,7 +356,7 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
             for (ErasurePlace place : ErasurePlace.values()) {
                 hasFinishedSome |= advance(tenant, run, place);
             }
-            for (String name : requireNonNull(files.find(tenant)).owed()) {
+            for (String name : requireNonNull(files.find(tenant)).pendingBuckets()) {
                 hasFinishedSome |= attempt(
                         tenant, run, name, own -> own.withoutOwed(name), () -> advanceBucket(tenant, run, name));
             }

@@ -10,7 +10,7 @@ import java.util.function.BinaryOperator;
 
 /// The last batch of one tenant that storage has taken from each ingest node, since before a command made its cuts.
 ///
-/// Storage deletes whole files, so it must refuse an order that arrives after a later batch. This holds however long
+/// Storage deletes whole files, so it must reject an order that arrives after a later batch. This holds however long
 /// the command, a node or the network has stalled. Guarded by its own monitor, which the caller holds.
 final class StagedBatchWatch {
     /// Differs from that of every other watch, also across starts.

@@ -104,7 +104,8 @@ public final class Config extends Settings {
                 Optional.of(this));
     }
 
-    /// Whether keys are only cut off for this start, so that the node must keep what it owes to their places.
+    /// Whether keys are only cut off for this start, so that the node must keep the rows that it has not delivered to
+    /// their places.
     public boolean isIsolated() {
         return whole.isPresent();
     }

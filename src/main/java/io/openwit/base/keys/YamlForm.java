@@ -90,7 +90,7 @@ public final class YamlForm {
         return Optional.empty();
     }
 
-    /// Makes a value; empty if `making` refuses it, whose message is then the mistake.
+    /// Makes a value; empty if `making` rejects it, whose message is then the mistake.
     public <T> Optional<T> made(int line, Supplier<T> making) {
         try {
             return Optional.of(making.get());

@@ -47,7 +47,7 @@ public interface ErasedTenants {
     /// Whether [#covers] may be true for a batch that the node accepted in this epoch.
     boolean coversAnyOf(NodeId node, long epoch);
 
-    /// Whether the WAL must refuse the tenant's batches, because an erasure would take them too.
+    /// Whether the WAL must not accept the tenant's batches, because an erasure would take them too.
     boolean isPaused(TenantId tenant);
 
     /// Whether the storage of this node is deleting all files of the tenant, and so must not begin new ones.

@@ -3,14 +3,15 @@ package io.openwit.base.model;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// What happened to a batch or to a whole request. Each port converts it to the answer of its transport in one switch.
+/// What happened to a batch or to a whole request. Each source converts it to the answer of its transport in one
+/// switch.
 public sealed interface Outcome {
     /// Each row is forced to the short-term WAL, repeats a row that is, or is counted as rejected.
     ///
     /// @param rows rows that are new in the WAL
     /// @param duplicates rows that repeat a row in the WAL; the client's answer counts them as accepted
-    /// @param rejected rows refused for their content
-    /// @param notice one line for the client: why the first rejected row was refused, and what was lost of the others;
+    /// @param rejected rows that cannot be stored because of their content
+    /// @param notice one line for the client: why the first row was rejected, and what was lost of the others;
     ///     empty if there is nothing to tell
     record Accepted(long rows, long duplicates, long rejected, String notice) implements Outcome {
         public Accepted {
@@ -30,7 +31,7 @@ public sealed interface Outcome {
         }
     }
 
-    /// The whole request is refused because of the client's mistake. It will never be accepted.
+    /// The whole request is rejected because of the client's mistake. It will never be accepted.
     ///
     /// @param detail one line for the client, without payload and without token
     record Rejected(Refusal refusal, String detail) implements Outcome {}
@@ -57,7 +58,7 @@ public sealed interface Outcome {
         }
     }
 
-    /// Why a request is refused permanently.
+    /// Why a request is rejected permanently.
     enum Refusal {
         /// The request is not valid: its bytes, its compression or the name of its tenant.
         MALFORMED,

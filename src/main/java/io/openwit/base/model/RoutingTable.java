@@ -11,7 +11,7 @@ import java.util.List;
 /// @param nodes the unique names or addresses of the nodes; 1 to [#MAX_NODES]
 /// @param weights the weight of each node, 0 to [#MAX_WEIGHT]; empty if all are equal. A node gets a share of the
 ///     resources in proportion to its weight, and nothing with weight 0. The steps are coarse, because each change
-///     moves resources away from the node that recognises their repeats
+///     moves resources away from the node that recognises their duplicates
 public record RoutingTable(List<String> nodes, List<Integer> weights) {
     public static final int MAX_NODES = 1024;
 

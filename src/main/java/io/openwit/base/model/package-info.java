@@ -1,5 +1,5 @@
-/// The types that all packages share, and [io.openwit.base.model.BatchConsumer], the interface between gateway and ingest
-/// node.
+/// The types that all packages share, and [io.openwit.base.model.BatchConsumer], the interface between gateway and
+/// ingest node.
 @NullMarked
 package io.openwit.base.model;
 

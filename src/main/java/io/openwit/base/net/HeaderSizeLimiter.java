@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Refuses the requests of an HTTP/2 connection whose headers are too large, and hides their frames from the server.
+/// Rejects the requests of an HTTP/2 connection whose headers are too large, and hides their frames from the server.
 /// Only the event loop of the connection uses it.
 ///
 /// Design note: Netty's own limit closes the connection a quarter above its value, and clients retry after that.
@@ -32,7 +32,7 @@ public final class HeaderSizeLimiter extends Http2FrameListenerDecorator {
     private final Supplier<Http2Headers> answer;
     private int lastStream;
 
-    /// Marks the refused streams; null before the first one.
+    /// Marks the rejected streams; null before the first one.
     private @Nullable PropertyKey refused;
 
     HeaderSizeLimiter(Http2ConnectionHandler http2, Supplier<Http2Headers> answer) {
@@ -74,7 +74,7 @@ public final class HeaderSizeLimiter extends Http2FrameListenerDecorator {
         return isRefused(id) ? data.readableBytes() + padding : super.onDataRead(context, id, data, padding, ends);
     }
 
-    /// Refuses a request whose headers the decoder will never get.
+    /// Rejects a request whose headers the decoder will never get.
     ///
     /// @return false if no request can begin on that stream
     boolean refuseUnread(ChannelHandlerContext context, int id) {

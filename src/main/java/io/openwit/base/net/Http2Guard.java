@@ -38,7 +38,7 @@ public final class Http2Guard extends ChannelInboundHandlerAdapter {
 
     private final Http2ConnectionHandler http2;
     private final RequestHeadDeadline deadline;
-    private final HeaderSizeLimiter largeHeaders;
+    private final HeaderSizeLimiter headerLimiter;
     private final boolean countsPings;
 
     /// Bytes until the next frame.
@@ -78,8 +78,8 @@ public final class Http2Guard extends ChannelInboundHandlerAdapter {
         this.http2 = http2;
         this.deadline = deadline;
         this.countsPings = countsPings;
-        largeHeaders = new HeaderSizeLimiter(http2, tooLarge);
-        http2.decoder().frameListener(largeHeaders);
+        headerLimiter = new HeaderSizeLimiter(http2, tooLarge);
+        http2.decoder().frameListener(headerLimiter);
     }
 
     @Override
@@ -171,7 +171,7 @@ public final class Http2Guard extends ChannelInboundHandlerAdapter {
     }
 
     /// Headers that are skipped leave the client with another table of headers than the server, so the connection has
-    /// to end. The request is refused first; otherwise the client would retry it without end.
+    /// to end. The request is rejected first; otherwise the client would retry it without end.
     @SuppressWarnings("FutureReturnValueIgnored") // the socket is closed in any case
     private void end(ChannelHandlerContext context, Excess why) {
         ChannelHandlerContext codec = context.pipeline().context(http2);
@@ -179,7 +179,7 @@ public final class Http2Guard extends ChannelInboundHandlerAdapter {
             deadline.cut();
             return;
         }
-        boolean isRefused = why == Excess.HEADERS && largeHeaders.refuseUnread(codec, stream & Integer.MAX_VALUE);
+        boolean isRefused = why == Excess.HEADERS && headerLimiter.refuseUnread(codec, stream & Integer.MAX_VALUE);
         http2.goAway(
                 codec,
                 http2.connection().remote().lastStreamCreated(),

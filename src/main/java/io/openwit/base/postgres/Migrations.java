@@ -29,36 +29,36 @@ final class Migrations {
 
     private final Connection connection;
     private final String shown;
-    private final PostgresPrivileges rights;
+    private final PostgresPrivileges privileges;
 
     /// @param shown the address of Postgres, for messages
     Migrations(Connection connection, String shown) {
         this.connection = connection;
         this.shown = shown;
-        rights = new PostgresPrivileges(connection, shown);
+        privileges = new PostgresPrivileges(connection, shown);
     }
 
     /// Takes no lock and changes nothing if the tables are up to date.
     ///
     /// @throws MetastoreConfigException Postgres is read-only, the user lacks rights, or the tables are newer
     void run() throws SQLException, MetastoreConfigException {
-        rights.requireWritableServer();
-        if (rights.schemaToCreate().isEmpty() && version() == SCRIPTS.size() && exists("openwit_drains")) {
+        privileges.requireWritableServer();
+        if (privileges.schemaToCreate().isEmpty() && version() == SCRIPTS.size() && exists("openwit_drains")) {
             return;
         }
         // Two nodes may start at the same time. The second one sees the work of the first when it has the lock.
         Sql.execute(connection, "select pg_advisory_xact_lock(hashtext('" + HISTORY + "'))");
-        Optional<String> createSchema = rights.schemaToCreate();
+        Optional<String> createSchema = privileges.schemaToCreate();
         if (createSchema.isPresent()) {
             Sql.execute(connection, createSchema.get());
         }
         int version = version();
         if (version < SCRIPTS.size()) {
-            rights.require(PostgresPrivileges.Use.MIGRATION);
+            privileges.require(PostgresPrivileges.Use.MIGRATION);
             migrateFrom(version);
         }
         if (!exists("openwit_drains")) {
-            rights.require(PostgresPrivileges.Use.NEW_TABLES);
+            privileges.require(PostgresPrivileges.Use.NEW_TABLES);
             Sql.execute(connection, ClasspathText.read("/db/control.sql"));
         }
     }
@@ -68,7 +68,7 @@ final class Migrations {
         if (!exists(HISTORY)) {
             return 0;
         }
-        rights.require(PostgresPrivileges.Use.ROWS);
+        privileges.require(PostgresPrivileges.Use.ROWS);
         String highest = "select max(split_part(version, '.', 1)::int) from " + HISTORY + " where success";
         int version = Sql.of(connection, highest).one(row -> row.getInt(1));
         if (version > SCRIPTS.size()) {

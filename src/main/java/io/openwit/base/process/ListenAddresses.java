@@ -75,7 +75,7 @@ public final class ListenAddresses {
     /// `ready grpc=127.0.0.1:4317 http=…`.
     public String readyLine() {
         return addresses().entrySet().stream()
-                .map(server -> " " + server.getKey() + "=" + server.getValue())
+                .map(port -> " " + port.getKey() + "=" + port.getValue())
                 .collect(Collectors.joining("", "ready", ""));
     }
 }

@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.openwit.base.model.FailureText;
+import java.io.ByteArrayOutputStream;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -205,6 +207,33 @@ public final class ProcessLog {
             }
             int last = name.lastIndexOf('.');
             return name.substring(name.lastIndexOf('.', last - 1) + 1);
+        }
+    }
+
+    /// Logs each line of UTF-8 as a warning. It takes what libraries print on standard error. Thread-safe.
+    private static final class LoggingOutputStream extends OutputStream {
+        /// A longer line is logged in parts.
+        private static final int MAX_LINE_BYTES = 16 << 10;
+
+        private final Logger logger;
+        private final ByteArrayOutputStream line = new ByteArrayOutputStream();
+
+        LoggingOutputStream(Logger logger) {
+            this.logger = logger;
+        }
+
+        @Override
+        public synchronized void write(int next) {
+            if (next != '\n') {
+                line.write(next);
+            }
+            if (next == '\n' || line.size() == MAX_LINE_BYTES) {
+                String text = line.toString(UTF_8);
+                line.reset();
+                if (!text.isBlank()) {
+                    logger.warning(text);
+                }
+            }
         }
     }
 }

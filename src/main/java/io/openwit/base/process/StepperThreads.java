@@ -19,6 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -128,10 +130,10 @@ public final class StepperThreads {
         private volatile boolean isStopping;
         private boolean isFailing;
 
-        /// The last rest of a chore.
+        /// The last rest of an idle stepper.
         private Rest rest = Rest.POLL;
 
-        /// The thread that runs the loop; null while a chore rests. This object guards it, and [#nextRun].
+        /// The thread that runs the loop; null while an idle stepper rests. This object guards it, and [#nextRun].
         private @Nullable Thread thread;
 
         private Future<?> nextRun = new CompletableFuture<>();
@@ -184,7 +186,7 @@ public final class StepperThreads {
             return true;
         }
 
-        /// Steps until the loop ends, or until a chore rests.
+        /// Steps until the loop ends, or until an idle stepper rests.
         private void run() {
             if (!takeThread()) {
                 return;
@@ -224,15 +226,15 @@ public final class StepperThreads {
             }
         }
 
-        /// @return whether a chore begins a rest
+        /// @return whether an idle stepper begins a rest
         private boolean step() {
             try {
                 times.enter(State.BUSY);
                 boolean isIdle = !stepper.step();
                 if (isIdle) {
                     times.enter(State.IDLE);
-                    if (stepper instanceof IdleStepper chore) {
-                        rest = chore.rest();
+                    if (stepper instanceof IdleStepper idle) {
+                        rest = idle.rest();
                     } else {
                         stepper.awaitWork(stepper.polls() ? Stepper.POLL_NANOS : IDLE_NANOS);
                     }
@@ -265,6 +267,50 @@ public final class StepperThreads {
             alarms.raise(Alarm.LOOP, name, what + "; it is tried again every " + pause.toMillis() + " ms");
             times.enter(State.BLOCKED);
             LockSupport.parkNanos(pause.toNanos());
+        }
+    }
+
+    /// The threads that idle steppers share. One thread is always free, so a task that hangs delays no other. The
+    /// number of idle steppers limits the number of threads. Thread-safe.
+    ///
+    /// Design note: virtual threads would not do, because a call to a disk that hangs keeps its carrier.
+    private static final class IdleStepperThreads {
+        private static final String FREE = "chores";
+
+        /// Two tasks often coincide, and should not start a thread each time.
+        private static final int MIN_THREADS = 3;
+
+        private final ScheduledThreadPoolExecutor pool = new ScheduledThreadPoolExecutor(
+                MIN_THREADS, Thread.ofPlatform().name(FREE).daemon(true).factory(), new ThreadPoolExecutor.DiscardPolicy());
+        private int busy;
+
+        IdleStepperThreads() {
+            pool.setRemoveOnCancelPolicy(true);
+            pool.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        }
+
+        /// @param name of the thread while it runs the task
+        Future<?> schedule(String name, Runnable task, long delayNanos) {
+            return pool.schedule(() -> {
+                addBusy(1);
+                Thread.currentThread().setName(name);
+                try {
+                    task.run();
+                } finally {
+                    Thread.currentThread().setName(FREE);
+                    addBusy(-1);
+                }
+            }, delayNanos, TimeUnit.NANOSECONDS);
+        }
+
+        /// Lets each thread end after its present task.
+        void end() {
+            pool.shutdown();
+        }
+
+        private synchronized void addBusy(int change) {
+            busy += change;
+            pool.setCorePoolSize(Math.max(MIN_THREADS, busy + 1));
         }
     }
 }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The content of one or more files, which are read again when one of them changes, and after [ReloadRequests#add].
 /// If the new files have a mistake, the old content stays in force, and an alarm is raised. Each reload and each
-/// refused one is an audit event.
+/// rejected one is an audit event.
 ///
 /// [#current] is thread-safe. One thread calls the methods of [Stepper].
 ///
@@ -33,7 +33,7 @@ public final class ReloadedFiles<T> implements IdleStepper {
     /// Interval between two checks of the files.
     public static final long CHECK_NANOS = 1_000_000_000L;
 
-    /// A larger file is refused.
+    /// A larger file is rejected.
     public static final long MAX_FILE_BYTES = 16L << 20;
 
     private static final Logger LOG = Logger.getLogger(ReloadedFiles.class.getName());
@@ -51,7 +51,7 @@ public final class ReloadedFiles<T> implements IdleStepper {
     /// Stamps of changed files at the last check. The files are read only if the next check finds the same stamps.
     private @Nullable List<Stamp> changing;
 
-    /// Why the files were last refused; empty if their content is in force.
+    /// Why the files were last rejected; empty if their content is in force.
     private String mistake = "";
 
     /// The number of [ReloadRequests] at the last check.
@@ -71,7 +71,7 @@ public final class ReloadedFiles<T> implements IdleStepper {
 
     /// Reads the files for the first time.
     ///
-    /// @param alarm stands while the changed files are refused
+    /// @param alarm stands while the changed files are rejected
     /// @throws InvalidFileException a file cannot be read or has mistakes
     public static <T> ReloadedFiles<T> open(
             Alarm alarm, List<Path> files, Loader<T> loader, Clocks clocks, Telemetry telemetry)

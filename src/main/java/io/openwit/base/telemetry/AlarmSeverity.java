@@ -2,7 +2,7 @@ package io.openwit.base.telemetry;
 
 /// How urgent an [Alarm] is.
 public enum AlarmSeverity {
-    /// Rows are lost, damaged or refused, or soon will be.
+    /// Rows are lost, damaged or not accepted, or soon will be.
     CRITICAL,
     /// The cause can wait for working hours.
     WARNING,

@@ -56,7 +56,7 @@ public final class Audit {
     private final Deque<String> waiting = new ArrayDeque<>();
 
     /// A kind of refusal at a port.
-    private record Place(String event, String server) {}
+    private record Place(String event, String port) {}
 
     Audit(Clocks clocks, Metrics metrics) {
         this.clocks = clocks;
@@ -65,25 +65,25 @@ public final class Audit {
 
     /// A client was refused.
     ///
-    /// @param server such as `grpc`, `http`, `bulk`, `flight` or `admin`
+    /// @param port such as `grpc`, `http`, `bulk`, `flight` or `admin`
     /// @param client address of the client
     /// @param reason as in the answer to the client
-    public void accessRefused(String server, String client, String reason) {
-        refused(new Place(ACCESS_REFUSED, server), address(client), reason);
+    public void accessRefused(String port, String client, String reason) {
+        refused(new Place(ACCESS_REFUSED, port), address(client), reason);
     }
 
     /// A client and a port could not agree on TLS. The port is as in [#accessRefused].
     ///
     /// @param reason in plain words
-    public void handshakeRefused(String server, String client, String reason) {
-        refused(new Place(HANDSHAKE_REFUSED, server), address(client), reason);
+    public void handshakeRefused(String port, String client, String reason) {
+        refused(new Place(HANDSHAKE_REFUSED, port), address(client), reason);
     }
 
     /// A tenant has reached one of its quotas.
     ///
     /// @param quota such as `bytes_per_second`
-    public void quotaReached(String tenant, String quota, String server) {
-        add(MAX_WAITING_FOR_CLIENTS, QUOTA_REACHED, "tenant", tenant, "quota", quota, "door", server);
+    public void quotaReached(String tenant, String quota, String port) {
+        add(MAX_WAITING_FOR_CLIENTS, QUOTA_REACHED, "tenant", tenant, "quota", quota, "door", port);
     }
 
     /// The files of the operator were read again.
@@ -160,7 +160,7 @@ public final class Audit {
                     .add(host(client), shortened);
         }
         if (getsLine) {
-            add(MAX_WAITING_FOR_CLIENTS, place.event, "door", place.server, "client", client, "reason", shortened);
+            add(MAX_WAITING_FOR_CLIENTS, place.event, "door", place.port, "client", client, "reason", shortened);
         } else {
             metrics.auditDropped.inc();
             metrics.auditEvents.labelValues(place.event).inc();
@@ -181,7 +181,7 @@ public final class Audit {
 
     /// The metrics have counted these refusals already, so a line that finds no room changes no metric.
     private void addCount(Place place, String host, String reason, long count) {
-        StringBuilder line = begin(place.event, "door", place.server, "client", host, "reason", reason);
+        StringBuilder line = begin(place.event, "door", place.port, "client", host, "reason", reason);
         offer(MAX_WAITING_FOR_CLIENTS, line.append(",\"count\":").append(count));
     }
 

@@ -7,7 +7,7 @@ import java.util.Map;
 /// host can cause refusals, and its flood must neither fill the audit file nor hide other hosts and reasons.
 /// Not thread-safe.
 ///
-/// A *source* is a host with one reason. The first refusal of a source always gets a line.
+/// In this class, a *source* is a host with one reason. The first refusal of a source always gets a line.
 final class AuditRateLimiter {
     static final long NANOS = 10_000_000_000L;
 

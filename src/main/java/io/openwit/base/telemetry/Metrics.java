@@ -599,9 +599,9 @@ public final class Metrics {
         }
     }
 
-    /// Counts a request that is refused as a whole.
+    /// Counts a request that is rejected or throttled as a whole.
     ///
-    /// @param tenant null if the request is refused before its tenant is known
+    /// @param tenant null if the request is rejected or throttled before its tenant is known
     public void requestRefused(String source, @Nullable TenantId tenant, String reason) {
         requestsRefused.labelValues(source, reason).inc();
         if (tenant != null) {

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// The trace of one request, from its port to its answer. Thread-safe; synchronised on itself if it is sampled.
+/// The trace of one request, from its source to its answer. Thread-safe; synchronised on itself if it is sampled.
 ///
 /// The spans of its stages are held until [#end], because the body may show that the request carries OpenWit's own
 /// spans. Such a request must cause no further spans, or a node that receives its own spans would never come to rest.
@@ -113,7 +113,7 @@ public final class RequestTrace {
         }
     }
 
-    /// Ends the trace of a request that is refused, or that gets no answer.
+    /// Ends the trace of a request that is rejected or throttled, or that gets no answer.
     public void fail(String why) {
         if (isSampled) {
             finish(why);

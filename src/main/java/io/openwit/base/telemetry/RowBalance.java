@@ -2,7 +2,7 @@ package io.openwit.base.telemetry;
 
 /// What has become of the rows that a gateway has received since its start. `received` is the sum of the other five.
 ///
-/// A row counts each time it arrives: a retry of refused rows is received again.
+/// A row counts each time it arrives: a retry of throttled rows is received again.
 ///
 /// @param inFlight rows without an outcome. They are counted on their own, so a row that never gets an outcome stays
 ///     here, and a row that gets two makes the figure negative

@@ -29,7 +29,7 @@ public final class Spans {
     /// Most links from a batch to its requests, and from a request to its batches.
     public static final int MAX_LINKS = 32;
 
-    /// The header by which a port knows the requests of [SpanExport] before it has read their bodies.
+    /// The header by which a source knows the requests of [SpanExport] before it has read their bodies.
     static final String OWN_HEADER = "openwit-own-spans";
 
     /// The instrumentation scope of all spans.
@@ -99,9 +99,9 @@ public final class Spans {
     }
 
     /// Begins the trace of a request, if it is sampled. The node alone decides that, so a client cannot raise the
-    /// cost of tracing. The port ends the trace with its answer.
+    /// cost of tracing. The source ends the trace with its answer.
     ///
-    /// @param source the port
+    /// @param source the name of the source
     /// @param header returns the value of a header for its name in lower case; null if it is absent
     public RequestTrace request(String source, Function<String, @Nullable String> header) {
         if (!isOn() || ThreadLocalRandom.current().nextDouble() >= ratio || header.apply(OWN_HEADER) != null) {

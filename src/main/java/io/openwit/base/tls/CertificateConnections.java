@@ -95,7 +95,7 @@ final class CertificateConnections {
                     .checkClientTrusted(chain.toArray(X509Certificate[]::new), own.getPublicKey().getAlgorithm());
             return Optional.empty();
         } catch (CertificateException e) {
-            return Optional.of(TlsFailure.wordsOfSource(e).orElseThrow());
+            return Optional.of(TlsFailure.wordsOfServer(e).orElseThrow());
         }
     }
 

@@ -44,7 +44,7 @@ public final class Certificates implements IdleStepper {
     private final Map<List<Path>, Shown> shown = new HashMap<>();
     private final Map<Path, Trusted> trusted = new HashMap<>();
     private final Set<Shown> shownAsClient = new HashSet<>();
-    private final List<CheckingSource> checkingSources = new ArrayList<>();
+    private final List<CheckingPort> checkingPorts = new ArrayList<>();
     private final List<IdleStepper> reloads = new ArrayList<>();
     private final Job recheck;
 
@@ -55,7 +55,7 @@ public final class Certificates implements IdleStepper {
     private record Trusted(AdvancedTlsX509TrustManager check, Supplier<List<X509Certificate>> authorities) {}
 
     /// A port that asks its clients for certificates.
-    private record CheckingSource(ResettableSslContext sessions, CertificateConnections clients) {}
+    private record CheckingPort(ResettableSslContext sessions, CertificateConnections clients) {}
 
     public Certificates(Clocks clocks, Telemetry telemetry) {
         this.clocks = clocks;
@@ -74,10 +74,10 @@ public final class Certificates implements IdleStepper {
         if (trust.isEmpty()) {
             return new ServerTls(contexts.get(), ClientCertificates.UNUSED, new CertificateConnections(List::of, clocks));
         }
-        CheckingSource listener = new CheckingSource(
+        CheckingPort port = new CheckingPort(
                 new ResettableSslContext(contexts), new CertificateConnections(trust.get().authorities(), clocks));
-        checkingSources.add(listener);
-        return new ServerTls(listener.sessions().context(), clients, listener.clients());
+        checkingPorts.add(port);
+        return new ServerTls(port.sessions().context(), clients, port.clients());
     }
 
     /// The TLS of a client.
@@ -204,10 +204,10 @@ public final class Certificates implements IdleStepper {
     }
 
     private void recheckClients() {
-        for (CheckingSource listener : checkingSources) {
+        for (CheckingPort port : checkingPorts) {
             // The sessions go first, so that a client that connects again shows the certificate that it has by then.
-            listener.sessions().forgetSessions();
-            listener.clients().dismissInvalid();
+            port.sessions().forgetSessions();
+            port.clients().dismissInvalid();
         }
     }
 }

@@ -12,8 +12,11 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.reload.InvalidFileException;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.KeyManager;
@@ -21,6 +24,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509ExtendedTrustManager;
 
 /// The TLS of one client. The server's certificate has to name the host that the client connects to. Thread-safe.
 ///
@@ -97,6 +101,53 @@ public record ClientTls(SSLContext context) {
             return context;
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("TLS cannot be used: " + FailureText.of(e), e);
+        }
+    }
+
+    /// Trusts a server only if its own certificate is in a list. The handshake proves that the server has the key of
+    /// that certificate, so neither a CA nor a name is checked.
+    private static final class PinnedCertificates extends X509ExtendedTrustManager {
+        private final List<X509Certificate> pinned;
+
+        PinnedCertificates(List<X509Certificate> pinned) {
+            this.pinned = List.copyOf(pinned);
+        }
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
+            if (chain.length == 0 || !pinned.contains(chain[0])) {
+                throw new CertificateException("the server shows another certificate than the configuration names");
+            }
+        }
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
+            checkServerTrusted(chain, type);
+        }
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
+            checkServerTrusted(chain, type);
+        }
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
+            throw new CertificateException("only servers are pinned");
+        }
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
+            checkClientTrusted(chain, type);
+        }
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
+            checkClientTrusted(chain, type);
+        }
+
+        @Override
+        public X509Certificate[] getAcceptedIssuers() {
+            return new X509Certificate[0];
         }
     }
 }

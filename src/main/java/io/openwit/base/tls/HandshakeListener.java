@@ -12,7 +12,7 @@ import javax.net.ssl.SSLSession;
 /// Receives the result of each TLS handshake at one port. It audits the refused handshakes, and passes connections with
 /// a client certificate to [CertificateConnections]. Thread-safe.
 final class HandshakeListener {
-    private final String server;
+    private final String port;
     private final Audit audit;
     private final CertificateConnections certified;
 
@@ -27,23 +27,23 @@ final class HandshakeListener {
         void whenClosed(Runnable task);
     }
 
-    /// @param server such as `grpc`
-    HandshakeListener(String server, Audit audit, CertificateConnections certified) {
-        this.server = server;
+    /// @param port such as `grpc`
+    HandshakeListener(String port, Audit audit, CertificateConnections certified) {
+        this.port = port;
         this.audit = audit;
         this.certified = certified;
     }
 
     /// A handshake has failed. Clients that have just gone, such as probes of a load balancer, are ignored.
     void failed(SocketAddress client, Throwable failure) {
-        TlsFailure.wordsOfSource(failure).ifPresent(reason -> refused(client, reason));
+        TlsFailure.wordsOfServer(failure).ifPresent(reason -> refused(client, reason));
     }
 
     void refused(SocketAddress client, String reason) {
-        audit.handshakeRefused(server, String.valueOf(client), reason);
+        audit.handshakeRefused(port, String.valueOf(client), reason);
     }
 
-    /// Judges a handshake that the JDK has accepted. The JDK checks no certificate when it resumes a session, and it
+    /// Checks a handshake that the JDK has accepted. The JDK checks no certificate when it resumes a session, and it
     /// does not check the end of a certificate that is itself in the file of CAs.
     ///
     /// @return false if the port must close the connection before it reads a request
@@ -58,7 +58,7 @@ final class HandshakeListener {
             return false;
         }
         CertificateConnections.Client client = new CertificateConnections.Client(chain, reason -> {
-            audit.accessRefused(server, String.valueOf(link.client()), reason + "; its connection was closed");
+            audit.accessRefused(port, String.valueOf(link.client()), reason + "; its connection was closed");
             link.cut();
         });
         certified.add(client);

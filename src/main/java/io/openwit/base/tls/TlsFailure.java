@@ -59,7 +59,7 @@ public final class TlsFailure {
     ///
     /// @param failure of the handshake at the port
     /// @return empty if the client has just gone
-    static Optional<String> wordsOfSource(Throwable failure) {
+    static Optional<String> wordsOfServer(Throwable failure) {
         Throwable root = failure;
         boolean isOfCertificate = false;
         boolean isOfTls = false;

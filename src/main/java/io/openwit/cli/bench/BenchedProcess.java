@@ -29,7 +29,7 @@ final class BenchedProcess implements AutoCloseable {
     private static final Duration LOOK = Duration.ofMillis(5);
     private static final int LOG_TAIL_CHARS = 600;
 
-    private final BenchedProgram contender;
+    private final BenchedProgram program;
     private final Path directory;
     private final Ports ports;
     private final long startedNanos;
@@ -44,13 +44,13 @@ final class BenchedProcess implements AutoCloseable {
     /// Starts the process, and does not wait for it.
     ///
     /// @param directory must not exist
-    BenchedProcess(BenchedProgram contender, Path directory, int sinkPort) throws IOException {
-        this.contender = contender;
+    BenchedProcess(BenchedProgram program, Path directory, int sinkPort) throws IOException {
+        this.program = program;
         this.directory = Files.createDirectory(directory);
         try (ServerSocket http = freePort(); ServerSocket grpc = freePort(); ServerSocket admin = freePort()) {
             ports = new Ports(http.getLocalPort(), grpc.getLocalPort(), admin.getLocalPort(), sinkPort);
         }
-        ProcessBuilder builder = new ProcessBuilder(contender.prepare(Files.createDirectory(data()), ports))
+        ProcessBuilder builder = new ProcessBuilder(program.prepare(Files.createDirectory(data()), ports))
                 .redirectErrorStream(true)
                 .redirectOutput(log().toFile());
         // The settings of the user's own node must not change the node that is measured.
@@ -64,13 +64,13 @@ final class BenchedProcess implements AutoCloseable {
     }
 
     Optional<BenchedProgram.RowCounter> storedRows() {
-        return contender.storedRows(ports);
+        return program.storedRows(ports);
     }
 
-    /// Waits until the source of this protocol accepts a connection.
+    /// Waits until the port of this protocol accepts a connection.
     ///
     /// @return the time since the command
-    Duration awaitSource(Protocol protocol) throws CommandException, IOException, InterruptedException {
+    Duration awaitPort(Protocol protocol) throws CommandException, IOException, InterruptedException {
         while (true) {
             try (var _ = new Socket(InetAddress.getLoopbackAddress(), port(protocol))) {
                 return Duration.ofNanos(System.nanoTime() - startedNanos);
@@ -86,7 +86,7 @@ final class BenchedProcess implements AutoCloseable {
 
     /// Begins the options of a load to the HTTP or gRPC source.
     LoadOptions loadOver(Protocol protocol) {
-        return LoadOptions.to("127.0.0.1:" + port(protocol) + contender.pathPrefix(), protocol);
+        return LoadOptions.to("127.0.0.1:" + port(protocol) + program.pathPrefix(), protocol);
     }
 
     int port(Protocol protocol) {
@@ -104,7 +104,7 @@ final class BenchedProcess implements AutoCloseable {
         String log = new String(Files.readAllBytes(log()), UTF_8).strip();
         String tail = log.substring(Math.max(0, log.length() - LOG_TAIL_CHARS));
         return CommandException.failed(
-                contender.name() + " " + what + (tail.isEmpty() ? "" : "; its log ends with: " + tail));
+                program.name() + " " + what + (tail.isEmpty() ? "" : "; its log ends with: " + tail));
     }
 
     CpuTime cpuTime() {

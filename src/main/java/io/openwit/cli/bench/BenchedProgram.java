@@ -62,7 +62,7 @@ public sealed interface BenchedProgram {
 
     /// An OpenTelemetry Collector that keeps its queue in memory, or in a file that it forces before each answer.
     ///
-    /// A full queue blocks the clients instead of refusing them, so the measured rate is one that the Collector
+    /// A full queue blocks the clients instead of throttling them, so the measured rate is one that the Collector
     /// sustains. Its own metrics are off, because they would open a fixed port.
     record Collector(Path program, boolean hasFileQueue) implements BenchedProgram {
         private static final String CONFIGURATION = """

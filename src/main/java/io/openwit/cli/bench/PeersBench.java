@@ -25,9 +25,9 @@ public final class PeersBench extends Benchmark {
     private final PeersPlan plan;
     private final Path script;
 
-    private record Entry(BenchedProgram contender, PeerFigures figures) {
-        Entry(BenchedProgram contender) {
-            this(contender, new PeerFigures(contender.name()));
+    private record Entry(BenchedProgram program, PeerFigures figures) {
+        Entry(BenchedProgram program) {
+            this(program, new PeerFigures(program.name()));
         }
     }
 
@@ -55,13 +55,13 @@ public final class PeersBench extends Benchmark {
         List<Entry> entries = Stream.concat(peer.stream(), Stream.of(openWit)).toList();
         try (DiscardingFlightServer sink = new DiscardingFlightServer()) {
             for (Entry entry : entries) {
-                rehearse(entry.contender(), sink);
+                rehearse(entry.program(), sink);
             }
             for (int round = 1; round <= plan.rounds(); round++) {
                 for (Entry entry : entries) {
-                    progress("round " + round + " of " + plan.rounds() + ": " + entry.contender().name());
-                    for (List<LoadShape> shapes : plan.processesOf(entry.contender())) {
-                        measure(entry.contender(), shapes, sink, entry.figures());
+                    progress("round " + round + " of " + plan.rounds() + ": " + entry.program().name());
+                    for (List<LoadShape> shapes : plan.processesOf(entry.program())) {
+                        measure(entry.program(), shapes, sink, entry.figures());
                     }
                 }
             }
@@ -71,19 +71,19 @@ public final class PeersBench extends Benchmark {
     }
 
     /// Warms up the load generator, the sink and the page cache with a process whose figures do not count.
-    private void rehearse(BenchedProgram contender, DiscardingFlightServer sink)
+    private void rehearse(BenchedProgram program, DiscardingFlightServer sink)
             throws CommandException, IOException, InterruptedException {
-        progress("warming up the load generator with " + contender.name());
-        try (BenchedProcess process = start(contender, sink)) {
-            process.awaitSource(plan.protocol());
+        progress("warming up the load generator with " + program.name());
+        try (BenchedProcess process = start(program, sink)) {
+            process.awaitPort(plan.protocol());
             new LoadCostMeter(process, plan, sink::rows, STALL_LIMIT).measure(LoadShape.LARGE, REHEARSAL);
         }
     }
 
-    private void measure(BenchedProgram contender, List<LoadShape> shapes, DiscardingFlightServer sink, PeerFigures figures)
+    private void measure(BenchedProgram program, List<LoadShape> shapes, DiscardingFlightServer sink, PeerFigures figures)
             throws CommandException, IOException, InterruptedException {
-        try (BenchedProcess process = start(contender, sink)) {
-            figures.addStart(process.awaitSource(plan.protocol()));
+        try (BenchedProcess process = start(program, sink)) {
+            figures.addStart(process.awaitPort(plan.protocol()));
             LoadCostMeter meter = new LoadCostMeter(process, plan, sink::rows, STALL_LIMIT);
             for (LoadShape shape : shapes) {
                 if (shape != LoadShape.COLD && !plan.warm().isZero()) {
@@ -97,7 +97,7 @@ public final class PeersBench extends Benchmark {
         }
     }
 
-    private BenchedProcess start(BenchedProgram contender, DiscardingFlightServer sink) throws IOException {
-        return new BenchedProcess(contender, directory.resolve(contender.name()), sink.port());
+    private BenchedProcess start(BenchedProgram program, DiscardingFlightServer sink) throws IOException {
+        return new BenchedProcess(program, directory.resolve(program.name()), sink.port());
     }
 }

@@ -54,15 +54,15 @@ public record PeersPlan(
         return peer.filter(BenchedProgram.VictoriaLogs.class::isInstance).isPresent();
     }
 
-    private List<LoadShape> shapesOf(BenchedProgram contender) {
+    private List<LoadShape> shapesOf(BenchedProgram program) {
         return shapes.stream()
-                .filter(shape -> shape != LoadShape.TENANTS || contender instanceof BenchedProgram.OpenWit)
+                .filter(shape -> shape != LoadShape.TENANTS || program instanceof BenchedProgram.OpenWit)
                 .toList();
     }
 
     /// The shapes for each process of a round.
-    Collection<List<LoadShape>> processesOf(BenchedProgram contender) {
-        return shapesOf(contender).stream()
+    Collection<List<LoadShape>> processesOf(BenchedProgram program) {
+        return shapesOf(program).stream()
                 .collect(Collectors.groupingBy(LoadShape.QUIET::equals, TreeMap::new, Collectors.toList()))
                 .values();
     }

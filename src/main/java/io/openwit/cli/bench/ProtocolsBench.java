@@ -62,7 +62,7 @@ public final class ProtocolsBench extends Benchmark {
         try (DiscardingFlightServer sink = new DiscardingFlightServer();
                 HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
                 BenchedProcess node = new BenchedProcess(openWit, directory.resolve("node"), sink.port())) {
-            node.awaitSource(Protocol.HTTP);
+            node.awaitPort(Protocol.HTTP);
             LoadCostMeter meter = new LoadCostMeter(node, plan, sink::rows, PeersBench.STALL_LIMIT);
             for (int round = 1; round <= WARM_ROUNDS + ROUNDS; round++) {
                 for (Load load : loads) {

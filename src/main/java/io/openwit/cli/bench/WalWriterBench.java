@@ -40,27 +40,27 @@ final class WalWriterBench extends Benchmark {
 
     /// The rates of one round, in bytes a second.
     ///
-    /// @param judged with the check for duplicates
+    /// @param deduplicated with the check for duplicates
     /// @param groupBytes bytes for each force at the `normal` rate
-    private record Round(double disk, double normal, double judged, double backlog, double groupBytes) {}
+    private record Round(double disk, double normal, double deduplicated, double backlog, double groupBytes) {}
 
     void run(BenchTable table) throws IOException, InterruptedException, CommandException {
         directory.require(LOG_BYTES + DiskSpeedBench.FILE_BYTES + 4 * GIB);
-        Batch judged = BenchBatches.ofNoise(ROWS, DiskSpeedBench.MAX_BLOCK_BYTES - FRAMING_BYTES);
+        Batch deduplicated = BenchBatches.ofNoise(ROWS, DiskSpeedBench.MAX_BLOCK_BYTES - FRAMING_BYTES);
         try (DiskSpeedBench limit = new DiskSpeedBench(directory.resolve("limit"));
                 BenchIngestNode normal = new BenchIngestNode(directory.resolve("normal"), Behind.PASSING, LOG_BYTES, false);
-                BenchIngestNode judging = new BenchIngestNode(directory.resolve("judging"), Behind.PASSING, LOG_BYTES, true)) {
+                BenchIngestNode deduplicating = new BenchIngestNode(directory.resolve("judging"), Behind.PASSING, LOG_BYTES, true)) {
             progress("warming up");
             limit.measure(DiskSpeedBench.MAX_BLOCK_BYTES, time);
             sendLarge(normal, Long.MAX_VALUE);
-            judging.send(PRODUCERS, judged, ONE_TENANT, time, Long.MAX_VALUE);
+            deduplicating.send(PRODUCERS, deduplicated, ONE_TENANT, time, Long.MAX_VALUE);
             for (int round = 1; round <= ROUNDS; round++) {
                 progress("groups of 1 MiB, round " + round + " of " + ROUNDS);
                 Throughput disk = limit.measure(DiskSpeedBench.MAX_BLOCK_BYTES, time);
                 long forces = normal.disk().appends.sum();
                 Throughput plain = sendLarge(normal, Long.MAX_VALUE).checked();
                 double groupBytes = plain.bytes() / (double) (normal.disk().appends.sum() - forces);
-                Throughput withVerdicts = judging.send(PRODUCERS, judged, ONE_TENANT, time, Long.MAX_VALUE).accepted();
+                Throughput withVerdicts = deduplicating.send(PRODUCERS, deduplicated, ONE_TENANT, time, Long.MAX_VALUE).accepted();
                 rounds.add(new Round(disk.bytesPerSecond(), plain.bytesPerSecond(), withVerdicts.bytesPerSecond(),
                         backlog(), groupBytes));
             }
@@ -89,7 +89,7 @@ final class WalWriterBench extends Benchmark {
                 rate(Round::normal), rounds.getLast().groupBytes / 1024);
         addShare(table, "  against the disk", round -> round.normal / round.disk, 70);
         table.add(format("  with %,d rows per group checked for duplicates", ROWS), "%s, %,.1f M rows/s",
-                rate(Round::judged), sorted(Round::judged)[ROUNDS / 2] / DiskSpeedBench.MAX_BLOCK_BYTES * ROWS / 1e6);
+                rate(Round::deduplicated), sorted(Round::deduplicated)[ROUNDS / 2] / DiskSpeedBench.MAX_BLOCK_BYTES * ROWS / 1e6);
         table.add("WAL writer with a backlog, nothing recycled", rate(Round::backlog));
         addShare(table, "  against its normal rate", round -> round.backlog / round.normal, 60);
     }

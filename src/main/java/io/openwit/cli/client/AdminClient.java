@@ -71,7 +71,7 @@ public final class AdminClient implements AutoCloseable {
         return url;
     }
 
-    /// @throws CommandException the node cannot be reached, or refuses the request; the message gives its reason
+    /// @throws CommandException the node cannot be reached, or rejects the request; the message gives its reason
     public <P> P get(String path, Class<P> page) throws CommandException, InterruptedException {
         return read(HttpRequest.newBuilder().GET().timeout(ANSWER_TIMEOUT), path, page);
     }

@@ -26,7 +26,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Flow;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.zip.GZIPOutputStream;
 
 /// OTLP/HTTP over HTTP/1.1 with keep-alive. Opens one connection for each request in flight.
@@ -120,7 +122,7 @@ public final class HttpSender implements Sender {
             String retryAfter = response.headers().firstValue("Retry-After").orElse("");
             return new SendResult.Again(retryAfterNanos(retryAfter, clocks.wallNanos()), code == 429 || code == 503, why);
         }
-        return new SendResult.Refused(why, code == 413);
+        return new SendResult.Rejected(why, code == 413);
     }
 
     private static SendResult acknowledged(HttpResponse<byte[]> response) throws IOException {
@@ -178,5 +180,37 @@ public final class HttpSender implements Sender {
     @Override
     public void close() {
         client.shutdownNow();
+    }
+
+    /// The body of an HTTP request, passed to the client as one buffer.
+    ///
+    /// Design note: the JDK's publishers copy each body into new buffers. In a benchmark, the node in the same process
+    /// would pay for collecting them.
+    ///
+    /// @param bytes from position to limit; borrowed until the request has ended
+    private record BorrowedBody(ByteBuffer bytes) implements HttpRequest.BodyPublisher {
+        @Override
+        public long contentLength() {
+            return bytes.remaining();
+        }
+
+        @Override
+        public void subscribe(Flow.Subscriber<? super ByteBuffer> client) {
+            AtomicBoolean isOver = new AtomicBoolean();
+            client.onSubscribe(new Flow.Subscription() {
+                @Override
+                public void request(long buffers) {
+                    if (!isOver.getAndSet(true)) {
+                        client.onNext(bytes.slice());
+                        client.onComplete();
+                    }
+                }
+
+                @Override
+                public void cancel() {
+                    isOver.set(true);
+                }
+            });
+        }
     }
 }

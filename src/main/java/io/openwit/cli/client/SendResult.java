@@ -32,11 +32,11 @@ public sealed interface SendResult {
         }
     }
 
-    /// The request was refused for good. Another attempt would not help.
+    /// The request was rejected. Another attempt would not help.
     ///
     /// @param isTooLarge whether the answer over HTTP blames the size of the request
-    record Refused(String why, boolean isTooLarge) implements SendResult {
-        public Refused(String why) {
+    record Rejected(String why, boolean isTooLarge) implements SendResult {
+        public Rejected(String why) {
             this(why, false);
         }
     }

@@ -45,7 +45,7 @@ public record Demo(
     private static final int GRPC_CONNECTIONS = 2;
 
     /// Gives HTTP as many requests in flight as gRPC, because its connections have one request each.
-    private static final int OTHER_CONNECTIONS = GRPC_CONNECTIONS * LoadRun.LANES_AT_A_RATE;
+    private static final int OTHER_CONNECTIONS = GRPC_CONNECTIONS * LoadRun.WORKERS_AT_A_RATE;
 
     /// The highest rate of all sources together.
     private static final int MAX_ROWS_PER_SECOND = 30_000;
@@ -71,7 +71,7 @@ public record Demo(
 
     private static final boolean IS_TERMINAL = System.console() != null && System.console().isTerminal();
 
-    /// The counts of one signal. `sent` includes repeats.
+    /// The counts of one signal. `sent` includes duplicates.
     ///
     /// @param stored rows that SQL finds
     /// @param distinct different rows among them

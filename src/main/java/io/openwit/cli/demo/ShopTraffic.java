@@ -41,7 +41,7 @@ public final class ShopTraffic implements AutoCloseable {
     /// A tenant sends this share of its peak at the least.
     private static final double TROUGH = 0.25;
 
-    /// Far above the traffic, so that they show in the console and refuse nothing.
+    /// Far above the traffic, so that they show in the console and throttle nothing.
     private static final String QUOTAS = """
             quotas:
               shop: {rows_per_second: 2000}
@@ -60,7 +60,7 @@ public final class ShopTraffic implements AutoCloseable {
 
     /// @param peakOrders in one tick
     /// @param periodTicks from one peak to the next
-    private record Client(TenantId tenant, Sender source, int peakOrders, int periodTicks) {}
+    private record Client(TenantId tenant, Sender sender, int peakOrders, int periodTicks) {}
 
     /// @param ports of a node that has the [#settings]: names and their HOST:PORT
     public ShopTraffic(Map<String, String> ports, Clocks clocks) {
@@ -120,8 +120,8 @@ public final class ShopTraffic implements AutoCloseable {
         ByteBuffer body = ByteBuffer.wrap(Arrays.copyOf(protobuf.array(), protobuf.length()));
         LoadRequest export = new LoadRequest(signal, Optional.of(client.tenant), body, false);
         for (int copies = random.nextDouble() < REPEATED ? 2 : 1; copies > 0; copies--) {
-            // A visitor may drain the node in the console, which then shows the refusals.
-            if (!(client.source.send(export, TIMEOUT_NANOS) instanceof SendResult.Acknowledged)) {
+            // A visitor may drain the node in the console, which then shows the throttling.
+            if (!(client.sender.send(export, TIMEOUT_NANOS) instanceof SendResult.Acknowledged)) {
                 LOG.log(Level.FINE, "request not acknowledged: tenant={0}", client.tenant);
             }
         }

@@ -27,9 +27,9 @@ final class ContainerRows {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    private final LinePrefixParser heads;
+    private final LinePrefixParser prefixes;
     private final LineDefaults defaults;
-    private final ImportRequestPacker chunks;
+    private final ImportRequestPacker packer;
     private final FileImport.Target target;
     private final Map<String, Stream> streams = new TreeMap<>();
 
@@ -45,14 +45,14 @@ final class ContainerRows {
 
         Stream(String name, String bodyName) {
             String members = defaults.serviceMember() + "\"stream\":\"" + name + "\",";
-            text = new TextRows(heads, members, bodyName, false, chunks, target);
+            text = new TextRows(prefixes, members, bodyName, false, packer, target);
         }
     }
 
-    ContainerRows(LinePrefixParser heads, LineDefaults defaults, ImportRequestPacker chunks, FileImport.Target target) {
-        this.heads = heads;
+    ContainerRows(LinePrefixParser prefixes, LineDefaults defaults, ImportRequestPacker packer, FileImport.Target target) {
+        this.prefixes = prefixes;
         this.defaults = defaults;
-        this.chunks = chunks;
+        this.packer = packer;
         this.target = target;
     }
 
@@ -86,12 +86,12 @@ final class ContainerRows {
         if (object != null && object.isValid()) {
             stream.text.finishRow();
             target.doubt(stream.line, object.doubt().equals(TimeWarning.NO_TIME) ? TimeWarning.NONE : object.doubt());
-            chunks.addLine(stream.start + "F " + object.json(), stream.line);
+            packer.addLine(stream.start + "F " + object.json(), stream.line);
         } else if (isWhole) {
             stream.text.add(content, stream.line, stream.nanos);
         } else {
             stream.text.finishRow();
-            chunks.addLine(stream.start + "P " + content, stream.line);
+            packer.addLine(stream.start + "P " + content, stream.line);
         }
         stream.pieces.setLength(0);
         stream.start = "";

@@ -28,7 +28,7 @@ public final class FileImport {
     private final LookaheadReader in;
     private final Target target;
     private final LineDefaults defaults;
-    private final ImportRequestPacker chunks;
+    private final ImportRequestPacker packer;
     private final TextRows text;
     private final ContainerRows containers;
     private final OtlpJsonSplitter otlp;
@@ -59,12 +59,12 @@ public final class FileImport {
         in = new LookaheadReader(plain);
         this.target = target;
         defaults = new LineDefaults(options.service, options.zone);
-        chunks = new ImportRequestPacker(name, options.signal, target);
+        packer = new ImportRequestPacker(name, options.signal, target);
         isRaw = options.isRaw;
-        LinePrefixParser heads = new LinePrefixParser(options.zone, written);
-        text = new TextRows(heads, defaults.serviceMember(), "message", isRaw, chunks, target);
-        containers = new ContainerRows(heads, defaults, chunks, target);
-        otlp = new OtlpJsonSplitter(chunks, target);
+        LinePrefixParser prefixes = new LinePrefixParser(options.zone, written);
+        text = new TextRows(prefixes, defaults.serviceMember(), "message", isRaw, packer, target);
+        containers = new ContainerRows(prefixes, defaults, packer, target);
+        otlp = new OtlpJsonSplitter(packer, target);
     }
 
     /// @param name as [InputFile#name]
@@ -94,7 +94,7 @@ public final class FileImport {
     private void finish() throws IOException, CommandException {
         text.finishRow();
         containers.finishFile();
-        chunks.finish();
+        packer.finish();
     }
 
     private void read() throws IOException, CommandException {
@@ -161,7 +161,7 @@ public final class FileImport {
             LineDefaults.Line whole = defaults.addTo(object);
             containers.finishRows();
             target.doubt(line, whole.doubt());
-            chunks.addLine(whole.json(), line);
+            packer.addLine(whole.json(), line);
         }
     }
 

@@ -76,7 +76,7 @@ public final class ImportUploader implements FileImport.Target {
                     count(answer, lines, request.isLines() ? "" : "in the OTLP request that begins here: ");
                     return;
                 }
-                case SendResult.Refused(String why, boolean isTooLarge) -> {
+                case SendResult.Rejected(String why, boolean isTooLarge) -> {
                     // Only a single row makes a request this large.
                     if (!isTooLarge || request.body().remaining() <= 2 * ImportRequestPacker.BYTES) {
                         throw stopped(line, why);

@@ -48,7 +48,7 @@ final class OtlpJsonSplitter {
 
     private final JsonTranscoder transcoder = new JsonTranscoder();
     private final ByteSink protobuf = new ByteSink(2 * LookaheadReader.MAX_ROW_BYTES);
-    private final ImportRequestPacker chunks;
+    private final ImportRequestPacker packer;
     private final FileImport.Target target;
     private Signal signal = Signal.LOGS;
     private long line;
@@ -56,8 +56,8 @@ final class OtlpJsonSplitter {
     /// A place in a request, with the text that makes a whole request of the values there.
     private record Place(FileChannel file, int level, String before, String after) {}
 
-    OtlpJsonSplitter(ImportRequestPacker chunks, FileImport.Target target) {
-        this.chunks = chunks;
+    OtlpJsonSplitter(ImportRequestPacker packer, FileImport.Target target) {
+        this.packer = packer;
         this.target = target;
     }
 
@@ -179,7 +179,7 @@ final class OtlpJsonSplitter {
         } else if (!unknown.isEmpty()) {
             target.warn(line, "members that OTLP does not define are ignored: " + unknown);
         }
-        chunks.addRequest(signal, protobuf, line);
+        packer.addRequest(signal, protobuf, line);
         return "";
     }
 

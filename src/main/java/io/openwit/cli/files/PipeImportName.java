@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.UUID;
 
 /// Names input that has no path. Equal bytes from two pipes may be different events, such as `backup done` from two
-/// runs of a script. They are a repeat only if their rows say when they happened.
+/// runs of a script. They are duplicates only if their rows say when they happened.
 final class PipeImportName {
     private PipeImportName() {}
 

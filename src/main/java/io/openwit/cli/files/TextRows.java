@@ -32,11 +32,11 @@ final class TextRows {
     /// An indented line of this form with a time in it is a row, and not a part of a trace.
     private static final Pattern PADDED_DATE = Pattern.compile(" {1,2}\\d");
 
-    private final LinePrefixParser heads;
+    private final LinePrefixParser prefixes;
     private final String members;
     private final String bodyName;
     private final boolean isRaw;
-    private final ImportRequestPacker chunks;
+    private final ImportRequestPacker packer;
     private final FileImport.Target target;
     private final StringBuilder body = new StringBuilder();
 
@@ -53,12 +53,12 @@ final class TextRows {
 
     /// @param members of each row, in JSON and each with a comma
     /// @param bodyName the member that gets the text
-    TextRows(LinePrefixParser heads, String members, String bodyName, boolean isRaw, ImportRequestPacker chunks, FileImport.Target target) {
-        this.heads = heads;
+    TextRows(LinePrefixParser prefixes, String members, String bodyName, boolean isRaw, ImportRequestPacker packer, FileImport.Target target) {
+        this.prefixes = prefixes;
         this.members = members;
         this.bodyName = bodyName;
         this.isRaw = isRaw;
-        this.chunks = chunks;
+        this.packer = packer;
         this.target = target;
     }
 
@@ -73,7 +73,7 @@ final class TextRows {
             blankLines++;
             return;
         }
-        Head own = isRaw ? Head.NONE : heads.read(text);
+        Head own = isRaw ? Head.NONE : prefixes.read(text);
         boolean continues = !isRaw && isOpen() && runtimeNanos - lastRuntimeNanos <= MAX_PAUSE_NANOS
                 && !beginsRow(own, text) && isOfTrace(text);
         if (continues && 1 + blankLines + body.length() + text.length() <= MAX_JOINED_BYTES) {
@@ -117,7 +117,7 @@ final class TextRows {
             String level = head.level().isEmpty() ? "" : "\"level\":" + quoted(head.level()) + ',';
             String message = quoted(body.toString());
             body.setLength(0);
-            chunks.addLine('{' + members + time + level + quoted(bodyName) + ':' + message + '}', firstLine);
+            packer.addLine('{' + members + time + level + quoted(bodyName) + ':' + message + '}', firstLine);
         }
     }
 

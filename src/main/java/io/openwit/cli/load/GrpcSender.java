@@ -121,11 +121,11 @@ final class GrpcSender implements Sender {
                 yield new SendResult.Again(delay, delay >= 0, why);
             }
             case RESOURCE_EXHAUSTED ->
-                delay >= 0 ? new SendResult.Again(delay, true, why) : new SendResult.Refused(why);
+                delay >= 0 ? new SendResult.Again(delay, true, why) : new SendResult.Rejected(why);
             case CANCELLED, DEADLINE_EXCEEDED, ABORTED, OUT_OF_RANGE, DATA_LOSS -> new SendResult.Again(delay, false, why);
             case OK, UNKNOWN, INVALID_ARGUMENT, NOT_FOUND, ALREADY_EXISTS, PERMISSION_DENIED, FAILED_PRECONDITION,
                     UNIMPLEMENTED, INTERNAL, UNAUTHENTICATED ->
-                new SendResult.Refused(why);
+                new SendResult.Rejected(why);
         };
     }
 

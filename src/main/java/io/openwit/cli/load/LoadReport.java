@@ -36,7 +36,7 @@ public record LoadReport(
     ///
     /// @param acknowledged rows whose request was answered with OK
     /// @param partlyAcknowledged rows of requests of which some rows were rejected; the answer does not say which
-    /// @param refused rows of requests that were refused for good
+    /// @param refused rows of requests that were rejected as a whole
     /// @param unacknowledged rows with an unknown result; they may be stored or not
     public record SignalReport(
             LoadCounts counts,

@@ -35,19 +35,19 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A row counts as acknowledged only if its request was answered with OK and no row of it was rejected. After a
 /// retryable failure, or without an answer, the same bytes are sent again. The delay is the one that the server asked
-/// for, or else a backoff from 50 ms to 2 s with jitter. This goes on until the request is acknowledged or refused for
+/// for, or else a backoff from 50 ms to 2 s with jitter. This goes on until the request is acknowledged or rejected for
 /// good, or until `duration` and `grace` are over. Then its rows are reported as unacknowledged. A run continues when a
 /// target dies and returns on the same port.
 ///
-/// Design note: a connection has lanes. Each lane is a task of the executor with one request in flight. There is one
-/// lane if the acknowledgements set the pace, and [#LANES_AT_A_RATE] over gRPC if a rate is set. At a rate, a request's
-/// latency counts from the moment when it was due, so that a stalled target cannot hide its stall. All lanes draw
-/// request numbers from one counter. The number decides signal, tenant, rows and content.
+/// Design note: a connection has workers. Each worker is a task of the executor with one request in flight. There is
+/// one worker if the acknowledgements set the pace, and [#WORKERS_AT_A_RATE] over gRPC if a rate is set. At a rate, a
+/// request's latency counts from the moment when it was due, so that a stalled target cannot hide its stall. All
+/// workers draw request numbers from one counter. The number decides signal, tenant, rows and content.
 ///
 /// Thread-safe. The tasks block, so the executor should run each on a virtual thread.
 public final class LoadRun implements AutoCloseable {
     /// Requests in flight on one gRPC connection if a rate is set. An HTTP/1.1 connection has one.
-    public static final int LANES_AT_A_RATE = 8;
+    public static final int WORKERS_AT_A_RATE = 8;
 
     private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(50), Duration.ofSeconds(2));
     private static final long NANOS_PER_ROW_AT_MAX = 1_000;
@@ -61,7 +61,7 @@ public final class LoadRun implements AutoCloseable {
     private final LatencyHistogram latencies = new LatencyHistogram();
     private final AtomicLong nextRequest = new AtomicLong();
     private final List<Sender> senders = new ArrayList<>();
-    private final AtomicInteger lanesLeft = new AtomicInteger();
+    private final AtomicInteger workersLeft = new AtomicInteger();
     private final CountDownLatch finished = new CountDownLatch(1);
     private final AtomicReference<String> firstRefusal = new AtomicReference<>("");
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
@@ -83,7 +83,8 @@ public final class LoadRun implements AutoCloseable {
 
     /// Makes a run that does nothing before [#start].
     ///
-    /// @param executor runs each lane and the callbacks of the transports; should use virtual threads, without a limit
+    /// @param executor runs each worker and the callbacks of the transports; should use virtual threads, without a
+    ///     limit
     /// @param random for the jitter of the delays; the content depends only on the seed in the options
     public LoadRun(LoadOptions options, Clocks clocks, Executor executor, RandomGenerator random) {
         this.options = options;
@@ -110,16 +111,17 @@ public final class LoadRun implements AutoCloseable {
             startedWallNanos = clocks.wallNanos();
             beginUntilNanos = startedNanos + options.duration.toNanos();
             giveUpNanos = beginUntilNanos + options.grace.toNanos();
-            // One client of HTTP or Kafka serves all lanes. That of HTTP opens a connection for each request in flight.
+            // One client of HTTP or Kafka serves all workers. That of HTTP opens a connection for each request in
+            // flight.
             while (senders.size() < (isGrpc ? options.connections : 1)) {
                 senders.add(options.openSender(clocks, executor));
             }
         });
-        // A lane needs the lock for each request, so the lanes start without it.
-        int lanes = options.connections * (isGrpc && options.rowsPerSecond > 0 ? LANES_AT_A_RATE : 1);
-        lanesLeft.set(lanes);
-        for (int lane = 0; lane < lanes; lane++) {
-            executor.execute(new Lane(senders.get(lane % senders.size()), new SplittableRandom(random.nextLong())));
+        // A worker needs the lock for each request, so the workers start without it.
+        int workers = options.connections * (isGrpc && options.rowsPerSecond > 0 ? WORKERS_AT_A_RATE : 1);
+        workersLeft.set(workers);
+        for (int worker = 0; worker < workers; worker++) {
+            executor.execute(new Worker(senders.get(worker % senders.size()), new SplittableRandom(random.nextLong())));
         }
     }
 
@@ -154,7 +156,7 @@ public final class LoadRun implements AutoCloseable {
         giveUpNanos = Math.min(giveUpNanos, now + grace.toNanos());
     }
 
-    /// Changes the state under the lock, and wakes the lanes that wait.
+    /// Changes the state under the lock, and wakes the workers that wait.
     private void change(Runnable change) {
         lock.lock();
         try {
@@ -229,7 +231,7 @@ public final class LoadRun implements AutoCloseable {
     }
 
     private void laneEnded() {
-        if (lanesLeft.decrementAndGet() == 0) {
+        if (workersLeft.decrementAndGet() == 0) {
             close();
             finish();
         }
@@ -266,12 +268,12 @@ public final class LoadRun implements AutoCloseable {
     }
 
     /// Takes one request after the other, and sends each until it has a result.
-    private final class Lane implements Runnable {
+    private final class Worker implements Runnable {
         private final Sender sender;
         private final SplittableRandom jitter;
         private final OtlpGenerator generator;
 
-        Lane(Sender sender, SplittableRandom jitter) {
+        Worker(Sender sender, SplittableRandom jitter) {
             this.sender = sender;
             this.jitter = jitter;
             double rate = options.rowsPerSecond / options.signals.size();
@@ -331,7 +333,7 @@ public final class LoadRun implements AutoCloseable {
                         sendAgain(export, tally);
                     }
                 }
-                case SendResult.Refused refused -> {
+                case SendResult.Rejected refused -> {
                     tally.refused(request);
                     refusal(signal.label() + " rejected: " + refused.why());
                 }
@@ -345,7 +347,7 @@ public final class LoadRun implements AutoCloseable {
         private void sendAgain(LoadRequest export, SignalResultCounter tally) throws InterruptedException {
             switch (sendUntilAnswered(export, tally)) {
                 case SendResult.Acknowledged acknowledged -> tally.duplicateAcknowledged();
-                case SendResult.Refused refused ->
+                case SendResult.Rejected refused ->
                     refusal(export.signal().label() + " rejected when sent twice: " + refused.why());
                 case SendResult.Again _ -> {
                 }
@@ -368,7 +370,7 @@ public final class LoadRun implements AutoCloseable {
                 } else {
                     lastUnanswered = again.why();
                 }
-                // The lanes wait at least as long as the server asked, and a little longer, so that they do not all
+                // The workers wait at least as long as the server asked, and a little longer, so that they do not all
                 // return at once.
                 long wait = again.delayNanos() >= 0
                         ? again.delayNanos() + jitter.nextLong(Math.max(again.delayNanos() / 8, 1_000_000))

@@ -11,7 +11,7 @@ class TlsFailureTest {
         Exception failure =
                 new SSLProtocolException("Unexpected plaintext alert received: Level: fatal; Alert: unknown_ca");
 
-        assertThat(TlsFailure.wordsOfSource(failure).orElseThrow())
+        assertThat(TlsFailure.wordsOfServer(failure).orElseThrow())
                 .startsWith("the client does not accept the certificate or the TLS of this port");
     }
 }

@@ -46,7 +46,7 @@ class LoadCostMeterTest {
     @Test
     void programThatEndsIsReportedWithItsLog() throws Exception {
         try (BenchedProcess process = start("echo unknown exporter >&2; exit 7")) {
-            assertThatThrownBy(() -> process.awaitSource(Protocol.HTTP))
+            assertThatThrownBy(() -> process.awaitPort(Protocol.HTTP))
                     .hasMessage("Collector ended with exit code 7; its log ends with: unknown exporter");
         }
     }

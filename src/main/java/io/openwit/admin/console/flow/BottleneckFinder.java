@@ -44,15 +44,15 @@ final class BottleneckFinder {
     private static final double SOON_SECONDS = 15 * 60;
 
     /// The WAL's writer forces whatever waits, so it is busy all the time long before its limit. It is the bottleneck
-    /// only if this many bytes wait for it, or if clients are refused.
+    /// only if this many bytes wait for it, or if clients are throttled.
     private static final long LONG_QUEUE_BYTES = 8 << 20;
 
-    /// One of several tenants floods the node if it has this share of the refusals, or of the rows.
+    /// One of several tenants floods the node if it has this share of the throttled rows, or of the rows.
     private static final double FLOOD_SHARE = 0.8;
 
     private static final int MAX_NAMED_ALARMS = 2;
 
-    /// The reasons for which a client with wrong settings is refused.
+    /// The reasons for which a client with wrong settings is rejected.
     private static final Set<String> CLIENT_MISTAKES = Set.of(
             "unauthenticated", "forbidden", "malformed", "too_large", "unsupported", "not_found", "origin");
 
@@ -96,24 +96,24 @@ final class BottleneckFinder {
     /// @param isVital whether to look at the followers that can fill the WAL, or at the others
     private Optional<FlowVerdict> failing(boolean isVital) {
         return furthestBehind(isVital, follower -> follower.failure().isPresent()).map(follower -> {
-            FollowerDescription part = follower.part();
-            boolean isStorageInside = part.isToStorage() && stands(Alarm.STORAGE_WRITE_FAILED);
-            String cause = isStorageInside ? "Storage cannot write" : failure(part, follower.failure().orElseThrow());
+            FollowerDescription description = follower.description();
+            boolean isStorageInside = description.isToStorage() && stands(Alarm.STORAGE_WRITE_FAILED);
+            String cause = isStorageInside ? "Storage cannot write" : failure(description, follower.failure().orElseThrow());
             return new FlowVerdict(
                     isVital ? Grade.BAD : Grade.WARN,
-                    "failing " + part.name(),
+                    "failing " + description.name(),
                     cause + (follower.lagRows() == 0 ? "" : ", so " + backlog(follower)) + outlook(follower) + ".",
-                    isStorageInside ? "storage" : part.name());
+                    isStorageInside ? "storage" : description.name());
         });
     }
 
     private Optional<FollowerFlow> furthestBehind(boolean isVital, Predicate<FollowerFlow> wanted) {
         return flow.followers().stream()
-                .filter(follower -> follower.part().holdsWal() == isVital && wanted.test(follower))
+                .filter(follower -> follower.description().holdsWal() == isVital && wanted.test(follower))
                 .max(Comparator.comparingLong(FollowerFlow::lagBytes));
     }
 
-    private static String failure(FollowerDescription part, Alarm alarm) {
+    private static String failure(FollowerDescription description, Alarm alarm) {
         Map<Alarm, String> verbs = Map.of(
                 Alarm.STORAGE_UNREACHABLE, " is unreachable",
                 Alarm.POSTGRES_UNREACHABLE, " is unreachable",
@@ -124,22 +124,22 @@ final class BottleneckFinder {
                 Alarm.HANDOFF_CANNOT_READ, " gets no rows because the WAL's disk fails",
                 Alarm.ARCHIVE_FULL, " is full",
                 Alarm.ARCHIVE_FAILING, " cannot write");
-        return part.receiver() + verbs.getOrDefault(alarm, " takes no rows");
+        return description.receiver() + verbs.getOrDefault(alarm, " takes no rows");
     }
 
     private static String backlog(FollowerFlow follower) {
         long rows = follower.lagRows();
-        String bound = follower.part().kind().equals(FollowerDescription.OUTPUT) ? "up to " : "";
+        String bound = follower.description().kind().equals(FollowerDescription.OUTPUT) ? "up to " : "";
         return bound + about((double) rows, "row") + (rows == 1 ? " waits" : " wait") + " in the WAL";
     }
 
     /// The end of a sentence about a backlog; empty if there is no forecast.
     private String outlook(FollowerFlow follower) {
-        boolean holdsWal = follower.part().holdsWal();
+        boolean holdsWal = follower.description().holdsWal();
         if (holdsWal && stands(Alarm.WAL_FULL)) {
             return "; the WAL is short of room, and " + RETRY;
         }
-        if (holdsWal && isRefusing()) {
+        if (holdsWal && isThrottling()) {
             return ", and " + RETRY;
         }
         if (holdsWal && follower.growth() > 0 && secondsUntilFull().isPresent()) {
@@ -151,37 +151,37 @@ final class BottleneckFinder {
 
     private Optional<FlowVerdict> slow(boolean isVital) {
         return furthestBehind(isVital, follower -> follower.ageSeconds() >= SLOW_SECONDS).map(follower -> {
-            FollowerDescription part = follower.part();
+            FollowerDescription description = follower.description();
             Optional<Load> storage = flow.storage()
                     .map(StorageFlow::load)
-                    .filter(load -> part.isToStorage() && load.busy() >= SATURATED);
+                    .filter(load -> description.isToStorage() && load.busy() >= SATURATED);
             String cause = storage.map(load -> "Storage is " + percent(load.busy()) + " busy")
                     .orElseGet(() -> slowness(follower));
             return new FlowVerdict(
                     isVital && endangersWal(follower) ? Grade.BAD : Grade.WARN,
-                    "slow " + part.name(),
+                    "slow " + description.name(),
                     cause + ", so " + backlog(follower) + outlook(follower) + ".",
-                    storage.isPresent() ? "storage" : part.name());
+                    storage.isPresent() ? "storage" : description.name());
         });
     }
 
     private static String slowness(FollowerFlow follower) {
-        String receiver = follower.part().receiver();
+        String receiver = follower.description().receiver();
         if (follower.load().blocked() >= HELD_UP) {
             return receiver + (follower.rowsPerSecond() == 0 ? " does not answer" : " answers slowly");
         }
         return follower.load().busy() >= SATURATED
-                ? "The WAL reader `" + follower.part().name() + "` is " + percent(follower.load().busy()) + " busy"
+                ? "The WAL reader `" + follower.description().name() + "` is " + percent(follower.load().busy()) + " busy"
                 : receiver + " is " + duration(follower.ageSeconds()) + " behind";
     }
 
-    /// A backlog is the cause of refusals only if it takes a large part of the WAL. The largest of several tenants is
-    /// refused at about half.
+    /// A backlog is the cause of throttling only if it takes a large part of the WAL. The largest of several tenants is
+    /// throttled at about half.
     private boolean endangersWal(FollowerFlow follower) {
         WalFlow wal = flow.wal().orElseThrow();
         boolean isLarge = follower.lagBytes() >= wal.maxBytes() / 4;
         boolean fillsSoon = follower.growth() > 0 && secondsUntilFull().orElse(Double.MAX_VALUE) < SOON_SECONDS;
-        return fillsSoon || (isLarge && (stands(Alarm.WAL_FULL) || isRefusing()));
+        return fillsSoon || (isLarge && (stands(Alarm.WAL_FULL) || isThrottling()));
     }
 
     private Optional<FlowVerdict> unreachableIngestNode() {
@@ -190,10 +190,10 @@ final class BottleneckFinder {
                 .filter(name -> name.startsWith(prefix))
                 .findFirst()
                 .map(name -> new FlowVerdict(
-                        isRefusing() ? Grade.BAD : Grade.WARN,
+                        isThrottling() ? Grade.BAD : Grade.WARN,
                         name,
                         "The ingest node at " + name.substring(prefix.length()) + " is unreachable"
-                                + (isRefusing() ? ", so " + RETRY : "") + ".",
+                                + (isThrottling() ? ", so " + RETRY : "") + ".",
                         null));
     }
 
@@ -212,11 +212,11 @@ final class BottleneckFinder {
         };
     }
 
-    /// A saturated WAL or gateway, refusals for lack of room, and the tenant that causes them.
+    /// A saturated WAL or gateway, throttling for lack of room, and the tenant that causes it.
     private Optional<FlowVerdict> overload() {
         Optional<WalFlow> wal = flow.wal().filter(this::isSaturated);
         Optional<Load> gateway = flow.gateway().map(GatewayFlow::load).filter(load -> load.busy() >= SATURATED);
-        if (wal.isEmpty() && gateway.isEmpty() && !isRefusing()) {
+        if (wal.isEmpty() && gateway.isEmpty() && !isThrottling()) {
             return Optional.empty();
         }
         boolean hangs = wal.filter(busy -> busy.bytesPerSecond() == 0).isPresent();
@@ -230,10 +230,10 @@ final class BottleneckFinder {
         String sentence = flooder
                 .map(tenant -> "Tenant " + tenant.name() + " floods the node with "
                         + about(tenant.rates().received(), "row") + " a second: the " + limit
-                        + (isRefusing() ? ", and its " + RETRY : ""))
-                .orElseGet(() -> "The " + limit + (isRefusing() ? ", so " + RETRY : ""));
+                        + (isThrottling() ? ", and its " + RETRY : ""))
+                .orElseGet(() -> "The " + limit + (isThrottling() ? ", so " + RETRY : ""));
         return Optional.of(new FlowVerdict(
-                isRefusing() ? Grade.BAD : Grade.WARN,
+                isThrottling() ? Grade.BAD : Grade.WARN,
                 "overload " + flooder.map(TenantFlow::name).orElse(""),
                 sentence + ".",
                 wal.isPresent() ? "wal" : "gateway"));
@@ -241,10 +241,10 @@ final class BottleneckFinder {
 
     private boolean isSaturated(WalFlow wal) {
         return wal.load().busy() >= SATURATED
-                && (wal.queueBytes() >= LONG_QUEUE_BYTES || wal.bytesPerSecond() == 0 || isRefusing());
+                && (wal.queueBytes() >= LONG_QUEUE_BYTES || wal.bytesPerSecond() == 0 || isThrottling());
     }
 
-    /// Rows are refused after the gateway has decoded them, and whole requests before.
+    /// Rows are throttled after the gateway has decoded them, and whole requests before.
     /// A clause without its first word, "the".
     private String lackOfRoom() {
         if (flow.gateway().filter(gateway -> gateway.rates().refused() > 0).isEmpty()) {
@@ -253,17 +253,17 @@ final class BottleneckFinder {
         return flow.wal().isPresent() ? "WAL has no room for more batches" : "ingest nodes have no room";
     }
 
-    /// A tenant is to blame if the node serves others beside it, or refuses it because a stage is saturated. A node
-    /// that refuses all tenants while its stages have time has another problem, such as full ingest nodes. The tenants
-    /// that share a label may be thousands of small ones, so their sum is no flood.
+    /// A tenant is to blame if the node serves others beside it, or throttles it because a stage is saturated. A node
+    /// that throttles all tenants while its stages have time has another problem, such as full ingest nodes. The
+    /// tenants that share a label may be thousands of small ones, so their sum is no flood.
     private Optional<TenantFlow> flooder(boolean isSaturated) {
         Collection<TenantFlow> tenants = flow.tenants().values();
-        ToDoubleFunction<TenantFlow> amount = isRefusing() ? TenantFlow::overload : tenant -> tenant.rates().received();
+        ToDoubleFunction<TenantFlow> amount = isThrottling() ? TenantFlow::overload : tenant -> tenant.rates().received();
         double all = tenants.stream().mapToDouble(amount).sum();
         return tenants.stream()
                 .filter(tenant -> all > 0 && amount.applyAsDouble(tenant) >= FLOOD_SHARE * all)
                 .filter(tenant -> tenant.rates().received() > 0 && !tenant.name().equals(Metrics.OTHER_TENANTS))
-                .filter(tenant -> (isSaturated && isRefusing()) || servesOthers(tenant))
+                .filter(tenant -> (isSaturated && isThrottling()) || servesOthers(tenant))
                 .findFirst();
     }
 
@@ -273,7 +273,7 @@ final class BottleneckFinder {
                 .anyMatch(tenant -> tenant.rates().accepted() > 0 && tenant.overload() == 0);
     }
 
-    /// An ingest node that hangs refuses nothing, and has no alarm until its connection or a call times out.
+    /// An ingest node that hangs throttles nothing, and has no alarm until its connection or a call times out.
     private Optional<FlowVerdict> unanswered() {
         if (flow.overdueRows() == 0) {
             return Optional.empty();
@@ -348,8 +348,8 @@ final class BottleneckFinder {
         return TenantVerdicts.calm(flow, rows, rate);
     }
 
-    /// Whether clients are told to retry for lack of room. Refusals by a quota do not count.
-    private boolean isRefusing() {
+    /// Whether clients are told to retry for lack of room. Throttling by a quota does not count.
+    private boolean isThrottling() {
         return flow.gateway()
                 .filter(gateway -> gateway.rates().refused() + gateway.refusals().getOrDefault("overload", 0.0) > 0)
                 .isPresent();

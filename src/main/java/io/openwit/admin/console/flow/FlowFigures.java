@@ -49,7 +49,7 @@ public record FlowFigures(
     /// @param memoryShare of the memory for requests, 0 to 1
     /// @param overdueRows at least this many rows have been in flight for [FlowMeter#WINDOW] seconds
     /// @param sources those that were used since the start, by the value of the label `source`
-    /// @param refusals requests that are refused as a whole, by reason
+    /// @param refusals requests that are rejected or throttled as a whole, by reason
     record GatewayFlow(
             Load load,
             double memoryShare,
@@ -67,7 +67,7 @@ public record FlowFigures(
     /// @param refusedRequests since the start, by reason
     /// @param rejections the rates of `rejectedRows`
     /// @param refusals the rates of `refusedRequests`
-    /// @param quotaRefusals the rates of the requests that a quota refuses, by its name
+    /// @param quotaRefusals the rates of the requests that a quota throttles, by its name
     record TenantFlow(
             String name,
             RowBalance balance,
@@ -106,7 +106,7 @@ public record FlowFigures(
     /// @param ageSeconds of the oldest row in the backlog
     /// @param growth of the backlog, in bytes; negative while it shrinks, and 0 while it is too young to tell
     record FollowerFlow(
-            FollowerDescription part,
+            FollowerDescription description,
             Load load,
             Optional<Alarm> failure,
             long lagBytes,

@@ -33,14 +33,14 @@ final class FlowMeter {
     /// Rates are averages over this many intervals between readings.
     static final int WINDOW = 5;
 
-    private final PipelineStages parts;
+    private final PipelineStages stages;
     private final Metrics metrics;
     private final Alarms alarms;
     private final Deque<CounterReading> readings = new ArrayDeque<>();
     private final Map<String, BacklogTrend> trends = new HashMap<>();
 
-    FlowMeter(PipelineStages parts, Telemetry telemetry) {
-        this.parts = parts;
+    FlowMeter(PipelineStages stages, Telemetry telemetry) {
+        this.stages = stages;
         metrics = telemetry.metrics();
         alarms = telemetry.alarms();
     }
@@ -53,24 +53,24 @@ final class FlowMeter {
         }
         readings.addLast(CounterReading.of(metrics, nanos));
         CounterWindow window = new CounterWindow(readings.getFirst(), readings.getLast());
-        List<FollowerFlow> followers = parts.followers().stream().map(part -> follower(part, window)).toList();
+        List<FollowerFlow> followers = stages.followers().stream().map(description -> follower(description, window)).toList();
         return new FlowFigures(
                 state,
-                parts.hasGateway() ? Optional.of(gateway(window)) : Optional.empty(),
-                parts.wal().map(wal -> wal(wal, followers, window)),
+                stages.hasGateway() ? Optional.of(gateway(window)) : Optional.empty(),
+                stages.wal().map(wal -> wal(wal, followers, window)),
                 followers,
-                parts.hasStorage() ? Optional.of(storage(window)) : Optional.empty(),
+                stages.hasStorage() ? Optional.of(storage(window)) : Optional.empty(),
                 alarms.standing());
     }
 
-    private FollowerFlow follower(FollowerDescription part, CounterWindow window) {
-        String name = part.name();
+    private FollowerFlow follower(FollowerDescription description, CounterWindow window) {
+        String name = description.name();
         long lagBytes = (long) gauge(metrics.followerLagBytes, name);
         double age = gauge(metrics.followerOldestSeconds, name);
         return new FollowerFlow(
-                part,
+                description,
                 window.load(metrics.loopSeconds, name::equals),
-                part.failure(alarms),
+                description.failure(alarms),
                 lagBytes,
                 (long) gauge(metrics.followerLagRows, name),
                 age,
@@ -82,13 +82,13 @@ final class FlowMeter {
         CounterReading last = window.last();
         Map<String, SourceFlow> sources = new HashMap<>();
         last.names(metrics.bytesReceived)
-                .forEach(source -> sources.put(source, server(source, window, OptionalDouble.empty())));
-        kafkaLag().ifPresent(lag -> sources.put("kafka", server("kafka", window, OptionalDouble.of(lag))));
+                .forEach(source -> sources.put(source, sourceFlow(source, window, OptionalDouble.empty())));
+        kafkaLag().ifPresent(lag -> sources.put("kafka", sourceFlow("kafka", window, OptionalDouble.of(lag))));
         Map<String, Double> refusals = new TreeMap<>();
         last.names(metrics.requestsRefused)
                 .forEach(reason -> refusals.put(reason, window.rate(metrics.requestsRefused, reason)));
         Map<String, TenantFlow> tenants = new TreeMap<>();
-        // A tenant whose requests were all refused before their body has no balance.
+        // A tenant whose requests were all rejected or throttled before their body has no balance.
         Stream.concat(last.balances().keySet().stream(), last.names(metrics.tenantRequestsRefused).stream())
                 .forEach(name -> tenants.computeIfAbsent(name, _ -> tenant(name, window)));
         return new GatewayFlow(
@@ -102,7 +102,7 @@ final class FlowMeter {
                 tenants);
     }
 
-    private SourceFlow server(String source, CounterWindow window, OptionalDouble lagRecords) {
+    private SourceFlow sourceFlow(String source, CounterWindow window, OptionalDouble lagRecords) {
         return new SourceFlow(
                 window.rate(metrics.rowsReceived, source), window.rate(metrics.bytesReceived, source), lagRecords);
     }
@@ -134,7 +134,7 @@ final class FlowMeter {
         // The volume may have less room than the limit leaves.
         long free = Math.clamp(wal.maxBytes() - used, 0, wal.room().freeBytes());
         OptionalDouble untilFull = followers.stream()
-                .filter(follower -> follower.part().holdsWal() && follower.growth() > 0)
+                .filter(follower -> follower.description().holdsWal() && follower.growth() > 0)
                 .mapToDouble(follower -> (free + Math.max(0, used - follower.lagBytes())) / follower.growth())
                 .min();
         return new WalFlow(

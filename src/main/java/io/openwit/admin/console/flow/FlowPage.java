@@ -38,16 +38,16 @@ import org.jspecify.annotations.Nullable;
 /// `/api/flow`: the latest sample. A tenant's token gets only its own balance, rates and verdict.
 ///
 /// @param hasHttpTls whether the OTLP/HTTP source uses TLS
-public record FlowPage(FlowSampler watch, Config config, Instant started, boolean hasHttpTls, Supplier<NodeStatus> status)
+public record FlowPage(FlowSampler sampler, Config config, Instant started, boolean hasHttpTls, Supplier<NodeStatus> status)
         implements
             AdminRoute {
     private static final Set<String> ALL_INTERFACES = Set.of("0.0.0.0", "::");
 
     @Override
-    public FlowView answer(AdminRequest question) throws IOException {
-        Sample sample = watch.latest();
+    public FlowView answer(AdminRequest request) throws IOException {
+        Sample sample = sampler.latest();
         NodeStatus node = status.get();
-        String tenant = question.viewer().tenant().map(TenantId::value).orElse(null);
+        String tenant = request.caller().tenant().map(TenantId::value).orElse(null);
         FlowFigures flow = sample.figures();
         FlowVerdict verdict = sample.verdict();
         Optional<RowBalance> balance = flow.gateway().map(GatewayFlow::balance);
@@ -65,8 +65,8 @@ public record FlowPage(FlowSampler watch, Config config, Instant started, boolea
                 sample.time().truncatedTo(ChronoUnit.MILLIS).toString(),
                 started.truncatedTo(ChronoUnit.MILLIS).toString(),
                 new FlowView.Asker(tenant, tenant == null, config.get(AccessSettings.AUTHENTICATION)),
-                has(watch.parts),
-                httpUrl(node, question.host()),
+                has(sampler.stages),
+                httpUrl(node, request.host()),
                 new FlowView.Judgement(verdict.level().label(), verdict.sentence(), verdict.stage()),
                 balance.orElse(null),
                 rates.orElse(null),
@@ -81,18 +81,18 @@ public record FlowPage(FlowSampler watch, Config config, Instant started, boolea
                         .toList());
     }
 
-    private FlowView.Has has(PipelineStages parts) {
-        boolean hasWal = parts.wal().isPresent();
-        return new FlowView.Has(parts.hasGateway(), hasWal, parts.hasStorage(), hasWal, kafkaBrokers().isPresent(),
-                parts.hasGateway() || hasWal);
+    private FlowView.Has has(PipelineStages stages) {
+        boolean hasWal = stages.wal().isPresent();
+        return new FlowView.Has(stages.hasGateway(), hasWal, stages.hasStorage(), hasWal, kafkaBrokers().isPresent(),
+                stages.hasGateway() || hasWal);
     }
 
     private Optional<String> kafkaBrokers() {
         return config.get(KafkaSettings.KAFKA_BROKERS)
-                .filter(_ -> watch.parts.hasGateway() && config.get(SourceSettings.KAFKA_ENABLED));
+                .filter(_ -> sampler.stages.hasGateway() && config.get(SourceSettings.KAFKA_ENABLED));
     }
 
-    /// A source on all interfaces gets the name by which the viewer has reached the admin port.
+    /// A port on all interfaces gets the name by which the caller has reached the admin port.
     private @Nullable String httpUrl(NodeStatus node, String viewersHost) {
         String address = node.doors().get("http");
         if (address == null) {
@@ -107,7 +107,7 @@ public record FlowPage(FlowSampler watch, Config config, Instant started, boolea
         Map<String, @Nullable String> addresses = new LinkedHashMap<>();
         addresses.put("grpc", node.doors().get("grpc"));
         addresses.put("http", node.doors().get("http"));
-        // Exporters send Arrow to the gRPC source. The source `bulk` of the ready line is that for gateways.
+        // Arrow clients use the gRPC port. The port `bulk` of the ready line serves gateways.
         addresses.put("bulk", gateway.sources().containsKey("bulk") ? node.doors().get("grpc") : null);
         addresses.put("kafka", kafkaBrokers().orElse(null));
         addresses.values().removeIf(Objects::isNull);
@@ -127,7 +127,7 @@ public record FlowPage(FlowSampler watch, Config config, Instant started, boolea
 
     private static FlowView.FollowerStage follower(FollowerFlow follower, long walEnd) {
         return new FlowView.FollowerStage(
-                follower.part().name(), follower.part().kind(), follower.part().target(), known(follower.load()),
+                follower.description().name(), follower.description().kind(), follower.description().target(), known(follower.load()),
                 follower.failure().isPresent(), walEnd - follower.lagBytes(), follower.lagBytes(), follower.lagRows(),
                 follower.ageSeconds(), follower.rowsPerSecond(), known(follower.secondsToCatchUp()));
     }

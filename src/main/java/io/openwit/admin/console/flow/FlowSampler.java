@@ -5,7 +5,10 @@ import io.openwit.admin.console.flow.FlowHistory.SeriesId;
 import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.MemberState;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.base.telemetry.ThrottleAlarm;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,7 +42,7 @@ public final class FlowSampler {
     /// Limits the wait for the first sample, and the age of the latest. An older verdict could hide an alarm.
     private static final long STALE_NANOS = 30 * SAMPLE_NANOS;
 
-    final PipelineStages parts;
+    final PipelineStages stages;
     final FlowHistory history = new FlowHistory(5);
 
     /// Coarser, so that a thousand tenants take less than 4 MB.
@@ -65,11 +68,11 @@ public final class FlowSampler {
             Map<String, FlowVerdict> tenants,
             FlowVerdict unknownTenant) {}
 
-    public FlowSampler(PipelineStages parts, Supplier<MemberState> state, Clocks clocks, Telemetry telemetry) {
-        this.parts = parts;
+    public FlowSampler(PipelineStages stages, Supplier<MemberState> state, Clocks clocks, Telemetry telemetry) {
+        this.stages = stages;
         this.state = state;
         this.clocks = clocks;
-        meter = new FlowMeter(parts, telemetry);
+        meter = new FlowMeter(stages, telemetry);
         alarms = new SampledAlarms(clocks, telemetry.alarms());
     }
 
@@ -116,7 +119,7 @@ public final class FlowSampler {
         Map<SeriesId, Double> ofAll = new HashMap<>();
         figures.gateway().ifPresent(gateway -> put(ofAll, NODE, gateway.rates()));
         figures.followers()
-                .forEach(each -> ofAll.put(new SeriesId(BACKLOG, each.part().name()), (double) each.lagRows()));
+                .forEach(each -> ofAll.put(new SeriesId(BACKLOG, each.description().name()), (double) each.lagRows()));
         history.add(now, ofAll);
         Map<SeriesId, Double> ofEach = new HashMap<>();
         figures.tenants().forEach((name, tenant) -> put(ofEach, name, tenant.rates()));
@@ -128,6 +131,38 @@ public final class FlowSampler {
         for (int index = 0; index < inOrder.length; index++) {
             if (inOrder[index] > 0) {
                 values.put(new SeriesId(owner, RATES.get(index)), inOrder[index]);
+            }
+        }
+    }
+
+    /// Raises the alarms that need a look once a second, and whose parts have no thread for that. Owned by the thread
+    /// of [FlowSampler].
+    private static final class SampledAlarms {
+        private final Clocks clocks;
+        private final Alarms alarms;
+        private final ThrottleAlarm fullGateway;
+
+        SampledAlarms(Clocks clocks, Alarms alarms) {
+            this.clocks = clocks;
+            this.alarms = alarms;
+            fullGateway = new ThrottleAlarm(alarms, Alarm.CLIENTS_THROTTLED, "gateway", ThrottleAlarm.LASTING, clocks);
+        }
+
+        void look(FlowFigures flow) {
+            boolean isFull = flow.gateway().filter(own -> own.refusals().getOrDefault("overload", 0.0) > 0).isPresent();
+            fullGateway.look(isFull ? "the gateway's buffer is full of requests that wait for their answers" : null);
+            if (flow.wal().isEmpty()) {
+                lookAtClock(); // a WAL watches the clock by itself
+            }
+        }
+
+        private void lookAtClock() {
+            long seconds = TimeUnit.NANOSECONDS.toSeconds(clocks.jumpNanos());
+            if (seconds == 0) {
+                alarms.clear(Alarm.CLOCK_JUMPED);
+            } else {
+                alarms.raise(Alarm.CLOCK_JUMPED, "the clock is " + seconds
+                        + " s from where it should be; if the clock is right now, restart the node");
             }
         }
     }

@@ -16,7 +16,7 @@ record FlowVerdict(Grade level, String cause, String sentence, @Nullable String 
         /// Rows are accepted, but something needs attention.
         WARN,
 
-        /// Clients are refused, or accepted rows do not arrive.
+        /// Clients are throttled, or accepted rows do not arrive.
         BAD;
 
         String label() {

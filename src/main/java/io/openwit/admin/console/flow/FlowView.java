@@ -6,8 +6,10 @@ import io.openwit.base.telemetry.RowBalance;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The answer of `/api/flow`; [FlowFigures] explains the figures. A stage is null if the node lacks it or the viewer is
+/// The answer of `/api/flow`; [FlowFigures] explains the figures. A stage is null if the node lacks it or the caller is
 /// a tenant, and its load is null before it has run.
+///
+/// @param doors the sources; named `doors` because it is a released JSON field
 public record FlowView(
         String node, String role, String version, String state, boolean ready, String time, String started,
         Asker viewer, Has has, @Nullable String httpUrl, Judgement verdict, @Nullable RowBalance balance,

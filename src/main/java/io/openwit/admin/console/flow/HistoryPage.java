@@ -18,23 +18,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// `/api/flow/history`: the last hour. A tenant's token gets its own rates and no backlog.
-public record HistoryPage(FlowSampler watch) implements AdminRoute {
+public record HistoryPage(FlowSampler sampler) implements AdminRoute {
     /// The rates are null without a gateway.
     private record Hour(
             List<Long> time, @Nullable List<Double> accepted, @Nullable List<Double> duplicate,
             @Nullable List<Double> rejected, @Nullable List<Double> refused, Map<String, List<Long>> backlogRows) {}
 
     @Override
-    public Record answer(AdminRequest question) throws IOException {
-        Sample now = watch.latest();
-        Optional<String> tenant = question.viewer().tenant().map(TenantId::value);
-        List<SeriesId> rates = watch.parts.hasGateway()
+    public Record answer(AdminRequest request) throws IOException {
+        Sample now = sampler.latest();
+        Optional<String> tenant = request.caller().tenant().map(TenantId::value);
+        List<SeriesId> rates = sampler.stages.hasGateway()
                 ? FlowSampler.RATES.stream().map(name -> new SeriesId(tenant.orElse(FlowSampler.NODE), name)).toList()
                 : List.of();
         List<SeriesId> backlogs = tenant.isEmpty()
-                ? watch.parts.followers().stream().map(part -> new SeriesId(FlowSampler.BACKLOG, part.name())).toList()
+                ? sampler.stages.followers().stream().map(part -> new SeriesId(FlowSampler.BACKLOG, part.name())).toList()
                 : List.of();
-        Excerpt hour = (tenant.isEmpty() ? watch.history : watch.tenantHistory)
+        Excerpt hour = (tenant.isEmpty() ? sampler.history : sampler.tenantHistory)
                 .read(Stream.concat(rates.stream(), backlogs.stream()).toList());
         // The times count back from the latest sample, so that they ascend also after a jump of the wall clock.
         List<Long> times =

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// `/api/flow/nodes`: the backlogs of the other ingest nodes. All viewers share one answer of Postgres, or its failure,
+/// `/api/flow/nodes`: the backlogs of the other ingest nodes. All callers share one answer of Postgres, or its failure,
 /// for a few seconds.
 public final class NodesPage implements AdminRoute {
     static final long KEPT_NANOS = 3_000_000_000L;
@@ -44,7 +44,7 @@ public final class NodesPage implements AdminRoute {
     }
 
     @Override
-    public synchronized Nodes answer(AdminRequest question) throws IOException {
+    public synchronized Nodes answer(AdminRequest request) throws IOException {
         if (clocks.monotonicNanos() - staleNanos >= 0) {
             try {
                 nodes = source.read();

@@ -41,7 +41,7 @@ final class TenantVerdicts {
                         null));
     }
 
-    /// Empty unless a quota refuses requests of the tenant.
+    /// Empty unless a quota throttles requests of the tenant.
     static Optional<FlowVerdict> quota(TenantFlow tenant) {
         return commonest(tenant.quotaRefusals()).map(quota -> new FlowVerdict(
                 Grade.WARN,
@@ -79,7 +79,7 @@ final class TenantVerdicts {
             return Optional.of("The node answers some requests slowly.");
         }
         boolean isStorageBehind = flow.followers().stream()
-                .filter(follower -> follower.part().isToStorage())
+                .filter(follower -> follower.description().isToStorage())
                 .anyMatch(follower -> follower.failure().isPresent()
                         || follower.ageSeconds() >= BottleneckFinder.SLOW_SECONDS);
         if (isStorageBehind) {

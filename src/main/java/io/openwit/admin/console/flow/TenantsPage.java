@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /// `/api/tenants`: what each tenant has sent to this gateway. A tenant's token gets only its own entry.
-public record TenantsPage(FlowSampler watch) implements AdminRoute {
+public record TenantsPage(FlowSampler sampler) implements AdminRoute {
     public record Tenants(List<Sent> tenants) {}
 
     public record Sent(
@@ -26,10 +26,10 @@ public record TenantsPage(FlowSampler watch) implements AdminRoute {
     record Use(String name, long limit, double used) {}
 
     @Override
-    public Tenants answer(AdminRequest question) throws IOException {
-        Optional<String> own = question.viewer().tenant().map(TenantId::value);
-        Map<TenantId, Quota> quotas = watch.parts.quotas().get();
-        return new Tenants(watch.latest().figures().tenants().values().stream()
+    public Tenants answer(AdminRequest request) throws IOException {
+        Optional<String> own = request.caller().tenant().map(TenantId::value);
+        Map<TenantId, Quota> quotas = sampler.stages.quotas().get();
+        return new Tenants(sampler.latest().figures().tenants().values().stream()
                 .filter(tenant -> own.isEmpty() || own.get().equals(tenant.name()))
                 .map(tenant -> sent(tenant, quotas))
                 .toList());
@@ -49,7 +49,7 @@ public record TenantsPage(FlowSampler watch) implements AdminRoute {
         if (quota == null) {
             return List.of();
         }
-        long connections = watch.parts.connections().applyAsLong(new TenantId(tenant.name()));
+        long connections = sampler.stages.connections().applyAsLong(new TenantId(tenant.name()));
         return Stream.of(
                 new Use("rows_per_second", quota.rowsPerSecond(), tenant.rates().received()),
                 new Use("bytes_per_second", quota.bytesPerSecond(), tenant.bytesPerSecond()),

@@ -26,15 +26,15 @@ final class DeadLetterDryRun {
 
     private DeadLetterDryRun() {}
 
-    /// Why rules cannot be tried on a letter; empty if they can.
-    static Optional<String> obstacle(DeadLetterContent letter) {
-        if (letter.batch() != null) {
+    /// Why rules cannot be tried on a dead letter; empty if they can.
+    static Optional<String> obstacle(DeadLetterContent deadLetter) {
+        if (deadLetter.batch() != null) {
             return Optional.of("a batch is sent again as it is, without rules");
         }
-        if (letter.request().isEmpty()) {
+        if (deadLetter.request().isEmpty()) {
             return Optional.of("the dead letter has no content, or does not name its tenant and signal");
         }
-        return letter.value().length > DryRun.MAX_BYTES
+        return deadLetter.value().length > DryRun.MAX_BYTES
                 ? Optional.of("the dead letter has more than " + DryRun.MAX_BYTES + " bytes, the limit for a dry run")
                 : Optional.empty();
     }
@@ -42,23 +42,23 @@ final class DeadLetterDryRun {
     /// The answer of `/api/rules/try`.
     ///
     /// @param present the node's configuration, with the rules that are in force
-    /// @throws IllegalArgumentException the draft has a mistake, or the letter has an [#obstacle]
-    static Page of(DeadLetterContent letter, String draft, Config present, DryRun dryRun) throws IOException {
-        Optional<String> obstacle = obstacle(letter);
+    /// @throws IllegalArgumentException the draft has a mistake, or the dead letter has an [#obstacle]
+    static Page of(DeadLetterContent deadLetter, String draft, Config present, DryRun dryRun) throws IOException {
+        Optional<String> obstacle = obstacle(deadLetter);
         if (obstacle.isPresent()) {
             throw new IllegalArgumentException("no rules can be tried: " + obstacle.get());
         }
         Config drafted = read(draft, present);
-        DryRunPreview rows = new DryRunPreview(letter);
+        DryRunPreview rows = new DryRunPreview(deadLetter);
         DryRun.Result result = dryRun.with(GatewayLimits.of(drafted), RowRulesReader.book(drafted)).run(
-                DeadLetterPreview.tenantOf(letter),
-                letter.request().orElseThrow(),
-                letter.value(),
-                letter.value().length,
+                DeadLetterPreview.tenantOf(deadLetter),
+                deadLetter.request().orElseThrow(),
+                deadLetter.value(),
+                deadLetter.value().length,
                 rows,
                 Function.identity());
         List<String> notes = verdicts(result);
-        if (letter.hasHashes()) {
+        if (deadLetter.hasHashes()) {
             notes.add("The dead letter was kept without the values that the rules hide. No draft brings them"
                     + " back.");
         }

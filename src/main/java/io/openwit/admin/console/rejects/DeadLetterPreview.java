@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Shows a dead letter as it was sent, except for the values that the node's rules drop or hash.
 ///
-/// A dry run without rules turns the letter into rows. Input that gives no rows, or not all of them, is shown as text.
+/// A dry run without rules turns the dead letter into rows. Input that gives no rows, or not all of them, is shown as
+/// text.
 final class DeadLetterPreview {
     private static final int MAX_TEXT_BYTES = 8 << 10;
 
@@ -41,39 +42,39 @@ final class DeadLetterPreview {
 
     record Page(String reason, boolean canTry, List<ConsoleRow.Fields> rows, @Nullable String text) {}
 
-    static Page of(DeadLetterContent letter, boolean canTry, Config config, DryRun dryRun) throws IOException {
-        RedactedInput input = visible(letter, config);
+    static Page of(DeadLetterContent deadLetter, boolean canTry, Config config, DryRun dryRun) throws IOException {
+        RedactedInput input = visible(deadLetter, config);
         byte[] value = input.value();
         if (input.signal().isEmpty() || value.length == 0) {
-            return new Page(letter.reason(), canTry, List.of(), beginning(value, value.length));
+            return new Page(deadLetter.reason(), canTry, List.of(), beginning(value, value.length));
         }
         Signal signal = input.signal().get();
         if (value.length > DryRun.MAX_BYTES) {
-            return new Page(letter.reason(), canTry, List.of(), json(signal, value));
+            return new Page(deadLetter.reason(), canTry, List.of(), json(signal, value));
         }
-        Caller caller = new Caller(tenantOf(letter), "console", Set.of(signal));
-        DryRunPreview rows = new DryRunPreview(letter);
+        Caller caller = new Caller(tenantOf(deadLetter), "console", Set.of(signal));
+        DryRunPreview rows = new DryRunPreview(deadLetter);
         Outcome outcome = dryRun.withoutRules()
                 .run(caller, signal, Encoding.PROTOBUF, value, value.length, rows, DryRun.Result::outcome);
         if (outcome instanceof Unavailable) {
             // OpenWit fails on this request again.
-            return new Page(letter.reason(), canTry, List.of(), json(signal, value));
+            return new Page(deadLetter.reason(), canTry, List.of(), json(signal, value));
         }
         boolean hasAllRows = outcome instanceof Accepted accepted && accepted.rows() > 0 && accepted.rejected() == 0;
-        return new Page(letter.reason(), canTry, rows.after(outcome), hasAllRows ? null : json(signal, value));
+        return new Page(deadLetter.reason(), canTry, rows.after(outcome), hasAllRows ? null : json(signal, value));
     }
 
-    static TenantId tenantOf(DeadLetterContent letter) {
-        return Objects.requireNonNullElse(letter.tenant(), TenantId.DEFAULT);
+    static TenantId tenantOf(DeadLetterContent deadLetter) {
+        return Objects.requireNonNullElse(deadLetter.tenant(), TenantId.DEFAULT);
     }
 
-    private static RedactedInput visible(DeadLetterContent letter, Config config) {
+    private static RedactedInput visible(DeadLetterContent deadLetter, Config config) {
         // Normalisation is the same for all tenants and signals.
         RowRules rules = RowRulesReader.book(config).of(TenantId.DEFAULT, Signal.LOGS);
         ReaderLimits limits = GatewayLimits.of(config).reader();
-        return letter.signal()
-                .map(signal -> RedactedInput.ofRows(signal, letter.value(), letter.hasHashes(), rules, limits))
-                .orElseGet(() -> RedactedInput.ofAnything(letter.value(), letter.hasHashes(), rules, limits));
+        return deadLetter.signal()
+                .map(signal -> RedactedInput.ofRows(signal, deadLetter.value(), deadLetter.hasHashes(), rules, limits))
+                .orElseGet(() -> RedactedInput.ofAnything(deadLetter.value(), deadLetter.hasHashes(), rules, limits));
     }
 
     private static @Nullable String json(Signal signal, byte[] request) {

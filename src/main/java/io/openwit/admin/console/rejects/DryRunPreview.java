@@ -13,25 +13,25 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// Collects the first rows of a dry run on a letter. Not thread-safe.
+/// Collects the first rows of a dry run on a dead letter. Not thread-safe.
 final class DryRunPreview implements Consumer<SealedRows> {
-    private final DeadLetterContent letter;
+    private final DeadLetterContent deadLetter;
     private final List<ConsoleRow.Fields> rows = new ArrayList<>();
 
-    DryRunPreview(DeadLetterContent letter) {
-        this.letter = letter;
+    DryRunPreview(DeadLetterContent deadLetter) {
+        this.deadLetter = deadLetter;
     }
 
     @Override
     public void accept(SealedRows batch) {
         for (int row = 0; row < batch.rows() && rows.size() < DeadLetterContent.SHOWN_ROWS; row++) {
-            rows.add(new ConsoleRow(batch, row, ConsoleRow.Length.SHORT, letter.tenant(), letter.batch(), false).fields());
+            rows.add(new ConsoleRow(batch, row, ConsoleRow.Length.SHORT, deadLetter.tenant(), deadLetter.batch(), false).fields());
         }
     }
 
-    /// The rows that the dry run would store; none if it refuses the request as a whole.
+    /// The rows that the dry run would store; none if it rejects the request as a whole.
     ///
-    /// @throws IOException the dry run has not judged the request
+    /// @throws IOException the dry run has not checked the request
     List<ConsoleRow.Fields> after(Outcome outcome) throws IOException {
         return switch (outcome) {
             case Accepted _ -> rows;

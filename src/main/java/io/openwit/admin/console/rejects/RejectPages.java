@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 public final class RejectPages {
     private final List<DeadLetterCollection> kinds;
 
-    /// Held while a letter is in memory, because it may be as large as a request.
+    /// Held while a dead letter is in memory, because it may be as large as a request.
     private final Semaphore looking = new Semaphore(1, true);
 
     private volatile Rules rules;
@@ -34,7 +34,7 @@ public final class RejectPages {
 
     @FunctionalInterface
     private interface LetterPage {
-        Record of(DeadLetterContent letter) throws IOException;
+        Record of(DeadLetterContent deadLetter) throws IOException;
     }
 
     /// @param config its `drop` and `hash` apply to examples for as long as the node has no gateway
@@ -45,17 +45,17 @@ public final class RejectPages {
     }
 
     public void addTo(AdminServer routes) {
-        routes.add(AdminPath.LETTER_GROUPS, question -> {
+        routes.add(AdminPath.LETTER_GROUPS, request -> {
             DeadLetterGroups groups = new DeadLetterGroups();
             for (DeadLetterCollection kind : kinds) {
-                kind.count(question.viewer(), groups);
+                kind.count(request.caller(), groups);
             }
             return groups.page();
         });
-        routes.add(AdminPath.LETTER_EXAMPLE, question -> withLetter(question, letter -> {
+        routes.add(AdminPath.LETTER_EXAMPLE, request -> withLetter(request, deadLetter -> {
             Rules present = rules;
-            boolean canTry = present.areOfGateway() && DeadLetterDryRun.obstacle(letter).isEmpty();
-            return DeadLetterPreview.of(letter, canTry, present.config().get(), present.dryRun());
+            boolean canTry = present.areOfGateway() && DeadLetterDryRun.obstacle(deadLetter).isEmpty();
+            return DeadLetterPreview.of(deadLetter, canTry, present.config().get(), present.dryRun());
         }));
     }
 
@@ -66,19 +66,19 @@ public final class RejectPages {
         record InForce(String yaml) {}
         rules = new Rules(dryRun, config, true);
         routes.add(AdminPath.RULES, _ -> new InForce(RuleYaml.of(config.get())));
-        routes.add(AdminPath.TRY_RULES, question -> withLetter(
-                question, letter -> DeadLetterDryRun.of(letter, question.body(), config.get(), dryRun)));
+        routes.add(AdminPath.TRY_RULES, request -> withLetter(
+                request, deadLetter -> DeadLetterDryRun.of(deadLetter, request.body(), config.get(), dryRun)));
     }
 
-    private Record withLetter(AdminRequest question, LetterPage page) throws IOException, RouteException {
-        String id = question.parameter("letter")
+    private Record withLetter(AdminRequest request, LetterPage page) throws IOException, RouteException {
+        String id = request.parameter("letter")
                 .orElseThrow(() -> new IllegalArgumentException("name the dead letter: ?letter=ID"));
         looking.acquireUninterruptibly();
         try {
             for (DeadLetterCollection kind : kinds) {
-                Optional<DeadLetterContent> letter = kind.content(id, question.viewer());
-                if (letter.isPresent()) {
-                    return page.of(letter.get());
+                Optional<DeadLetterContent> deadLetter = kind.content(id, request.caller());
+                if (deadLetter.isPresent()) {
+                    return page.of(deadLetter.get());
                 }
             }
         } finally {

@@ -3,10 +3,10 @@ package io.openwit.admin.console.tail;
 import io.openwit.base.model.Clocks;
 import java.util.function.LongSupplier;
 
-/// Limits the processor time of all viewers together. Used by one thread at a time.
+/// Limits the processor time of all callers together. Used by one thread at a time.
 ///
 /// Work is charged at fixed prices in nanoseconds, which are estimates for a small machine. It is not timed, because a
-/// busy machine would then charge a viewer for the time of other threads. A call may run into debt, and the next call
+/// busy machine would then charge a caller for the time of other threads. A call may run into debt, and the next call
 /// waits until the debt is paid.
 final class TailCpuBudget {
     static final long CALL_NANOS = 300_000;
@@ -16,7 +16,7 @@ final class TailCpuBudget {
     /// The node counts as flooded while its WAL grows faster than this.
     private static final long FLOOD_BYTES_PER_SECOND = 8 << 20;
 
-    /// The viewers' share of each processor during a flood, and of one processor otherwise.
+    /// The callers' share of each processor during a flood, and of one processor otherwise.
     private static final double FLOOD_SHARE = 0.005;
     private static final double CALM_SHARE = 0.2;
 

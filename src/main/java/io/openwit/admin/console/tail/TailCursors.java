@@ -18,7 +18,7 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
-/// Writes and reads the cursors that viewers keep. Used by one thread at a time.
+/// Writes and reads the cursors that callers keep. Used by one thread at a time.
 ///
 /// A cursor is encrypted, because two positions of the WAL would tell a tenant how much the other tenants send. The
 /// key follows from the node's name and its stored secret, so a cursor stays valid over a restart.
@@ -34,7 +34,7 @@ final class TailCursors {
     private final NodeId node;
     private @Nullable Secrets secrets;
 
-    /// The first row that a viewer has not seen.
+    /// The first row that a caller has not seen.
     ///
     /// @param group position at which the walk over the WAL continues
     /// @param batch the batches before this position have been seen
@@ -45,7 +45,7 @@ final class TailCursors {
         }
     }
 
-    /// Made for the first viewer, because loading the ciphers would slow down the start of every node.
+    /// Made for the first caller, because loading the ciphers would slow down the start of every node.
     private record Secrets(SecretKeySpec key, Cipher cipher, SecureRandom random) {}
 
     TailCursors(FingerprintKey secret, NodeId node) {

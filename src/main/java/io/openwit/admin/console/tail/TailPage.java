@@ -15,9 +15,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// Answers `/api/tail`: the rows that the WAL has forced since a viewer's cursor. Thread-safe.
+/// Answers `/api/tail`: the rows that the WAL has forced since a caller's cursor. Thread-safe.
 ///
-/// The node keeps nothing for a viewer. Calls take turns in the order of their arrival, so one batch is open at a time,
+/// The node keeps nothing for a caller. Calls take turns in the order of their arrival, so one batch is open at a time,
 /// and [TailCpuBudget] limits the work of a turn and of all turns together.
 public final class TailPage implements AdminRoute {
     private static final long MAX_WAIT_SECONDS = 10;
@@ -41,8 +41,8 @@ public final class TailPage implements AdminRoute {
     }
 
     @Override
-    public Rows answer(AdminRequest question) throws IOException, InterruptedException {
-        TailRequest asked = TailRequest.of(question);
+    public Rows answer(AdminRequest request) throws IOException, InterruptedException {
+        TailRequest asked = TailRequest.of(request);
         if (!turn.tryLock(MAX_WAIT_SECONDS, TimeUnit.SECONDS)) {
             throw new IOException("too many viewers follow the tail of this node; try again later");
         }

@@ -23,29 +23,29 @@ record TailRequest(
     private static final int MAX_LIMIT = 1000;
     private static final int MAX_TEXT_CHARS = 256;
 
-    /// @throws IllegalArgumentException a parameter is malformed, or names a tenant that the viewer may not see
-    static TailRequest of(AdminRequest question) {
-        Optional<TenantId> named = question.parameter("tenant").map(TenantId::new);
-        Optional<TenantId> own = question.viewer().tenant();
-        if (named.isPresent() && !question.viewer().maySee(named.get())) {
+    /// @throws IllegalArgumentException a parameter is malformed, or names a tenant that the caller may not see
+    static TailRequest of(AdminRequest request) {
+        Optional<TenantId> named = request.parameter("tenant").map(TenantId::new);
+        Optional<TenantId> own = request.caller().tenant();
+        if (named.isPresent() && !request.caller().maySee(named.get())) {
             throw new IllegalArgumentException("this token sees only the tenant " + own.orElseThrow());
         }
         return new TailRequest(
-                question.parameter("after"),
+                request.parameter("after"),
                 own.or(() -> named),
-                question.parameter("signal").map(Signal::ofLabel),
-                text(question, "service"),
-                text(question, "grep"),
-                question.parameter("limit").map(TailRequest::limit).orElse(DEFAULT_LIMIT),
-                flag(question, "every"),
-                flag(question, "whole") ? Length.WHOLE : Length.SHORT);
+                request.parameter("signal").map(Signal::ofLabel),
+                text(request, "service"),
+                text(request, "grep"),
+                request.parameter("limit").map(TailRequest::limit).orElse(DEFAULT_LIMIT),
+                flag(request, "every"),
+                flag(request, "whole") ? Length.WHOLE : Length.SHORT);
     }
 
-    private static Optional<String> text(AdminRequest question, String name) {
-        if (question.parameter(name).orElse("").length() > MAX_TEXT_CHARS) {
+    private static Optional<String> text(AdminRequest request, String name) {
+        if (request.parameter(name).orElse("").length() > MAX_TEXT_CHARS) {
             throw new IllegalArgumentException(name + " may have at most " + MAX_TEXT_CHARS + " characters");
         }
-        return question.parameter(name);
+        return request.parameter(name);
     }
 
     private static int limit(String text) {
@@ -55,8 +55,8 @@ record TailRequest(
         return Integer.parseInt(text);
     }
 
-    private static boolean flag(AdminRequest question, String name) {
-        return switch (question.parameter(name).orElse("false")) {
+    private static boolean flag(AdminRequest request, String name) {
+        return switch (request.parameter(name).orElse("false")) {
             case "true" -> true;
             case "false" -> false;
             default -> throw new IllegalArgumentException(name + " must be true or false");

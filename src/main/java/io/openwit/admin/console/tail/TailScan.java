@@ -21,13 +21,13 @@ import org.jspecify.annotations.Nullable;
 /// The work of one call. It first walks over the heads of the new batches, and then opens as many of the selected
 /// batches as its budget and the size of an answer allow.
 ///
-/// A row is *skipped* if its tenant and signal are selected, but the viewer will never learn whether it matches.
+/// A row is *skipped* if its tenant and signal are selected, but the caller will never learn whether it matches.
 final class TailScan implements WalTailReader.Visitor {
-    /// A viewer without a cursor gets at most this many rows, from this many bytes at the end of the WAL.
+    /// A caller without a cursor gets at most this many rows, from this many bytes at the end of the WAL.
     private static final int FIRST_ROWS = 20;
     private static final long FIRST_BYTES = 2 << 20;
 
-    /// A viewer that wants every row skips the oldest ones if it lags by more rows, or by more bytes of unread heads.
+    /// A caller that wants every row skips the oldest ones if it lags by more rows, or by more bytes of unread heads.
     static final int MAX_LAG_ROWS = 100_000;
     private static final long MAX_LAG_BYTES = 128 << 20;
 
@@ -63,7 +63,7 @@ final class TailScan implements WalTailReader.Visitor {
         maxRows = asked.limit();
     }
 
-    /// Finds a few of the latest rows, for a viewer without a valid cursor.
+    /// Finds a few of the latest rows, for a caller without a valid cursor.
     Place begin() throws IOException {
         long end = wal.end();
         maxRows = Math.min(maxRows, FIRST_ROWS);

@@ -13,11 +13,11 @@ import java.util.regex.Pattern;
 import org.postgresql.PGProperty;
 
 /// Translates the options of libpq into properties of the JDBC driver, which would silently ignore them. Each option
-/// of libpq is translated, refused, or reported as ignored. The driver's own options pass unchanged.
+/// of libpq is translated, rejected, or reported as ignored. The driver's own options pass unchanged.
 ///
 /// Sources: libpq, `PQconninfoOptions`; pgjdbc, `PGProperty`.
 final class ConnectionOptions {
-    /// An unknown option with such a name is refused, because it is probably a misspelt demand for security.
+    /// An unknown option with such a name is rejected, because it is probably a misspelt demand for security.
     private static final Pattern SECURITY = Pattern.compile(
             "(?i)ssl|tls|gss|krb|auth|scram|cert|crl|key|pass|channel|binding|requir|verif|crypt|secur");
 
