@@ -20,8 +20,8 @@ import picocli.CommandLine.ParameterException;
 final class ErrorTextTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            ingestion: {kafka: {enabled: perhaps}}          | kafka.md
-            admin.tls.key_path: none.key                    | security.md#tls
+            ingestion.kafka.properties: {a: [b]}            | kafka.md
+            admin.tls: {enabled: true, key_path: none.key}  | security.md#tls
             admin.bind: 0.0.0.0                             | security.md#tokens
             outputs: [{name: vendor, otlp: {timeout: x}}]   | outputs.md
             metastore.postgres.connection_string: x         | postgres.md
