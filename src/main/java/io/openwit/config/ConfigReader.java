@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.ConfigMistake;
 import io.openwit.base.keys.NearestName;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.keys.SettingsReader;
@@ -29,6 +30,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -40,7 +42,7 @@ public final class ConfigReader {
     private static final Pattern SET = Pattern.compile("([^=\\s]+)=(.*)", Pattern.DOTALL);
     private static final String FORWARD = "--forward";
 
-    private final List<String> mistakes = new ArrayList<>();
+    private final List<ConfigMistake> mistakes = new ArrayList<>();
     private final SettingsReader values = new SettingsReader(ConfigKeys.all(), mistakes::add);
 
     private ConfigReader() {}
@@ -48,13 +50,13 @@ public final class ConfigReader {
     /// Reads the file, then the variables of `overrides`, then the command line. Later values replace earlier ones.
     ///
     /// @param environment returns the value of a variable that the file names, or null if it is not set
-    /// @param rules checks keys that depend on each other, and returns one line for each mistake
+    /// @param rules checks keys that depend on each other, and returns their mistakes
     /// @throws ConfigException the configuration has at least one mistake
     public static Config read(
             Optional<Path> file,
             ConfigOverrides overrides,
             Function<String, @Nullable String> environment,
-            Function<Config, List<String>> rules)
+            Function<Config, List<ConfigMistake>> rules)
             throws ConfigException {
         return read(file, Optional.empty(), overrides, environment, rules);
     }
@@ -65,7 +67,7 @@ public final class ConfigReader {
             Optional<byte[]> content,
             ConfigOverrides overrides,
             Function<String, @Nullable String> environment,
-            Function<Config, List<String>> rules)
+            Function<Config, List<ConfigMistake>> rules)
             throws ConfigException {
         ConfigReader reader = new ConfigReader();
         file.ifPresent(path -> reader.file(path, content, environment));
@@ -73,10 +75,10 @@ public final class ConfigReader {
         reader.override(overrides);
         Config config = new Config(reader.values.settings(), file, fileHasKeys,
                 changed -> read(file, Optional.of(changed), overrides, environment, rules));
-        reader.mistakes.addAll(RenameRules.mistakes(config));
-        reader.mistakes.addAll(RedactRules.mistakes(config));
+        reader.mistakes.addAll(ConfigMistake.allOf("normalisation", RenameRules.mistakes(config)));
+        reader.mistakes.addAll(ConfigMistake.allOf("normalisation", RedactRules.mistakes(config)));
         // The rules need a value for each key.
-        List<String> mistakes = reader.mistakes.isEmpty() ? rules.apply(config) : reader.mistakes;
+        List<ConfigMistake> mistakes = reader.mistakes.isEmpty() ? rules.apply(config) : reader.mistakes;
         if (!mistakes.isEmpty()) {
             throw new ConfigException(mistakes, config);
         }
@@ -86,7 +88,7 @@ public final class ConfigReader {
     private void file(Path file, Optional<byte[]> content, Function<String, @Nullable String> environment) {
         try {
             if ((content.isPresent() ? content.get().length : Files.size(file)) > MAX_FILE_BYTES) {
-                mistakes.add(file + ": larger than " + MAX_FILE_BYTES + " bytes, the limit for a configuration");
+                wrong("", file + ": larger than " + MAX_FILE_BYTES + " bytes, the limit for a configuration");
                 return;
             }
             byte[] bytes = content.isPresent() ? content.get() : Files.readAllBytes(file);
@@ -97,18 +99,18 @@ public final class ConfigReader {
                 }
                 case Fields fields -> values.read(fields, line -> file + ":" + line);
                 case Text _,Items _ ->
-                    mistakes.add(file + ":" + document.line()
+                    wrong("", file + ":" + document.line()
                             + ": a configuration consists of `key: value`, not of "
                             + document.kind());
             }
         } catch (YamlException e) {
-            mistakes.add(file + (e.line() > 0 ? ":" + e.line() : "") + ": " + e.getMessage());
+            wrong("", file + (e.line() > 0 ? ":" + e.line() : "") + ": " + e.getMessage());
         } catch (NoSuchFileException e) {
-            mistakes.add(file + ": the file does not exist");
+            wrong("", file + ": the file does not exist");
         } catch (CharacterCodingException e) {
-            mistakes.add(file + ": not UTF-8");
+            wrong("", file + ": not UTF-8");
         } catch (IOException e) {
-            mistakes.add(file + ": cannot be read: " + FailureText.of(e));
+            wrong("", file + ": cannot be read: " + FailureText.of(e));
         }
     }
 
@@ -122,7 +124,8 @@ public final class ConfigReader {
                 .ifPresent(name -> values.overwrite(NodeSettings.DEPLOYMENT_ROLE.name(), new Text(name, 0), "--role"));
         overrides.forward().ifPresent(url -> {
             List<OutputEntry> others = values.settings().get(OutputSettings.OUTPUTS);
-            values.put(OutputSettings.OUTPUTS, OutputsReader.withForward(others, url, FORWARD, mistakes::add), FORWARD);
+            Consumer<String> found = text -> wrong(OutputSettings.OUTPUTS.name(), text);
+            values.put(OutputSettings.OUTPUTS, OutputsReader.withForward(others, url, FORWARD, found), FORWARD);
         });
     }
 
@@ -131,7 +134,7 @@ public final class ConfigReader {
         Optional<ConfigKey<?>> key = values.find(name);
         if (key.isEmpty()) {
             String nearest = NearestName.of(name, ConfigKeys.names()).orElseThrow();
-            mistakes.add(variable + ": unknown key " + name + "; the nearest known one is " + nearest + " ("
+            wrong(nearest, variable + ": unknown key " + name + "; the nearest known one is " + nearest + " ("
                     + SettingVariables.variableOf(nearest) + ")");
             return;
         }
@@ -139,14 +142,14 @@ public final class ConfigReader {
             // A secret that was made from a file often ends with a line break.
             values.overwrite(name, value(key.get(), text.replaceFirst("\\R\\z", "")), variable);
         } catch (YamlException e) {
-            mistakes.add(variable + ": " + name + ": " + e.getMessage());
+            wrong(name, variable + ": " + name + ": " + e.getMessage());
         }
     }
 
     private void set(String assignment) {
         Matcher set = SET.matcher(assignment);
         if (!set.matches()) {
-            mistakes.add("--set " + SettingsReader.withoutValue(assignment) + ": must be KEY=VALUE");
+            wrong("", "--set " + SettingsReader.withoutValue(assignment) + ": must be KEY=VALUE");
             return;
         }
         String name = set.group(1);
@@ -158,8 +161,12 @@ public final class ConfigReader {
         try {
             values.overwrite(name, value(key.get(), set.group(2)), "--set");
         } catch (YamlException e) {
-            mistakes.add("--set " + name + ": " + e.getMessage());
+            wrong(name, "--set " + name + ": " + e.getMessage());
         }
+    }
+
+    private void wrong(String key, String text) {
+        mistakes.add(new ConfigMistake(key, text));
     }
 
     /// A list or a table can be written as YAML, or as names with commas between them. Any other value is taken

@@ -4,6 +4,7 @@ import static io.openwit.gateway.rules.RuleSettings.HASH_KEY_FILE;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
+import io.openwit.base.keys.ConfigMistake;
 import io.openwit.base.keys.SettingsReader;
 import io.openwit.base.keys.YamlException;
 import io.openwit.base.keys.YamlReader;
@@ -27,19 +28,20 @@ public final class RuleDraft {
     ///
     /// @throws ConfigException the draft has mistakes; each begins with its line
     public static Config apply(String draft, Config base) throws ConfigException {
-        List<String> mistakes = new ArrayList<>();
+        List<ConfigMistake> mistakes = new ArrayList<>();
         SettingsReader values = new SettingsReader(
                 ConfigKeys.all().stream().filter(key -> isInDraft(key.name())).toList(), mistakes::add);
         try {
             values.read(sections(YamlReader.readWithoutVariables(draft)), RuleDraft::place);
         } catch (YamlException e) {
-            mistakes.add(place(e.line()) + ": " + e.getMessage());
+            mistakes.add(ConfigMistake.general(place(e.line()) + ": " + e.getMessage()));
         }
         Config config = base.withValuesOf(values.settings(), key -> isInDraft(key.name()));
-        mistakes.addAll(RenameRules.mistakes(config));
-        mistakes.addAll(RedactRules.mistakes(config));
+        mistakes.addAll(ConfigMistake.allOf("normalisation", RenameRules.mistakes(config)));
+        mistakes.addAll(ConfigMistake.allOf("normalisation", RedactRules.mistakes(config)));
         if (config.get(HASH_KEY_FILE).isPresent() && !config.get(HASH_KEY_FILE).equals(base.get(HASH_KEY_FILE))) {
-            mistakes.add(config.about(HASH_KEY_FILE) + ": a draft can name only the file that the node uses");
+            mistakes.add(new ConfigMistake(HASH_KEY_FILE.name(),
+                    config.about(HASH_KEY_FILE) + ": a draft can name only the file that the node uses"));
         }
         if (!mistakes.isEmpty()) {
             throw new ConfigException(mistakes, config);

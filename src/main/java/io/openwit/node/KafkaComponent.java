@@ -94,7 +94,7 @@ public final class KafkaComponent {
             thread.start(LOOP, source);
             return new Reader(source, thread);
         } catch (KafkaFailure e) {
-            throw CommandException.usage("ingestion.kafka: " + e.getMessage() + "; see docs/kafka.md", e);
+            throw CommandException.usage("ingestion.kafka: " + e.getMessage(), e).see("docs/kafka.md");
         }
     }
 

@@ -59,10 +59,7 @@ public final class MetadataComponent {
     }
 
     static CommandException misconfigured(MetastoreConfigException e) {
-        String message = String.valueOf(e.getMessage());
-        String key = PostgresSettings.POSTGRES.name();
-        return CommandException.usage(
-                (message.contains(key) ? "" : key + ": ") + message + "; see docs/postgres.md", e);
+        return CommandException.usage(e.messageWithKey(), e).see("docs/postgres.md");
     }
 
     /// The limit for the table of batches. The default is a twentieth of the node's volume, even if Postgres runs

@@ -74,7 +74,7 @@ final class MetadataStart {
                             wiring.get(PostgresSettings.POSTGRES_CONNECTIONS)));
         } catch (IOException | MetastoreConfigException e) {
             String why = "the embedded Postgres does not start: " + FailureText.of(e);
-            failure = CommandException.failed(why + "; see docs/postgres.md", e);
+            failure = CommandException.failed(why, e).see("docs/postgres.md");
             wiring.telemetry().alarms().raise(Alarm.EMBEDDED_POSTGRES,
                     why + "; batches are still accepted, and are added to Postgres after a start at which it runs;"
                             + " see docs/postgres.md");

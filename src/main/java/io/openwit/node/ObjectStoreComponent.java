@@ -39,7 +39,7 @@ final class ObjectStoreComponent {
             store.probe(wiring.get(key).orElseThrow(), wiring.get(NodeSettings.NODE_ID_KEY).toString());
         } catch (ObjectStoreRejectedException e) {
             String page = key.equals(LakeSettings.LAKE_WAREHOUSE) ? "docs/lake.md" : "docs/backup.md";
-            throw CommandException.usage(key.name() + ": " + e.getMessage() + "; see " + page, e);
+            throw CommandException.usage(key.name() + ": " + e.getMessage(), e).see(page);
         } catch (IOException e) {
             LOG.warning("the node starts although " + key.name() + " is out of reach: " + e.getMessage());
         }

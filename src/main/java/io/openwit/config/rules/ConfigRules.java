@@ -47,6 +47,7 @@ import static io.openwit.wire.bulk.BulkSettings.INGEST_TOKENS;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.ConfigMistake;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.keys.NodeSettings.Mode;
 import io.openwit.base.keys.Role;
@@ -74,7 +75,7 @@ public final class ConfigRules {
 
     private final Config config;
     private final Role role;
-    private final List<String> mistakes = new ArrayList<>();
+    private final List<ConfigMistake> mistakes = new ArrayList<>();
 
     private ConfigRules(Config config) {
         this.config = config;
@@ -98,23 +99,23 @@ public final class ConfigRules {
                 .withStoredNodeId(StoredNodeId::read);
     }
 
-    /// The mistakes, one line each: where, what, and what to do. Empty if there are none.
-    public static List<String> mistakes(Config config) {
+    /// Empty if the configuration has no mistake.
+    public static List<ConfigMistake> mistakes(Config config) {
         ConfigRules rules = new ConfigRules(config);
         rules.deployment();
         rules.sizes();
         rules.tenants();
         rules.neighbours();
         rules.kafka();
-        PostgresRules.mistake(config).ifPresent(rules.mistakes::add);
+        rules.add("metastore", PostgresRules.mistake(config).stream().toList());
         rules.security();
-        rules.mistakes.addAll(TracingRules.mistakes(config));
+        rules.add("observability", TracingRules.mistakes(config));
         rules.memory();
-        rules.mistakes.addAll(TlsRules.mistakes(config));
-        rules.mistakes.addAll(TokenRules.mistakes(config));
-        rules.mistakes.addAll(RowRulesReader.mistakes(config));
-        rules.mistakes.addAll(OutputRules.mistakes(config));
-        rules.mistakes.addAll(GossipRules.mistakes(config));
+        rules.add("tls", TlsRules.mistakes(config));
+        rules.add("security", TokenRules.mistakes(config));
+        rules.add("validation", RowRulesReader.mistakes(config));
+        rules.add("outputs", OutputRules.mistakes(config));
+        rules.add("networking", GossipRules.mistakes(config));
         rules.mistakes.addAll(LakeRules.mistakes(config));
         return rules.mistakes;
     }
@@ -231,7 +232,8 @@ public final class ConfigRules {
                 try {
                     new TenantId(tenant);
                 } catch (IllegalArgumentException e) {
-                    mistakes.add(key.name().substring(0, key.name().indexOf('<')) + tenant + ": " + e.getMessage());
+                    String name = key.name().substring(0, key.name().indexOf('<')) + tenant;
+                    mistakes.add(new ConfigMistake(name, name + ": " + e.getMessage()));
                 }
             }
         }
@@ -277,7 +279,7 @@ public final class ConfigRules {
         } catch (IllegalArgumentException e) {
             wrong(KAFKA_TOPICS, "ingestion.kafka.topics: " + e.getMessage());
         }
-        mistakes.addAll(KafkaRules.mistakes(config.all(KAFKA_PROPERTIES)));
+        add(KAFKA_PROPERTIES.name(), KafkaRules.mistakes(config.all(KAFKA_PROPERTIES)));
     }
 
     private void security() {
@@ -332,12 +334,17 @@ public final class ConfigRules {
         } else if (!asksForToken && !config.get(ALLOW_UNAUTHENTICATED) && !HostPort.isLoopback(host)) {
             String remedy = key.equals(INGEST_BIND) ? INGEST_TOKENS.name()
                     : key.equals(STORAGE_BIND) ? STORAGE_TOKENS.name() : "security.authentication.enabled: true";
-            wrong(key, key.name() + " is " + host + ", which other machines can reach without a token: set " + remedy
-                    + ", or security.allow_unauthenticated: true; see docs/security.md#tokens");
+            mistakes.add(new ConfigMistake(ALLOW_UNAUTHENTICATED.name(), config.about(key) + " is " + host
+                    + ", which other machines can reach without a token: set " + remedy
+                    + ", or security.allow_unauthenticated: true"));
         }
     }
 
     private void wrong(ConfigKey<?> key, String mistake) {
-        mistakes.add(config.where(key) + mistake);
+        mistakes.add(new ConfigMistake(key.name(), config.where(key) + mistake));
+    }
+
+    private void add(String section, List<String> texts) {
+        mistakes.addAll(ConfigMistake.allOf(section, texts));
     }
 }

@@ -3,6 +3,7 @@ package io.openwit.config.rules;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.ConfigMistake;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.keys.Role;
@@ -59,8 +60,8 @@ public final class LakeRules {
                         .map(address -> new HostPort(GossipRules.hostAndPort(address).host(), 0)));
     }
 
-    static List<String> mistakes(Config config) {
-        List<String> mistakes = new ArrayList<>();
+    static List<ConfigMistake> mistakes(Config config) {
+        List<ConfigMistake> mistakes = new ArrayList<>();
         try {
             if (isOn(config) && advertised(config).filter(at -> GossipRules.isAnyAddress(at.host())).isPresent()) {
                 throw new IllegalArgumentException("all addresses");
@@ -69,25 +70,25 @@ public final class LakeRules {
             ConfigKey<?> key = config.get(LakeSettings.LAKE_ADVERTISE).isPresent()
                     ? LakeSettings.LAKE_ADVERTISE
                     : ClusterSettings.ADVERTISE;
-            mistakes.add(config.where(key) + key.name() + " must be HOST or HOST:PORT of this machine");
+            mistakes.add(mistake(config, key, key.name() + " must be HOST or HOST:PORT of this machine"));
         }
         if (config.get(ArchiveSettings.ARCHIVE_URL).isPresent() && !config.get(ArchiveSettings.ARCHIVE_ENABLED)) {
-            mistakes.add(config.where(ArchiveSettings.ARCHIVE_URL)
-                    + "archive.url needs archive.enabled, because the node copies its own archive there");
+            mistakes.add(mistake(config, ArchiveSettings.ARCHIVE_URL,
+                    "archive.url needs archive.enabled, because the node copies its own archive there"));
         }
         mistakes.addAll(sharedWithCopy(config, ArchiveSettings.ARCHIVE_URL));
         mistakes.addAll(sharedWithCopy(config, LakeSettings.LAKE_WAREHOUSE));
         if (!config.get(LakeSettings.LAKE_NAMESPACE).matches(NAMESPACE)) {
-            mistakes.add(config.where(LakeSettings.LAKE_NAMESPACE)
-                    + "lake.namespace may have only lower-case letters, digits and _, and must not begin with a digit");
+            mistakes.add(mistake(config, LakeSettings.LAKE_NAMESPACE,
+                    "lake.namespace may have only lower-case letters, digits and _, and must not begin with a digit"));
         }
         if (isOn(config) && config.get(NodeSettings.DEPLOYMENT_ROLE) == Role.STORAGE
                 && config.get(PostgresSettings.POSTGRES).isEmpty()) {
-            mistakes.add(config.where(LakeSettings.LAKE_WAREHOUSE) + "lake.warehouse needs"
-                    + " metastore.postgres.connection_string for role storage, the same on all storage nodes");
+            mistakes.add(mistake(config, LakeSettings.LAKE_WAREHOUSE, "lake.warehouse needs"
+                    + " metastore.postgres.connection_string for role storage, the same on all storage nodes"));
         }
         if (isOn(config)) {
-            mistakes.addAll(sizeLimits(config));
+            mistakes.addAll(ConfigMistake.allOf(StorageSettings.STORAGE_MAX_BYTES.name(), sizeLimits(config)));
         }
         return mistakes;
     }
@@ -99,13 +100,17 @@ public final class LakeRules {
     }
 
     /// Operators delete the directory of a node in the copy of the WAL as a whole, so nothing else may be there.
-    private static List<String> sharedWithCopy(Config config, ConfigKey<Optional<ObjectUrl>> other) {
+    private static List<ConfigMistake> sharedWithCopy(Config config, ConfigKey<Optional<ObjectUrl>> other) {
         return config.get(IngestSettings.WAL_COPY_URL).stream()
                 .filter(copy -> config.get(other).filter(url -> url.equals(copy) || copy.contains(url)).isPresent())
-                .map(copy -> config.where(IngestSettings.WAL_COPY_URL) + "processing.wal.copy.url needs"
+                .map(copy -> mistake(config, IngestSettings.WAL_COPY_URL, "processing.wal.copy.url needs"
                         + " a directory of its own, such as " + copy.resolve("wal") + ", because " + copy
-                        + " also has " + other.name())
+                        + " also has " + other.name()))
                 .toList();
+    }
+
+    private static ConfigMistake mistake(Config config, ConfigKey<?> key, String text) {
+        return new ConfigMistake(key.name(), config.where(key) + text);
     }
 
     private static List<String> sizeLimits(Config config) {

@@ -2,6 +2,7 @@ package io.openwit.config.rules;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
+import io.openwit.base.keys.ConfigMistake;
 import io.openwit.config.ConfigOverrides;
 import io.openwit.config.ConfigReader;
 import io.openwit.follower.output.OutputConfig;
@@ -22,7 +23,8 @@ public final class OutputLookup {
     public static OutputConfig read(
             String name, Optional<Path> file, ConfigOverrides overrides, Function<String, @Nullable String> environment)
             throws ConfigException {
-        Config config = ConfigReader.read(file, overrides, environment, read -> mistakes(read, name));
+        Config config = ConfigReader.read(file, overrides, environment,
+                read -> ConfigMistake.allOf(OutputSettings.OUTPUTS.name(), mistakes(read, name)));
         return OutputConfigs.of(find(config, name).orElseThrow());
     }
 

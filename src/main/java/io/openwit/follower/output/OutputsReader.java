@@ -88,7 +88,7 @@ public final class OutputsReader {
         List<String> found = new ArrayList<>();
         boolean hasOtlp = has(fields, OutputKeys.OTLP);
         boolean hasFlight = has(fields, OutputKeys.FLIGHT);
-        SettingsReader reader = new SettingsReader(keys(hasOtlp, hasFlight), found::add);
+        SettingsReader reader = new SettingsReader(keys(hasOtlp, hasFlight), mistake -> found.add(mistake.text()));
         reader.read(fields, place);
         OutputEntry entry = new OutputEntry(reader.settings(), origin);
 

@@ -25,6 +25,7 @@ import org.apache.iceberg.io.InputFile;
 import org.apache.iceberg.io.OutputFile;
 import org.apache.iceberg.io.PositionOutputStream;
 import org.apache.iceberg.io.SeekableInputStream;
+import org.jspecify.annotations.Nullable;
 
 /// Iceberg's files of metadata, in an [ObjectStore]. Thread-safe.
 ///
@@ -40,6 +41,16 @@ public final class IcebergFileIo implements FileIO {
 
     /// The CRC-32C of each `*.metadata.json` that [#checkMetadata] has passed, so that it parses a version only once.
     private final Set<Integer> parsed = ConcurrentHashMap.newKeySet();
+
+    /// The bucket has answered that it does not have a file.
+    static final class MissingFileException extends NotFoundException {
+        final String location;
+
+        MissingFileException(String location, @Nullable IOException cause) {
+            super(cause, "%s is missing", location);
+            this.location = location;
+        }
+    }
 
     /// The metadata of a table may exist, but cannot be read. After any exception of another class Iceberg tries twenty
     /// more times, for up to ten minutes, and logs a stack trace each time.
@@ -135,7 +146,7 @@ public final class IcebergFileIo implements FileIO {
         @Override
         public long getLength() {
             if (!exists()) {
-                throw new NotFoundException("%s is missing", location);
+                throw new MissingFileException(location, null);
             }
             return length.orElseThrow();
         }
@@ -154,7 +165,7 @@ public final class IcebergFileIo implements FileIO {
                 length = OptionalLong.of(bytes.length);
                 return new InMemoryInputFile(location, bytes).newStream();
             } catch (NoSuchFileException e) {
-                throw new NotFoundException(e, "%s is missing", location);
+                throw new MissingFileException(location, e);
             } catch (IOException e) {
                 throw location.endsWith(VersionHint.METADATA_SUFFIX)
                         ? new MetadataOutOfReachException(e)

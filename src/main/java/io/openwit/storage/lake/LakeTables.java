@@ -142,7 +142,9 @@ public final class LakeTables implements Closeable {
         } catch (NotFoundException e) {
             // Superseded metadata is deleted after a hundred commits.
             Optional<VersionHint> hint = VersionHint.read(objects, config.directoryOf(signal));
-            if (hint.isEmpty() || String.valueOf(e.getMessage()).contains(hint.get().name())) {
+            // A REST catalog names the file only in its message.
+            String missing = e instanceof IcebergFileIo.MissingFileException own ? own.location : e.getMessage();
+            if (hint.isEmpty() || String.valueOf(missing).contains(hint.get().name())) {
                 throw e;
             }
             throw new OutdatedLedgerException(

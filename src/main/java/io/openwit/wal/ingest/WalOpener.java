@@ -55,7 +55,7 @@ public final class WalOpener {
             }
         } catch (IOException e) {
             if (DiskError.isBroken(e)) {
-                throw CommandException.poisoned(failed + ": " + e.getMessage() + "; see docs/recovery.md", e);
+                throw CommandException.poisoned(failed + ": " + e.getMessage(), e).see("docs/recovery.md");
             }
             throw e;
         }

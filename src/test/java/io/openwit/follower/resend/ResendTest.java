@@ -237,7 +237,7 @@ class ResendTest {
     }
 
     private static Function<List<String>, BackendReply> refusing(String... bad) {
-        return rows -> Stream.of(bad).anyMatch(rows::contains) ? new BackendReply.Invalid("bad row") : TAKEN;
+        return rows -> Stream.of(bad).anyMatch(rows::contains) ? new BackendReply.Invalid("HTTP 400", "bad row") : TAKEN;
     }
 
     // --- the sources
@@ -355,7 +355,7 @@ class ResendTest {
             storage.react((id, answers) -> {
                 switch (backend.apply(storage.received().getLast().texts())) {
                     case BackendReply.Taken _ -> answers.answer(id);
-                    case BackendReply.Invalid(String why) ->
+                    case BackendReply.Invalid(_, String why) ->
                         throw CallStatus.INVALID_ARGUMENT.withDescription(why).toRuntimeException();
                     default -> throw CallStatus.UNAVAILABLE.withDescription("going away").toRuntimeException();
                 }

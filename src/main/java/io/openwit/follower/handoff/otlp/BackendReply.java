@@ -13,7 +13,10 @@ public sealed interface BackendReply {
     record Taken(long rejectedRows, String message) implements BackendReply {}
 
     /// The backend rejects the content of the request.
-    record Invalid(String why) implements BackendReply {}
+    ///
+    /// @param status such as `HTTP 400` or `INVALID_ARGUMENT`
+    /// @param why the status and the words of the backend
+    record Invalid(String status, String why) implements BackendReply {}
 
     /// The backend rejects the size of the request.
     record TooLarge(String why) implements BackendReply {}

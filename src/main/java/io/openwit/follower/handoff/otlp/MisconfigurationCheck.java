@@ -53,11 +53,7 @@ final class MisconfigurationCheck {
 
     private static boolean isSame(BackendReply.Invalid ofRow, BackendReply.Invalid ofEmpty) {
         return wordsOf(ofEmpty).equals(wordsOf(ofRow))
-                || (statusOf(ofEmpty).equals(statusOf(ofRow)) && !ABOUT_EMPTINESS.matcher(ofEmpty.why()).find());
-    }
-
-    private static String statusOf(BackendReply.Invalid rejection) {
-        return rejection.why().split(":", 2)[0];
+                || (ofEmpty.status().equals(ofRow.status()) && !ABOUT_EMPTINESS.matcher(ofEmpty.why()).find());
     }
 
     private static String wordsOf(BackendReply.Invalid rejection) {

@@ -297,7 +297,7 @@ final class OtlpSender implements AutoCloseable {
         switch (reply) {
             case BackendReply.Taken _ -> taken(request, now);
             case BackendReply.Failed failure -> failed(request, failure, now);
-            case BackendReply.Invalid(String why) -> refused(request, why, now);
+            case BackendReply.Invalid(_, String why) -> refused(request, why, now);
             case BackendReply.TooLarge large when isOneRow -> {
                 request.rows.first().rowIsTooLarge(request.bytes, large);
                 refused(request, large.why(), now);

@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// Counts the accepted, corrected and rejected rows of one request. Reused; not thread-safe.
 public final class ReadResult {
@@ -24,6 +25,7 @@ public final class ReadResult {
     private long markedRejected;
     private int markedPlaces;
     private String firstReason = "";
+    private @Nullable RejectReason firstKind;
     private String advice = "";
 
     /// Further texts of a reason are left out when they have this many characters together.
@@ -97,7 +99,7 @@ public final class ReadResult {
     /// Replaces the text of a reason, if a transcoder knows better than the decoder why rows were rejected.
     public void explain(RejectReason reason, String detail) {
         details[reason.ordinal()] = detail;
-        firstReason = firstReason.equals(reason.text()) ? detail : firstReason;
+        firstReason = rejected > 0 && firstKind == reason ? detail : firstReason;
     }
 
     public long rejected(RejectReason reason) {
@@ -226,6 +228,7 @@ public final class ReadResult {
     /// @param detail text for the client, instead of the reason's own text
     public void reject(RejectReason reason, long count, String detail) {
         if (count > 0 && rejected == 0) {
+            firstKind = reason;
             firstReason = detail;
         }
         if (count > 0) {

@@ -264,7 +264,7 @@ class OtlpHandoffTest {
 
     @Test
     void refusalThatAnEmptyRequestGetsTooKeepsTheRows() throws Exception {
-        Supplier<BackendReply> wrongKey = () -> new BackendReply.Invalid("HTTP 400: bad key, request a" + output.requests);
+        Supplier<BackendReply> wrongKey = () -> new BackendReply.Invalid("HTTP 400", "HTTP 400: bad key, request a" + output.requests);
         output.toEmptyRequest = () -> output.requests % 5 == 0 ? UNAVAILABLE : wrongKey.get();
         output.start().append(rows("r", 50));
         for (int i = 0; i < 20; i++) {
@@ -283,10 +283,10 @@ class OtlpHandoffTest {
 
     @Test
     void refusalOfTheSetUpMayHaveOtherWordsForAnEmptyRequest() throws Exception {
-        output.toEmptyRequest = () -> new BackendReply.Invalid("HTTP 400: invalid endpoint");
+        output.toEmptyRequest = () -> new BackendReply.Invalid("HTTP 400", "HTTP 400: invalid endpoint");
         output.start().append(rows("r", 5));
         for (int i = 0; i < 10; i++) {
-            output.answerAll(_ -> new BackendReply.Invalid("HTTP 400: cannot route these logs"));
+            output.answerAll(_ -> new BackendReply.Invalid("HTTP 400", "HTTP 400: cannot route these logs"));
             output.pass(5_000);
         }
 
@@ -298,8 +298,8 @@ class OtlpHandoffTest {
     static Stream<BackendReply> repliesOfHealthyBackendsToAnEmptyRequest() {
         return Stream.of(
                 TAKEN,
-                new BackendReply.Invalid("HTTP 422: error at least one valid stream is required for ingestion"),
-                new BackendReply.Invalid("HTTP 400: the request is empty"),
+                new BackendReply.Invalid("HTTP 422", "HTTP 422: error at least one valid stream is required for ingestion"),
+                new BackendReply.Invalid("HTTP 400", "HTTP 400: the request is empty"),
                 new BackendReply.Failed("HTTP 500: error when ingesting payload", Optional.empty(), false));
     }
 
@@ -309,7 +309,7 @@ class OtlpHandoffTest {
         output.toEmptyRequest = () -> toEmptyRequest;
         output.start().append("bad", "good");
 
-        output.drain(call -> call.rows().contains("bad") ? new BackendReply.Invalid("HTTP 400: entry too old") : TAKEN);
+        output.drain(call -> call.rows().contains("bad") ? new BackendReply.Invalid("HTTP 400", "HTTP 400: entry too old") : TAKEN);
 
         assertThat(output.refused()).containsExactly("bad");
         assertThat(output.taken).containsExactly("good");

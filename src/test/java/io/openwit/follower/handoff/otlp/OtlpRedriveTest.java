@@ -96,7 +96,7 @@ class OtlpRedriveTest {
 
     @Test
     void aRefusalOfTheSetUpEndsTheRedriveWithTheBackendsWords() throws Exception {
-        assertThatThrownBy(() -> redrive(output.letters.all(), _ -> new BackendReply.Invalid("400 bad key")))
+        assertThatThrownBy(() -> redrive(output.letters.all(), _ -> new BackendReply.Invalid("HTTP 400", "400 bad key")))
                 .hasMessageContaining("takes nothing: 400 bad key; a request without rows");
 
         assertThat(output.refused()).hasSize(4);

@@ -45,7 +45,7 @@ import java.util.stream.Stream;
 /// A row is a text in angle brackets, so that it can be found in the bytes of a request of any signal.
 final class SteppedOutput implements AutoCloseable {
     static final BackendReply TAKEN = new BackendReply.Taken(0, "");
-    static final BackendReply INVALID = new BackendReply.Invalid("400 bad row");
+    static final BackendReply INVALID = new BackendReply.Invalid("HTTP 400", "400 bad row");
     static final BackendReply UNAVAILABLE = new BackendReply.Failed("503 busy", Optional.empty(), false);
     static final BackendReply UNANSWERED = new BackendReply.Failed("no answer", Optional.empty(), true);
     static final BackendReply THROTTLED = new BackendReply.Failed("429 slow down", Optional.empty(), false, true);

@@ -66,7 +66,7 @@ final class ReplyClassifier {
             // A page comes from a proxy or a web server, which has not read the rows.
             return errorKind == BackendErrorKind.OTHER && body.isPage()
                     ? failed(what, "check endpoint and headers", false)
-                    : refused(what, errorKind);
+                    : refused("HTTP " + status, what, errorKind);
         }
         return errorKind == BackendErrorKind.MESSAGE_SIZE && delay.isEmpty()
                 ? new BackendReply.TooLarge(what)
@@ -100,7 +100,7 @@ final class ReplyClassifier {
             return new BackendReply.TooLarge(what);
         }
         return switch (status.getCode()) {
-            case INVALID_ARGUMENT -> refused(what, errorKind);
+            case INVALID_ARGUMENT -> refused(status.getCode().name(), what, errorKind);
             case RESOURCE_EXHAUSTED -> throttled(what, LIMITS, delay);
             case UNAUTHENTICATED, PERMISSION_DENIED -> failed(what, ACCESS, delay, false);
             case UNIMPLEMENTED, NOT_FOUND -> failed(
@@ -165,7 +165,7 @@ final class ReplyClassifier {
     }
 
     /// For a status that normally blames the content.
-    private static BackendReply refused(String what, BackendErrorKind errorKind) {
+    private static BackendReply refused(String status, String what, BackendErrorKind errorKind) {
         return switch (errorKind) {
             case MESSAGE_SIZE, BODY_SIZE -> new BackendReply.TooLarge(what);
             case SCHEME -> failed(what, "begin endpoint with https://", false);
@@ -174,7 +174,7 @@ final class ReplyClassifier {
             case HEADERS -> failed(what, "check headers and endpoint", false);
             case SETTING -> failed(what, "check the backend's settings", false);
             case REPLICA -> failed(what, HA_TRACKER, false);
-            case POINT, OTHER -> new BackendReply.Invalid(what);
+            case POINT, OTHER -> new BackendReply.Invalid(status, what);
         };
     }
 
