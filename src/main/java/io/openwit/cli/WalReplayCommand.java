@@ -160,7 +160,7 @@ final class WalReplayCommand extends WalCommand.Reading {
             throw noWal();
         }
         OfflineRecipients recipients = new OfflineRecipients(disk, wal);
-        List<String> undelivered = recipients.owedOutputs();
+        List<String> undelivered = recipients.undeliveredOutputs();
         Set<String> withDeadLetters = nameDeadLetters(wal, recipients);
         boolean isComplete;
         if (output.isPresent()) {
@@ -179,7 +179,7 @@ final class WalReplayCommand extends WalCommand.Reading {
             }
             isComplete = fromDirectory(replay, output, storage) && !withDeadLetters.contains(STORAGE);
         }
-        nameOthers(output, output.isPresent() && recipients.isStorageOwed(), undelivered);
+        nameOthers(output, output.isPresent() && recipients.isUndeliveredToStorage(), undelivered);
         return isComplete ? ExitCode.DONE : ExitCode.FAILED;
     }
 
@@ -283,12 +283,12 @@ final class WalReplayCommand extends WalCommand.Reading {
     }
 
     /// Names the recipients that need a replay of their own.
-    private void nameOthers(Optional<OutputConfig> served, boolean isStorageOwed, List<String> owedOutputs) {
+    private void nameOthers(Optional<OutputConfig> served, boolean isUndeliveredToStorage, List<String> undeliveredOutputs) {
         String remedy = "; send its batches with `openwit wal replay " + place();
-        if (isStorageOwed) {
+        if (isUndeliveredToStorage) {
             tell("also not yet delivered: storage" + remedy + " --endpoint …`");
         }
-        owedOutputs.stream()
+        undeliveredOutputs.stream()
                 .filter(name -> !served.map(OutputConfig::name).equals(Optional.of(name)))
                 .forEach(name -> tell("also not yet delivered:"
                         + " output " + name + remedy + " --output " + name + " --config FILE`"));

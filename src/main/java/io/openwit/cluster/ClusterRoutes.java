@@ -6,7 +6,7 @@ import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.Member;
@@ -139,7 +139,7 @@ public final class ClusterRoutes implements Stepper {
     /// @return the connections to the nodes that gossip has lost since the last look
     private List<Connection> connect(ClusterView view) {
         List<Connection> lost = new ArrayList<>();
-        for (Sighting sighting : view.members()) {
+        for (SeenMember sighting : view.members()) {
             Member member = sighting.member();
             Optional<HostPort> address = address(member);
             if (address.isEmpty() || hasLeft(sighting)) {
@@ -179,7 +179,7 @@ public final class ClusterRoutes implements Stepper {
     }
 
     /// A stopping node has left when its port has closed, although gossip hears it until it has emptied its WAL.
-    private boolean hasLeft(Sighting sighting) {
+    private boolean hasLeft(SeenMember sighting) {
         Link link = links.get(sighting.member().node());
         return sighting.member().state() == MemberState.LEAVING
                 && (!sighting.alive() || link == null || link.connection().isFailing());

@@ -1,7 +1,7 @@
 package io.openwit.cluster;
 
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.process.CommandException;
@@ -45,8 +45,8 @@ public final class DuplicateNodeCheck {
     /// The later start that has replaced the start `epoch` of a node, in words; empty if there is none.
     static Optional<String> later(ClusterView view, NodeId node, long epoch) {
         return view.find(node)
-                .filter(Sighting::alive)
-                .map(Sighting::member)
+                .filter(SeenMember::alive)
+                .map(SeenMember::member)
                 .filter(other -> other.epoch() > epoch)
                 .map(other -> "the cluster knows a later start of node " + node + ", which runs at " + ports(other));
     }

@@ -6,7 +6,7 @@ import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.keys.Role;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
@@ -56,7 +56,7 @@ public final class LocalMember {
 
     /// The cluster of a node that belongs to none.
     public ClusterView alone() {
-        return new ClusterView(List.of(new Sighting(now(), true, clocks.wallNanos())));
+        return new ClusterView(List.of(new SeenMember(now(), true, clocks.wallNanos())));
     }
 
     private Member member(Map<String, String> ports, MemberState state, int capacity, int waiting, RoutingPlan plan) {

@@ -1,7 +1,7 @@
 package io.openwit.cluster;
 
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.NodeId;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ public record OtherStorageNodes(NodeId self, Optional<Supplier<ClusterView>> mem
     public Optional<String> warning() {
         List<String> addresses = new ArrayList<>(endpoints.get());
         List<String> nodes = new ArrayList<>();
-        for (Sighting each : members.map(view -> view.get().members()).orElse(List.of())) {
+        for (SeenMember each : members.map(view -> view.get().members()).orElse(List.of())) {
             if (!each.member().node().equals(self) && each.member().roles().contains(MemberRole.STORAGE)) {
                 nodes.add(each.member().node() + (each.alive() ? "" : " (down)"));
                 addresses.remove(each.member().ports().get("flight"));

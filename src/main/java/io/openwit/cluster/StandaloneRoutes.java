@@ -4,7 +4,7 @@ import com.google.common.collect.Maps;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
@@ -94,9 +94,9 @@ public final class StandaloneRoutes implements Stepper {
         // A replaced process accepts no rows, because its own share has no place: the successor is out of its reach.
         ClusterView view = own.isReplaced().getAsBoolean() ? new ClusterView(List.of()) : cluster.get();
         peers.values().removeIf(PeerConnection::isClosed);
-        List<Sighting> members = new ArrayList<>();
+        List<SeenMember> members = new ArrayList<>();
         Map<Member, Reach> working = new HashMap<>();
-        for (Sighting sighting : view.members()) {
+        for (SeenMember sighting : view.members()) {
             if (!sighting.member().node().equals(own.node())) {
                 Reach reach = reach(sighting.member());
                 members.add(reach == Reach.REACHED ? sighting : closed(sighting));
@@ -128,7 +128,7 @@ public final class StandaloneRoutes implements Stepper {
         return peer.reach();
     }
 
-    private static boolean isWorking(Sighting sighting) {
+    private static boolean isWorking(SeenMember sighting) {
         Member member = sighting.member();
         return sighting.alive()
                 && member.roles().contains(MemberRole.INGEST)
@@ -136,17 +136,17 @@ public final class StandaloneRoutes implements Stepper {
     }
 
     /// Shows a member as one that still starts: it is connected to, but gets no rows.
-    private static Sighting closed(Sighting sighting) {
+    private static SeenMember closed(SeenMember sighting) {
         Member member = sighting.member();
         return member.state() == MemberState.LEAVING
                 ? sighting
-                : new Sighting(with(member, member.ports(), MemberState.JOINING), sighting.alive(), 0);
+                : new SeenMember(with(member, member.ports(), MemberState.JOINING), sighting.alive(), 0);
     }
 
     /// This node, whatever gossip knows of it so far. It takes its share while it starts, because its ingest node is
     /// open before its ports are. While it stops, it takes the last requests if no other node does.
-    private Sighting self(ClusterView view, List<Sighting> others) {
-        Member member = view.find(own.node()).map(Sighting::member).orElseGet(() -> new Member(
+    private SeenMember self(ClusterView view, List<SeenMember> others) {
+        Member member = view.find(own.node()).map(SeenMember::member).orElseGet(() -> new Member(
                 own.node(), 0, Set.of(MemberRole.INGEST), Map.of(), MemberState.JOINING, Member.IDLE, 0,
                 RoutingPlan.NONE, Membership.PROTOCOL, ""));
         MemberState state = switch (member.state()) {
@@ -154,10 +154,10 @@ public final class StandaloneRoutes implements Stepper {
             case DRAINING -> MemberState.DRAINING;
             case LEAVING -> anyTakesRows(others, RoutingPlanner.plan(view)) ? MemberState.LEAVING : MemberState.READY;
         };
-        return new Sighting(with(member, Map.of(RoutingPlanner.PORT_NAME, own.server().toString()), state), true, 0);
+        return new SeenMember(with(member, Map.of(RoutingPlanner.PORT_NAME, own.server().toString()), state), true, 0);
     }
 
-    private boolean anyTakesRows(List<Sighting> others, RoutingPlan plan) {
+    private boolean anyTakesRows(List<SeenMember> others, RoutingPlan plan) {
         Set<NodeId> failing = Maps.filterValues(peers, PeerConnection::isFailing).keySet();
         return RoutingPlanner.fitness(new ClusterView(others), plan, failing).containsValue(Fitness.FREE);
     }

@@ -32,7 +32,7 @@ public final class AdminSettings {
             "names, without a port, by which browsers may reach the admin address without TLS, besides addresses,"
                     + " localhost and node.id; other programs may use any name");
     public static final TlsKeys ADMIN_TLS =
-            TlsKeys.ofSource(SECTION, "admin.tls", "the admin address", TlsKeys.AS_TENANT);
+            TlsKeys.ofServer(SECTION, "admin.tls", "the admin address", TlsKeys.AS_TENANT);
     public static final ConfigKey<Boolean> PROBES_ENABLED = SECTION.key(
             "admin.probes.enabled", BOOLEAN, false,
             "whether a port of its own answers /health/live and /health/ready from the beginning of the start: in plain"

@@ -22,7 +22,7 @@ final class DeliveryAttempts {
     static final Duration LATE = Duration.ofSeconds(5);
 
     private final Key key;
-    private final GatewayParts shared;
+    private final GatewayDependencies shared;
     private final RecentlyFullNodes recent;
     private final long startNanos;
     private final List<Route> unanswered = new ArrayList<>();
@@ -31,7 +31,7 @@ final class DeliveryAttempts {
     private @Nullable Throttled soonestRoom;
     private boolean isLate;
 
-    DeliveryAttempts(Key key, GatewayParts shared, RecentlyFullNodes recent) {
+    DeliveryAttempts(Key key, GatewayDependencies shared, RecentlyFullNodes recent) {
         this.key = key;
         this.shared = shared;
         this.recent = recent;

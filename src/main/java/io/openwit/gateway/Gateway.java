@@ -72,7 +72,7 @@ public final class Gateway implements AutoCloseable {
     /// The buffer pool keeps unused arrays up to 1 / POOL_SHARE of the memory for requests.
     private static final int POOL_SHARE = 2;
 
-    private final GatewayParts shared;
+    private final GatewayDependencies shared;
     private final Telemetry telemetry;
     private final Metrics metrics;
     private final Authenticator authenticator;
@@ -124,7 +124,7 @@ public final class Gateway implements AutoCloseable {
         long bufferBytes = keys.get(GatewaySettings.BUFFER_BYTES);
         permits = new MemoryPermits(bufferBytes, keys.get(GatewaySettings.BUFFER_MESSAGES), clocks, metrics, jitter);
         pool = new BufferPool(config.maxRequestBytes(), bufferBytes / POOL_SHARE);
-        shared = new GatewayParts(
+        shared = new GatewayDependencies(
                 config, routes, key, clocks, clockSuspect, rules, rejects, telemetry, permits, pool,
                 new BatchOriginGenerator(incarnation), schemas);
         IngestNodeDelivery delivery = new IngestNodeDelivery(shared, jitter, virtualThreads);

@@ -66,7 +66,7 @@ final class GatewayWorker implements Stepper {
     private static final int COPY_SHARE = 8;
 
     private final long bufferBytes;
-    private final GatewayParts shared;
+    private final GatewayDependencies shared;
     private final RejectedRows rejectedRows;
     private final Metrics metrics;
 
@@ -90,7 +90,7 @@ final class GatewayWorker implements Stepper {
     private final OpenBatches open;
     private long clearedNanos;
 
-    GatewayWorker(GatewayParts shared, IngestNodeDelivery delivery) {
+    GatewayWorker(GatewayDependencies shared, IngestNodeDelivery delivery) {
         this.shared = shared;
         GatewayConfig config = shared.config();
         bufferBytes = config.keys().get(GatewaySettings.BUFFER_BYTES);

@@ -36,14 +36,14 @@ final class IngestNodeDelivery {
 
     private static final Logger LOG = Logger.getLogger(IngestNodeDelivery.class.getName());
 
-    private final GatewayParts shared;
+    private final GatewayDependencies shared;
     private final RecentlyFullNodes refusals;
     private final Metrics metrics;
     private final Jitter jitter;
     private final Backoff backoff;
     private final Executor virtualThreads;
 
-    IngestNodeDelivery(GatewayParts shared, Jitter jitter, Executor virtualThreads) {
+    IngestNodeDelivery(GatewayDependencies shared, Jitter jitter, Executor virtualThreads) {
         this.shared = shared;
         backoff = new Backoff(shared.config().limits().sendBackoff(), LONGEST_PAUSE);
         refusals = new RecentlyFullNodes(shared.clocks());

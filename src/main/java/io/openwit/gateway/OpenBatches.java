@@ -65,7 +65,7 @@ final class OpenBatches {
     /// When an idle worker must check its open batches again. Undefined if no batch is open.
     private long dueNanos;
 
-    OpenBatches(GatewayParts shared, IngestNodeDelivery delivery) {
+    OpenBatches(GatewayDependencies shared, IngestNodeDelivery delivery) {
         GatewayConfig config = shared.config();
         limits = config.limits();
         batchRows = config.keys().get(GatewaySettings.BATCH_SIZE);

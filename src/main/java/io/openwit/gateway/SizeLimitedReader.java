@@ -22,7 +22,7 @@ final class SizeLimitedReader {
     private static final int MIN_ROW_BYTES = 64 << 10;
 
     private final ReaderLimits limits;
-    private final GatewayParts shared;
+    private final GatewayDependencies shared;
     private final ReadResult result;
     private OtlpReader usual;
 
@@ -33,7 +33,7 @@ final class SizeLimitedReader {
     private SeenKeys seen = SeenKeys.NONE;
 
     /// @param result receives the counts of each request
-    SizeLimitedReader(GatewayParts shared, ReadResult result) {
+    SizeLimitedReader(GatewayDependencies shared, ReadResult result) {
         this.shared = shared;
         limits = shared.config().reader();
         this.result = result;
@@ -101,7 +101,7 @@ final class SizeLimitedReader {
         with.recordTime(TimeUnit.MILLISECONDS.toNanos(request.recordMillis()));
         with.recordIds(request.transcoder() instanceof Transcoder foreign ? foreign::hasId : null);
         with.tenant(request.caller().tenant());
-        with.judgeTimes(!shared.clockSuspect().getAsBoolean());
+        with.checkTimes(!shared.clockSuspect().getAsBoolean());
         with.clockJump(shared.clocks().jumpNanos());
         with.read(signal, bytes, 0, length, shared.clocks().wallNanos(), inProgress, result);
         return with.times();

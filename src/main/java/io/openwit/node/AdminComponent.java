@@ -41,7 +41,7 @@ import io.openwit.source.http.HttpSettings;
 import io.openwit.storage.StorageNode;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.repair.LakeRepair;
-import io.openwit.storage.publish.LakeWatch;
+import io.openwit.storage.publish.LakeLedgerWatch;
 import io.openwit.wal.ingest.IngestSettings;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -101,7 +101,7 @@ final class AdminComponent {
             // The event comes first, because a repair that fails halfway has had an effect too.
             wiring.telemetry().audit().repairOrdered(question.client());
             // This node may not have noticed the restore yet.
-            storage.lakeWatch().ifPresent(LakeWatch::round);
+            storage.lakeWatch().ifPresent(LakeLedgerWatch::round);
             return LakeRepairPage.of(repair.run());
         });
     }

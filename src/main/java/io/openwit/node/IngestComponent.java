@@ -87,7 +87,7 @@ final class IngestComponent {
         Stepper backlogs = FollowerBacklogs.of(node.wal(), wiring.telemetry().metrics());
         ofWal.startCritical("wal-writer", writer);
         ofWal.start("wal-watch", node.queueWatch());
-        ofWal.start("wal-keeper", node.keeper());
+        ofWal.start("wal-keeper", node.housekeeper());
         ofWal.start("wal-backlog", backlogs);
         followers().start(erasures::add);
     }

@@ -25,19 +25,19 @@ import org.jspecify.annotations.Nullable;
 /// The Postgres of a node: an embedded one in the node's directory, or the one that the configuration names.
 public final class MetadataComponent {
     private final Wiring wiring;
-    private final @Nullable MetadataStart embedded;
+    private final @Nullable EmbeddedPostgresStarter embedded;
     private final MetadataDatabase database;
     private final BatchTables batches;
     private final StartupQueries queries;
 
-    /// Does not connect yet. An embedded Postgres starts at its first use, or at [MetadataStart#begin].
+    /// Does not connect yet. An embedded Postgres starts at its first use, or at [EmbeddedPostgresStarter#begin].
     MetadataComponent(Wiring wiring) throws CommandException {
         this.wiring = wiring;
         long maxBytes = maxBytes(wiring);
         // With --isolated, an embedded Postgres would take the batches and erasures that are meant for the external
         // one.
         boolean isExternal = wiring.config().beforeIsolation().get(PostgresSettings.POSTGRES).isPresent();
-        embedded = isExternal ? null : new MetadataStart(wiring);
+        embedded = isExternal ? null : new EmbeddedPostgresStarter(wiring);
         database = embedded == null ? external(wiring) : embedded.database();
         batches = new BatchTables(database, wiring.get(PostgresSettings.METADATA_DAYS), maxBytes);
         queries = new StartupQueries(database, wiring.telemetry().alarms());
@@ -118,7 +118,7 @@ public final class MetadataComponent {
     }
 
     /// Empty if Postgres is external.
-    Optional<MetadataStart> embedded() {
+    Optional<EmbeddedPostgresStarter> embedded() {
         return Optional.ofNullable(embedded);
     }
 

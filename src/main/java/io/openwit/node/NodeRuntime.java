@@ -132,7 +132,7 @@ public final class NodeRuntime {
     ///
     /// @throws CommandException Postgres does not start; the message says why
     public void awaitEmbeddedPostgres() throws CommandException, InterruptedException {
-        Optional<MetadataStart> used = postgres.flatMap(MetadataComponent::embedded);
+        Optional<EmbeddedPostgresStarter> used = postgres.flatMap(MetadataComponent::embedded);
         if (used.isPresent()) {
             used.get().await();
         }

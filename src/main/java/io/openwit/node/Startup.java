@@ -128,7 +128,7 @@ final class Startup {
                 startGateway(IngestNodes.ofStandalone(wiring, ingest.node(), cluster.members()), cluster, rejected);
         storage.ifPresent(own -> own.receiveFrom(gateway.gateway()));
         Optional<KafkaComponent> kafka = openClientSources(cluster, gateway, rejected);
-        metadata.embedded().ifPresent(MetadataStart::begin);
+        metadata.embedded().ifPresent(EmbeddedPostgresStarter::begin);
         replacePredecessor(cluster, ingest);
         startControl(cluster);
         watchForSuccessor(cluster, ingest, kafka);

@@ -28,7 +28,7 @@ import io.openwit.storage.peers.LakeReader;
 import io.openwit.storage.peers.PeerAnnouncer;
 import io.openwit.storage.peers.StagedRowService;
 import io.openwit.storage.publish.LakeConversion;
-import io.openwit.storage.publish.LakeWatch;
+import io.openwit.storage.publish.LakeLedgerWatch;
 import io.openwit.storage.publish.move.ImportLimits;
 import io.openwit.storage.publish.move.LakeImport;
 import io.openwit.storage.receive.BatchCheck;
@@ -75,13 +75,13 @@ public final class StorageNode implements AutoCloseable {
 
     /// The parts that only a storage with a lake has.
     private record LakeParts(
-            LakeReader reader, LakeConversion publisher, LakeWatch watch, PeerAnnouncer announcer, LakeImport importer) {
+            LakeReader reader, LakeConversion publisher, LakeLedgerWatch watch, PeerAnnouncer announcer, LakeImport importer) {
         static LakeParts open(
                 DiskStore store, Lake lake, StagedRowCopies copies, Stepper housekeeper, RandomGenerator random, Executor threads)
                 throws IOException {
             LakeReader reader = new LakeReader(store, copies, lake, random, threads);
             LakeConversion publisher = new LakeConversion(store, lake, random, threads);
-            LakeWatch watch = new LakeWatch(store, lake, publisher);
+            LakeLedgerWatch watch = new LakeLedgerWatch(store, lake, publisher);
             store.known.publishTo(watch);
             ImportLimits limits = ImportLimits.ofHeap(Runtime.getRuntime().maxMemory());
             return new LakeParts(reader, publisher, watch, new PeerAnnouncer(store, lake, random, threads),
@@ -117,7 +117,7 @@ public final class StorageNode implements AutoCloseable {
                 opened.push(inLake.get().announcer::close);
             } else {
                 inLake = Optional.empty();
-                LakeWatch.warnOfFormerLake(store);
+                LakeLedgerWatch.warnOfFormerLake(store);
             }
             sql = new SqlStore(store, copies, inLake.map(LakeParts::reader), allocator, queryThreads);
             opened.push(sql);
@@ -239,7 +239,7 @@ public final class StorageNode implements AutoCloseable {
     }
 
     /// Reports to the ledger of the lake. Runs on the thread `lake-watch`; empty without a lake.
-    public Optional<LakeWatch> lakeWatch() {
+    public Optional<LakeLedgerWatch> lakeWatch() {
         return inLake.map(LakeParts::watch);
     }
 

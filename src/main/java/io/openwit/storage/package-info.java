@@ -2,7 +2,7 @@
 ///
 /// ```
 ///  receive      DoPut ─► FlightService ─► BatchCheck ─► StagingWriter ──force──► PutResult
-///                      ┌───── staging/NNNN.land ──────────────┘
+///                      ┌───── landing/NNNN.land ──────────────┘
 ///                      ▼
 ///  maintenance  ParquetConverter ─► parquet/tenant=T/signal=S/day=D/NNNN.parquet
 ///                                    │ ParquetHousekeeper: merges small files, drops old days

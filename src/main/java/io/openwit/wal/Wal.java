@@ -33,7 +33,7 @@ import java.util.random.RandomGenerator;
 /// and copies the last group of the WAL into it, because that group may stand only in the page cache.
 ///
 /// Threads: [#stamp], [#append], [#force] and [#markEnd] belong to one platform thread, which must never be
-/// interrupted. Each [FollowerCursor] belongs to its own thread, and [#keeper] to another. All other methods are
+/// interrupted. Each [FollowerCursor] belongs to its own thread, and [#housekeeper] to another. All other methods are
 /// thread-safe.
 public final class Wal implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Wal.class.getName());
@@ -372,7 +372,7 @@ public final class Wal implements AutoCloseable {
     }
 
     /// Prepares spare segments, writes heads files and recycles segments. Runs on a thread of its own.
-    public Stepper keeper() {
+    public Stepper housekeeper() {
         return housekeeper;
     }
 

@@ -1,15 +1,15 @@
 package io.openwit.cluster;
 
-import static io.openwit.cluster.Sightings.ingest;
-import static io.openwit.cluster.Sightings.leader;
-import static io.openwit.cluster.Sightings.silent;
-import static io.openwit.cluster.Sightings.view;
+import static io.openwit.cluster.SeenMembers.ingest;
+import static io.openwit.cluster.SeenMembers.leader;
+import static io.openwit.cluster.SeenMembers.silent;
+import static io.openwit.cluster.SeenMembers.view;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
@@ -103,7 +103,7 @@ class ClusterRoutesTest {
 
     @Test
     void lastNodeKeepsItsRouteAndConnectionUntilAnotherOneIsReady() {
-        Sighting stopped = silent(ingest("n1", 1, "n1:50051", MemberState.LEAVING));
+        SeenMember stopped = silent(ingest("n1", 1, "n1:50051", MemberState.LEAVING));
         see(ingest("n1"));
 
         see(stopped);
@@ -140,7 +140,7 @@ class ClusterRoutesTest {
         assertThat(routed()).containsExactly("n2");
     }
 
-    private void see(Sighting... members) {
+    private void see(SeenMember... members) {
         cluster = view(members);
         routes.step();
     }

@@ -1,8 +1,8 @@
 package io.openwit.cluster;
 
-import static io.openwit.cluster.Sightings.leader;
-import static io.openwit.cluster.Sightings.silent;
-import static io.openwit.cluster.Sightings.view;
+import static io.openwit.cluster.SeenMembers.leader;
+import static io.openwit.cluster.SeenMembers.silent;
+import static io.openwit.cluster.SeenMembers.view;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -179,7 +179,7 @@ class DrainStateTest {
 
     private static ClusterView announced(NodeId node, MemberState state, RoutingPlan plan) {
         Member member = new Member(node, 1, Set.of(), Map.of(), state, Member.IDLE, 0, plan, 1, "test");
-        return view(new ClusterView.Sighting(member, true, 0));
+        return view(new ClusterView.SeenMember(member, true, 0));
     }
 
     @Test

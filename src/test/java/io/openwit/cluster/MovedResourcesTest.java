@@ -1,9 +1,9 @@
 package io.openwit.cluster;
 
-import static io.openwit.cluster.Sightings.ingest;
-import static io.openwit.cluster.Sightings.leader;
-import static io.openwit.cluster.Sightings.silent;
-import static io.openwit.cluster.Sightings.view;
+import static io.openwit.cluster.SeenMembers.ingest;
+import static io.openwit.cluster.SeenMembers.leader;
+import static io.openwit.cluster.SeenMembers.silent;
+import static io.openwit.cluster.SeenMembers.view;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
@@ -11,7 +11,7 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
@@ -196,12 +196,12 @@ class MovedResourcesTest {
         return new ClusterRoutes((_, name) -> node(name.value()), () -> cluster, clocks, telemetry);
     }
 
-    private void see(Sighting... members) {
+    private void see(SeenMember... members) {
         cluster = view(members);
         gateway.step();
     }
 
-    private void settle(Sighting... members) {
+    private void settle(SeenMember... members) {
         see(members);
         pass(RecentlyReroutedTenants.RETRY_WINDOW);
     }

@@ -6,7 +6,7 @@ import static io.openwit.base.model.MemberRole.STORAGE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
@@ -44,15 +44,15 @@ class OtherStorageNodesTest {
                 .endsWith("host:7 and 12 more");
     }
 
-    private static Optional<String> warning(List<String> endpoints, Sighting... members) {
+    private static Optional<String> warning(List<String> endpoints, SeenMember... members) {
         return new OtherStorageNodes(new NodeId("s1"), Optional.of(() -> new ClusterView(List.of(members))), () -> endpoints)
                 .warning();
     }
 
-    private static Sighting member(String node, boolean alive, MemberRole... roles) {
+    private static SeenMember member(String node, boolean alive, MemberRole... roles) {
         Member member = new Member(
                 new NodeId(node), 1, Set.of(roles), Map.of("flight", node + ".example:9401"), MemberState.READY,
                 Member.IDLE, 0, RoutingPlan.NONE, 1, "test");
-        return new Sighting(member, alive, 0);
+        return new SeenMember(member, alive, 0);
     }
 }

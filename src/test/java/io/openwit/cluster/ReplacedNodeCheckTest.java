@@ -1,13 +1,13 @@
 package io.openwit.cluster;
 
-import static io.openwit.cluster.Sightings.ingest;
-import static io.openwit.cluster.Sightings.silent;
-import static io.openwit.cluster.Sightings.view;
+import static io.openwit.cluster.SeenMembers.ingest;
+import static io.openwit.cluster.SeenMembers.silent;
+import static io.openwit.cluster.SeenMembers.view;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Alarm;
@@ -99,7 +99,7 @@ class ReplacedNodeCheckTest {
         return List.of(OptionalLong.empty(), OptionalLong.of(ofStorage));
     }
 
-    private static Sighting start(long epoch) {
+    private static SeenMember start(long epoch) {
         return ingest("n1", epoch, "a:50051", MemberState.READY);
     }
 }

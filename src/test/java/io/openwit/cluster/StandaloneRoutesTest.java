@@ -1,14 +1,14 @@
 package io.openwit.cluster;
 
-import static io.openwit.cluster.Sightings.ingest;
-import static io.openwit.cluster.Sightings.silent;
-import static io.openwit.cluster.Sightings.view;
+import static io.openwit.cluster.SeenMembers.ingest;
+import static io.openwit.cluster.SeenMembers.silent;
+import static io.openwit.cluster.SeenMembers.view;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
@@ -146,7 +146,7 @@ class StandaloneRoutesTest {
         assertThat(routed()).containsExactly("n1");
     }
 
-    private void see(Sighting... members) {
+    private void see(SeenMember... members) {
         cluster = view(members);
         routes.step();
     }

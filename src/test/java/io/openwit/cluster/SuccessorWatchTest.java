@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
@@ -107,6 +107,6 @@ class SuccessorWatchTest {
                 N1, epoch, Set.of(MemberRole.INGEST), Map.of("gossip", "a:7946", "admin", "a:9600"), MemberState.READY,
                 100,
                 0, RoutingPlan.NONE, 1, "test");
-        return new ClusterView(List.of(new Sighting(member, alive, 0)));
+        return new ClusterView(List.of(new SeenMember(member, alive, 0)));
     }
 }

@@ -117,7 +117,7 @@ record DrawnRequest(Form form, List<Entry> entries) {
 
     private byte[] arrow() throws MalformedRequestException {
         var reading = new io.openwit.wire.otlp.Reading(Signal.LOGS);
-        reading.reader.judgeTimes(false);
+        reading.reader.checkTimes(false);
         ByteBuffer rows = reading.read(logs()).seal().rows();
         byte[] schema = Schemas.schemaMessage(Signal.LOGS);
         return ByteBuffer.allocate(schema.length + rows.remaining() + Schemas.endMark().length)

@@ -71,7 +71,7 @@ class StartWithBacklogTest {
                 new Telemetry(clocks, OpenTelemetry.noop()), Duration.ofSeconds(1), Assertions::fail)
                 .group(() -> LIMIT);
         loops.start("wal-writer", node.writeLoop());
-        loops.start("wal-keeper", node.keeper());
+        loops.start("wal-keeper", node.housekeeper());
         try {
             for (int number = 0; number < SMALL_BACKLOG_BYTES / batch.bytes(); number++) {
                 assertThat(node.consume(BenchBatches.anew(batch, number, TenantId.DEFAULT)))

@@ -249,7 +249,7 @@ class ErasureCrashTest {
             TaskMailbox writer = new TaskMailbox("writer", ingest.node().writeLoop());
             TaskMailbox archiving = new TaskMailbox("archive", archive);
             TaskMailbox stagingWriter = new TaskMailbox("lander", storage.stagingWriter);
-            TaskMailbox keeper = new TaskMailbox("keeper", storage.keeper);
+            TaskMailbox keeper = new TaskMailbox("keeper", storage.housekeeper);
             WalEraser walEraser = new WalEraser(ingest.node(), writer, Optional.empty());
             erasures.cutAt(walEraser);
             erasures.add(walEraser);
@@ -257,7 +257,7 @@ class ErasureCrashTest {
             erasures.add(new BatchDeadLetterEraser(disk, List.of(batches), List.of(), erasures, () -> {}));
             erasures.add(new InputDeadLetterEraser(List.of(new DeadLetterQueue(input, clocks, telemetry))));
             erasures.add(new OfStore(storage.store, stagingWriter, keeper));
-            steppers = List.of(writer, wal.keeper(), archiving, stagingWriter, storage.converter, keeper, erasures);
+            steppers = List.of(writer, wal.housekeeper(), archiving, stagingWriter, storage.converter, keeper, erasures);
         }
 
         Outcome send(TenantId tenant, String row) {

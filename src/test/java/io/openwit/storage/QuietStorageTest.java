@@ -38,12 +38,12 @@ class QuietStorageTest {
 
     @Test
     void noLoopPollsWithoutWork() {
-        assertThat(storage.keeper.polls()).isTrue();
+        assertThat(storage.housekeeper.polls()).isTrue();
 
-        SteppedStore.drain(storage.keeper);
+        SteppedStore.drain(storage.housekeeper);
         SteppedStore.drain(storage.scrub);
 
-        assertThat(storage.keeper.polls()).isFalse();
+        assertThat(storage.housekeeper.polls()).isFalse();
         assertThat(storage.stagingWriter.polls()).isFalse();
         assertThat(storage.converter.rest().nanos()).isGreaterThan(Stepper.POLL_NANOS);
         assertThat(storage.scrub.rest().nanos()).isGreaterThan(Stepper.POLL_NANOS);

@@ -45,7 +45,7 @@ public final class SteppedStore {
     final StagedRowCopies copies;
     public final StagingWriter stagingWriter;
     public final ParquetConverter converter;
-    public final ParquetHousekeeper keeper;
+    public final ParquetHousekeeper housekeeper;
     final ParquetScrubber scrub;
 
     /// Log records with the bodies `NAME-0`, `NAME-1` and so on.
@@ -94,7 +94,7 @@ public final class SteppedStore {
         copies = new StagedRowCopies(store);
         stagingWriter = new StagingWriter(store, new Random(seed));
         converter = new ParquetConverter(store, new LocalConversion(store), copies::converted);
-        keeper = new ParquetHousekeeper(store);
+        housekeeper = new ParquetHousekeeper(store);
         scrub = new ParquetScrubber(store);
     }
 

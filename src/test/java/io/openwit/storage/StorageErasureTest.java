@@ -43,7 +43,7 @@ class StorageErasureTest {
     StorageErasureTest() throws IOException {
         process = new SteppedStore(disk, RunningStorage.eager(SteppedStore.ROOT), clocks, 1);
         stagingWriter = new TaskMailbox("lander", process.stagingWriter);
-        keeper = new TaskMailbox("keeper", process.keeper);
+        keeper = new TaskMailbox("keeper", process.housekeeper);
         erasure = new StorageErasure(new StoredTenant(process.store, new TenantId("acme")), stagingWriter, keeper);
     }
 

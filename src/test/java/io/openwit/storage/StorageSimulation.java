@@ -127,7 +127,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
             case 0, 1, 2, 3, 4, 5 -> sendSome();
             case 6, 7 -> process.stagingWriter.step();
             case 8, 9, 10 -> interleaved(process.converter);
-            case 11, 12, 13 -> interleaved(process.keeper);
+            case 11, 12, 13 -> interleaved(process.housekeeper);
             case 14 -> process.scrub.step();
             case 15, 16 -> clocks.advanceMillis(random.nextLong(20_000));
             case 17 -> clocks.advanceMillis(Duration.ofMinutes(random.nextInt(4) == 0 ? 700 : 16).toMillis());
@@ -191,8 +191,8 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
         if (mayOvertakeQuery && random.nextInt(25) == 0 && !path.endsWith("attempts") && !holdsLockOfQueries()) {
             mayOvertakeQuery = false;
             process.converter.step();
-            process.keeper.step();
-            process.keeper.step();
+            process.housekeeper.step();
+            process.housekeeper.step();
             mayOvertakeQuery = true;
         }
     }
@@ -388,7 +388,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
     private void settle() {
         for (int round = 0; round < 3; round++) {
             clocks.advanceMillis(Duration.ofMinutes(16).toMillis());
-            List.of(process.stagingWriter, process.converter, process.keeper, process.keeper).forEach(SteppedStore::drain);
+            List.of(process.stagingWriter, process.converter, process.housekeeper, process.housekeeper).forEach(SteppedStore::drain);
         }
     }
 

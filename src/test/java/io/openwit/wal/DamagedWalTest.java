@@ -159,7 +159,7 @@ class DamagedWalTest {
                 throw new AssertionError("all frames were asked for");
             }
         });
-        while (wal.keeper().step()) {
+        while (wal.housekeeper().step()) {
             // until nothing is left to do
         }
         return new Started(rows, heads[0]);
@@ -647,7 +647,7 @@ class DamagedWalTest {
         for (int start = 4; start < 9; start++) {
             open(start);
             wal.follower("handoff", true).next();
-            while (wal.keeper().step()) {
+            while (wal.housekeeper().step()) {
                 // until nothing is left to do
             }
             assertThat(telemetry.alarms().standing()).as("start %d", start).doesNotContainKey("wal-damaged");

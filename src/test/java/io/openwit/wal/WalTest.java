@@ -98,7 +98,7 @@ class WalTest {
     }
 
     private void keepHouse() {
-        while (wal.keeper().step()) {
+        while (wal.housekeeper().step()) {
             // repeat until nothing is left to do
         }
     }
@@ -512,7 +512,7 @@ class WalTest {
         assertThat(telemetry.alarms().standing()).containsOnlyKeys("clock-jumped");
 
         Files.createFile(dir.resolve("clock-is-right"));
-        wal.keeper().step();
+        wal.housekeeper().step();
         append(TestBatches.of("now"));
 
         assertThat(all(wal.follower("x", true)).getLast().arrivalNanos()).isEqualTo(clocks.wallNanos());
@@ -663,7 +663,7 @@ class WalTest {
         follower.next();
         Files.delete(file(2));
 
-        wal.keeper().step();
+        wal.housekeeper().step();
 
         assertThat(telemetry.alarms().standing()).containsKey("wal-segment-missing");
         assertThat(all(follower)).hasSize(11 - 4);
@@ -677,7 +677,7 @@ class WalTest {
         for (int i = 0; i < 12; i++) {
             append(TestBatches.ofBytes("row " + i, 60_000));
         }
-        while (wal.keeper().step()) {
+        while (wal.housekeeper().step()) {
             // write the heads files of all closed segments
         }
         Files.delete(file(1));
@@ -694,11 +694,11 @@ class WalTest {
         follower.advance(last.end());
         follower.commit();
 
-        while (wal.keeper().step()) {
+        while (wal.housekeeper().step()) {
             // recycle all segments but the open one
         }
         clocks.passSeconds(1);
-        wal.keeper().step(); // update the gauge
+        wal.housekeeper().step(); // update the gauge
 
         long there = 0;
         try (Stream<Path> files = Files.list(dir)) {
@@ -712,7 +712,7 @@ class WalTest {
     @Test
     void aDeletedSpareIsReplaced() throws IOException {
         open();
-        while (wal.keeper().step()) {
+        while (wal.housekeeper().step()) {
             // make a spare
         }
         List<Path> spares;
@@ -736,7 +736,7 @@ class WalTest {
         open();
         append(TestBatches.of("before"));
         Files.delete(file(1));
-        wal.keeper().step();
+        wal.housekeeper().step();
         append(TestBatches.of("after"));
         crash();
 

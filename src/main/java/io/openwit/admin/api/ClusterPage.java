@@ -4,7 +4,7 @@ import io.openwit.admin.AdminPath;
 import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminServer;
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.DrainOrder;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
@@ -75,7 +75,7 @@ public record ClusterPage(
                 seen.members().stream().map(sighting -> shown(sighting, plan, working)).toList());
     }
 
-    private static String state(Sighting sighting, RoutingPlan plan) {
+    private static String state(SeenMember sighting, RoutingPlan plan) {
         Member member = sighting.member();
         if (!sighting.alive()) {
             return member.state() == MemberState.LEAVING ? "stopped" : "lost";
@@ -92,7 +92,7 @@ public record ClusterPage(
         return plan.overloaded().contains(member.node()) ? "overloaded" : "ready";
     }
 
-    private Shown shown(Sighting sighting, RoutingPlan plan, List<String> working) {
+    private Shown shown(SeenMember sighting, RoutingPlan plan, List<String> working) {
         Member member = sighting.member();
         double sharePercent = working.contains(member.node().value()) ? 100.0 / working.size() : 0;
         List<String> awaited = member.node().equals(node) ? drain.waitsFor() : List.of();
@@ -142,7 +142,7 @@ public record ClusterPage(
 
     private static void check(ClusterView seen, NodeId chosen) {
         Member member = seen.find(chosen)
-                .map(Sighting::member)
+                .map(SeenMember::member)
                 .orElseThrow(() -> new IllegalArgumentException(
                         "no node " + chosen + " is known here; the cluster has " + names(seen)));
         if (!member.roles().contains(MemberRole.INGEST) && !member.roles().contains(MemberRole.GATEWAY)) {

@@ -77,7 +77,7 @@ public record Erasure(
         return new Erasure(tenant, orderId, ordered, client, cuts, takingPart, absent, pendingBuckets, more);
     }
 
-    Erasure withoutOwed(String bucket) {
+    Erasure withoutUndelivered(String bucket) {
         Set<String> fewer = new HashSet<>(pendingBuckets);
         fewer.remove(bucket);
         return new Erasure(tenant, orderId, ordered, client, cuts, takingPart, absent, fewer, done);

@@ -161,7 +161,7 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
 
     // --- orders
 
-    /// Notes from now on which batches of the tenant land in storage.
+    /// Notes from now on which batches of the tenant storage takes.
     ///
     /// @return the id for [#order]
     public synchronized String watch(TenantId tenant) {
@@ -358,7 +358,7 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
             }
             for (String name : requireNonNull(files.find(tenant)).pendingBuckets()) {
                 hasFinishedSome |= attempt(
-                        tenant, run, name, own -> own.withoutOwed(name), () -> advanceBucket(tenant, run, name));
+                        tenant, run, name, own -> own.withoutUndelivered(name), () -> advanceBucket(tenant, run, name));
             }
             report(tenant, run);
         }

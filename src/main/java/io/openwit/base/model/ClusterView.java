@@ -6,12 +6,12 @@ import java.util.Optional;
 /// All members that one node knows at one moment, in the order of their names. Immutable.
 ///
 /// @param members each node at most once, with its highest known epoch
-public record ClusterView(List<Sighting> members) {
+public record ClusterView(List<SeenMember> members) {
     /// A member, and when it was last heard.
     ///
     /// @param alive false if the member has left, or has not answered for some seconds
     /// @param heardNanos when this node last heard from the member, in nanoseconds since 1970
-    public record Sighting(Member member, boolean alive, long heardNanos) {}
+    public record SeenMember(Member member, boolean alive, long heardNanos) {}
 
     public ClusterView {
         members = List.copyOf(members);
@@ -19,10 +19,10 @@ public record ClusterView(List<Sighting> members) {
 
     /// The members that are alive.
     public List<Member> alive() {
-        return members.stream().filter(Sighting::alive).map(Sighting::member).toList();
+        return members.stream().filter(SeenMember::alive).map(SeenMember::member).toList();
     }
 
-    public Optional<Sighting> find(NodeId node) {
+    public Optional<SeenMember> find(NodeId node) {
         return members.stream().filter(each -> each.member().node().equals(node)).findFirst();
     }
 }

@@ -29,7 +29,7 @@ public record TlsKeys(
     /// The keys below `section` for the TLS of a port.
     ///
     /// @param certified what a client certificate is good for
-    public static TlsKeys ofSource(KeySection keys, String section, String server, String certified) {
+    public static TlsKeys ofServer(KeySection keys, String section, String server, String certified) {
         return new TlsKeys(
                 usesTls(keys, section + ".enabled", "whether " + server + " uses TLS"),
                 keys.key(section + ".cert_path", optional(PATH), Optional.empty(),

@@ -96,7 +96,7 @@ public final class BenchIngestNode implements AutoCloseable {
                         telemetry)
                 : null;
         loops.start(WRITER, node.writeLoop());
-        loops.start("wal-keeper", node.keeper());
+        loops.start("wal-keeper", node.housekeeper());
         loops.start("wal-watch", node.queueWatch());
         if (archive != null) {
             loops.start("archive", archive);

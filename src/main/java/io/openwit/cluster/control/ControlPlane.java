@@ -2,7 +2,7 @@ package io.openwit.cluster.control;
 
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.DrainOrder;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberState;
@@ -136,7 +136,7 @@ public final class ControlPlane {
     private void readOrders() throws IOException {
         Map<NodeId, DrainOrder> stored = store.orders();
         Map<NodeId, DrainOrder> read = new HashMap<>();
-        for (Sighting sighting : view.get().members()) {
+        for (SeenMember sighting : view.get().members()) {
             NodeId node = sighting.member().node();
             read.put(node, store.reconcile(node, orders.getOrDefault(node, DrainOrder.NONE), stored));
         }

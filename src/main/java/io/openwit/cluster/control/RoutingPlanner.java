@@ -1,7 +1,7 @@
 package io.openwit.cluster.control;
 
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
@@ -50,7 +50,7 @@ public final class RoutingPlanner {
     /// @param failing nodes that do not answer the requests of this gateway
     public static Map<NodeId, Fitness> fitness(ClusterView view, RoutingPlan plan, Set<NodeId> failing) {
         Map<NodeId, Fitness> nodes = new TreeMap<>();
-        for (Sighting sighting : view.members()) {
+        for (SeenMember sighting : view.members()) {
             Member member = sighting.member();
             if (member.roles().contains(MemberRole.INGEST) && member.ports().containsKey(PORT_NAME)) {
                 nodes.put(member.node(), fitness(sighting, plan, failing));
@@ -59,7 +59,7 @@ public final class RoutingPlanner {
         return nodes;
     }
 
-    private static Fitness fitness(Sighting sighting, RoutingPlan plan, Set<NodeId> failing) {
+    private static Fitness fitness(SeenMember sighting, RoutingPlan plan, Set<NodeId> failing) {
         Member member = sighting.member();
         NodeId node = member.node();
         if (member.state() == MemberState.JOINING || member.state() == MemberState.LEAVING) {

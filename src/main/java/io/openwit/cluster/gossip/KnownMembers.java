@@ -2,7 +2,7 @@ package io.openwit.cluster.gossip;
 
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.NodeId;
@@ -93,7 +93,7 @@ final class KnownMembers {
         forget();
         long now = clocks.wallNanos();
         return new ClusterView(members.values().stream()
-                .map(known -> new Sighting(
+                .map(known -> new SeenMember(
                         known.member(), known.alive(), known.start().equals(self) ? now : known.heardNanos()))
                 .toList());
     }

@@ -12,7 +12,7 @@ import io.openwit.base.process.Wiring;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.output.OutputService;
 import io.openwit.follower.output.StorageHandoffService;
-import io.openwit.follower.output.WalCopyTarget;
+import io.openwit.follower.output.WalCopyReplayTarget;
 import io.openwit.follower.resend.AnsweredBatches;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalPosition;
@@ -93,16 +93,16 @@ final class RecoveryTargets implements WalCopyRecovery.Node, Closeable {
     }
 
     @Override
-    public WalCopyTarget endpoint(Destination earlier) {
+    public WalCopyReplayTarget endpoint(Destination earlier) {
         return handoff.map(storage -> storage.replayTo(earlier))
-                .orElseGet(() -> WalCopyTarget.closed("handoff.enabled is false"));
+                .orElseGet(() -> WalCopyReplayTarget.closed("handoff.enabled is false"));
     }
 
     @Override
-    public WalCopyTarget output(String name) throws IOException {
-        Optional<WalCopyTarget> target = outputs.replayTo(name);
+    public WalCopyReplayTarget output(String name) throws IOException {
+        Optional<WalCopyReplayTarget> target = outputs.replayTo(name);
         if (target.isEmpty()) {
-            return WalCopyTarget.closed("the configuration has no output with this name");
+            return WalCopyReplayTarget.closed("the configuration has no output with this name");
         }
         AnsweredBatches known = answered.get(name);
         if (known == null) {

@@ -17,7 +17,7 @@ import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.Resender.Answer;
 import io.openwit.follower.handoff.Resender.RowResults;
-import io.openwit.follower.output.WalCopyTarget;
+import io.openwit.follower.output.WalCopyReplayTarget;
 import io.openwit.follower.resend.Resend;
 import java.io.IOException;
 import java.time.Duration;
@@ -93,9 +93,9 @@ public final class WalCopyRecovery implements Stepper {
         BiPredicate<TenantId, BatchId> erasedEarlier(ObjectStore store) throws IOException;
 
         /// The present way to an endpoint of an earlier start.
-        WalCopyTarget endpoint(Destination earlier) throws IOException;
+        WalCopyReplayTarget endpoint(Destination earlier) throws IOException;
 
-        WalCopyTarget output(String name) throws IOException;
+        WalCopyReplayTarget output(String name) throws IOException;
 
         /// Called when the store has no earlier start any more, and nothing is being repaired.
         void forgetAnswers() throws IOException;
@@ -263,7 +263,7 @@ public final class WalCopyRecovery implements Stepper {
         if (from >= reader.start().end()) {
             return;
         }
-        WalCopyTarget target =
+        WalCopyReplayTarget target =
                 undeliveredBatches.endpoint().isPresent() ? node.endpoint(undeliveredBatches.endpoint().get()) : node.output(undeliveredBatches.name());
         Part part = new Part(from, Long.MAX_VALUE, isLost.and(undeliveredBatches::includes));
         LOG.info("recovery from the copy of the WAL begins: from=" + place.object(from) + " to=" + undeliveredBatches);
@@ -297,7 +297,7 @@ public final class WalCopyRecovery implements Stepper {
     /// One replay to one recipient. Rejected rows become dead letters at the end of their round.
     final class Sending implements Resend.Listener {
         private final WalCopyReader reader;
-        private final WalCopyTarget target;
+        private final WalCopyReplayTarget target;
         private final String recipient;
         private final Consumer<String> onDamage;
         private final List<Answer.Refused> rejections = new ArrayList<>();
@@ -306,7 +306,7 @@ public final class WalCopyRecovery implements Stepper {
         private long toldRejectedRows;
 
         /// @param recipient its name in messages
-        Sending(WalCopyReader reader, WalCopyTarget target, String recipient, Consumer<String> onDamage) {
+        Sending(WalCopyReader reader, WalCopyReplayTarget target, String recipient, Consumer<String> onDamage) {
             this.reader = reader;
             this.target = target;
             this.recipient = recipient;

@@ -6,7 +6,7 @@ import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.output.OutputDirectory;
 import io.openwit.follower.output.OutputGap;
-import io.openwit.follower.output.WalCopyTarget;
+import io.openwit.follower.output.WalCopyReplayTarget;
 import java.io.IOException;
 import java.util.List;
 import java.util.NavigableMap;
@@ -152,7 +152,7 @@ public final class WalCopyRepair {
                 Long from = ranges.floorKey(batch.position());
                 return from != null && batch.position() < Math.min(kept, ranges.getOrDefault(from, from));
             };
-            WalCopyTarget target = switch (skipper) {
+            WalCopyReplayTarget target = switch (skipper) {
                 case Skipper.Endpoint endpoint -> recovery.node().endpoint(endpoint.to);
                 case Skipper.Output output -> recovery.node().output(output.files.name());
             };

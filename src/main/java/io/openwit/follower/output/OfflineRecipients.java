@@ -63,7 +63,7 @@ public final class OfflineRecipients {
     }
 
     /// The outputs with batches behind their position.
-    public List<String> owedOutputs() throws IOException {
+    public List<String> undeliveredOutputs() throws IOException {
         List<String> undelivered = new ArrayList<>();
         for (String output : outputs()) {
             if (wal.firstBatch(position(output)).isPresent()) {
@@ -74,7 +74,7 @@ public final class OfflineRecipients {
     }
 
     /// Whether batches stand behind the position of a storage endpoint.
-    public boolean isStorageOwed() throws IOException {
+    public boolean isUndeliveredToStorage() throws IOException {
         for (String follower : followers.keySet()) {
             if (Destination.isFollower(follower) && wal.firstBatch(positionOf(follower)).isPresent()) {
                 return true;

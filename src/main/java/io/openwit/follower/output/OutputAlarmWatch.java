@@ -31,7 +31,7 @@ record OutputAlarmWatch(
     private void look(OutputDirectory output) {
         try {
             showGaps(output);
-            if (!output.isInUse() && output.hasLetters()) {
+            if (!output.isInUse() && output.hasDeadLetters()) {
                 alarms.raise(Alarm.OUTPUT_REMOVED, output.name(), "output " + output.name()
                         + " is not configured any more, and has dead letters in " + output.letters());
             } else {

@@ -108,7 +108,7 @@ public record OutputDirectory(Disk disk, Path path) {
         disk.syncDirectory(requireNonNull(path.getParent()));
     }
 
-    boolean hasLetters() throws IOException {
+    boolean hasDeadLetters() throws IOException {
         return !disk.listIfExists(letters()).isEmpty();
     }
 

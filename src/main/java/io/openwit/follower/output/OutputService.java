@@ -78,7 +78,7 @@ public final class OutputService extends HandoffService {
 
     /// @param replay the way for the batches of a lost WAL
     private record Running(
-            OutputConfig config, OutputDirectory directory, FollowerCursor follower, Handoff handoff, WalCopyTarget replay) {}
+            OutputConfig config, OutputDirectory directory, FollowerCursor follower, Handoff handoff, WalCopyReplayTarget replay) {}
 
     /// Opens the followers. Nothing is sent before [#takeOver].
     ///
@@ -149,7 +149,7 @@ public final class OutputService extends HandoffService {
         };
         recordGaps(config, directory, handoff);
         add(handoff, refused, part(config.name(), config.address(), config.onLag() == OnLag.BACKPRESSURE));
-        WalCopyTarget replay = WalCopyTarget.of(config.selection(), connector, refused.letters());
+        WalCopyReplayTarget replay = WalCopyReplayTarget.of(config.selection(), connector, refused.letters());
         return new Running(config, directory, follower, handoff, replay);
     }
 
@@ -222,7 +222,7 @@ public final class OutputService extends HandoffService {
     }
 
     /// Empty if there is no such output.
-    public Optional<WalCopyTarget> replayTo(String name) {
+    public Optional<WalCopyReplayTarget> replayTo(String name) {
         return outputs.stream().filter(output -> output.config.name().equals(name)).map(Running::replay).findFirst();
     }
 

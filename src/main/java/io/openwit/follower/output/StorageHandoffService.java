@@ -211,9 +211,9 @@ public final class StorageHandoffService extends HandoffService {
     }
 
     /// The way to an endpoint of a lost start. As in the WAL, batches keep an endpoint that has left the configuration.
-    public WalCopyTarget replayTo(Destination earlier) {
+    public WalCopyReplayTarget replayTo(Destination earlier) {
         Destination to = earlier.among(endpoints()).orElse(earlier);
-        return WalCopyTarget.of(Selection.ALL, () -> new FlightResender(config(to), wiring.clocks()), deadLetters.letters());
+        return WalCopyReplayTarget.of(Selection.ALL, () -> new FlightResender(config(to), wiring.clocks()), deadLetters.letters());
     }
 
     public EndpointHistory history() {

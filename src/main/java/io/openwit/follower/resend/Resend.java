@@ -246,9 +246,9 @@ public final class Resend {
     private void recordUndelivered(BatchId id, BitSet undelivered, BitSet sentRows) throws IOException {
         if (state.isPresent() && !undelivered.isEmpty()) {
             int[] indexes = sentRows.stream().toArray();
-            BitSet ofSource = new BitSet();
-            undelivered.stream().forEach(row -> ofSource.set(indexes[row]));
-            state.get().recordUndelivered(id, ofSource);
+            BitSet ofServer = new BitSet();
+            undelivered.stream().forEach(row -> ofServer.set(indexes[row]));
+            state.get().recordUndelivered(id, ofServer);
         }
     }
 }

@@ -30,7 +30,7 @@ public final class GrpcSettings {
             "ingestion.grpc.max_connections", integer(16, 1_000_000), 16_384,
             "open connections; beyond it each new one evicts another one, if possible an idle one");
     public static final TlsKeys GRPC_TLS =
-            TlsKeys.ofSource(SECTION, "ingestion.grpc.tls", "the OTLP/gRPC port", TlsKeys.AS_TENANT);
+            TlsKeys.ofServer(SECTION, "ingestion.grpc.tls", "the OTLP/gRPC port", TlsKeys.AS_TENANT);
 
     private GrpcSettings() {}
 }

@@ -5,8 +5,8 @@ import static io.netty.handler.codec.http.HttpResponseStatus.CREATED;
 import static io.netty.handler.codec.http.HttpResponseStatus.NOT_FOUND;
 import static java.util.stream.Collectors.joining;
 
-import io.openwit.wire.elasticsearch.BulkTranscoder;
-import io.openwit.wire.elasticsearch.BulkTranscoder.Action;
+import io.openwit.wire.elasticsearch.ElasticsearchTranscoder;
+import io.openwit.wire.elasticsearch.ElasticsearchTranscoder.Action;
 import io.openwit.wire.encoding.ShortText;
 import io.openwit.wire.otlp.answer.OtlpAnswers;
 import io.openwit.wire.otlp.answer.RpcStatus;
@@ -43,7 +43,7 @@ final class ElasticsearchAnswers {
                 .ofJson("{\"acknowledged\":true,\"shards_acknowledged\":true,\"index\":" + quoted(index) + "}");
     }
 
-    static HttpAnswer items(BulkTranscoder bulk, boolean hasErrors) {
+    static HttpAnswer items(ElasticsearchTranscoder bulk, boolean hasErrors) {
         StringBuilder json = new StringBuilder((int) bulk.answerBytes()).append(head(hasErrors));
         int failures = 0;
         for (int i = 0; i < bulk.actions().size(); i++) {
@@ -61,7 +61,7 @@ final class ElasticsearchAnswers {
     }
 
     /// A success has no member `status`, which rsyslog would take for an error.
-    static HttpAnswer document(BulkTranscoder single) {
+    static HttpAnswer document(ElasticsearchTranscoder single) {
         if (!single.failure(0).isEmpty()) {
             return HttpAnswer.ofJson("{" + failure(400, single.failure(0)) + "}").as(BAD_REQUEST);
         }

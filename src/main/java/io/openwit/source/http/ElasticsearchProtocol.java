@@ -8,7 +8,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.gateway.Encoding;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.source.BodyReader.Packing;
-import io.openwit.wire.elasticsearch.BulkTranscoder;
+import io.openwit.wire.elasticsearch.ElasticsearchTranscoder;
 import io.openwit.wire.encoding.MalformedRequestException;
 import java.util.List;
 import java.util.Map;
@@ -63,7 +63,7 @@ final class ElasticsearchProtocol extends HttpProtocol {
                         "The actions `index` and `create`. The query and the media type are ignored. Other headers are"
                                 + " those of `/v1/logs`.",
                         "200 when the rows are in the WAL, with an item for each action: 201, or 400 if it is rejected."
-                                + " 413 beyond " + BulkTranscoder.MAX_ACTIONS + " actions." + ERRORS),
+                                + " 413 beyond " + ElasticsearchTranscoder.MAX_ACTIONS + " actions." + ERRORS),
                 new HttpPath(
                         "POST", ROOT + "/INDEX/_doc",
                         "Takes one document as a log record; also with `PUT`, with an id at the end, and with"
@@ -114,13 +114,13 @@ final class ElasticsearchProtocol extends HttpProtocol {
     @Override
     Plan plan(RequestHead head, String path, Packing declared) {
         if (!BULK.matcher(path).matches()) {
-            BulkTranscoder single = BulkTranscoder.ofDocument(part(DOCUMENT, path, "$1"), part(DOCUMENT, path, "$2"));
+            ElasticsearchTranscoder single = ElasticsearchTranscoder.ofDocument(part(DOCUMENT, path, "$1"), part(DOCUMENT, path, "$2"));
             return new Plan(Encoding.FOREIGN, single, declared, true, _ -> ElasticsearchAnswers.document(single));
         }
         // Fluent Bit sends stored documents again after `"errors":true`, and after an answer beyond 512,000 bytes.
         boolean isFluentBit = head.isFrom("Fluent-Bit") || head.isFrom("aws-fluent-bit-plugin");
         // Its ids are hashes of the lines, and it never groups a retry differently.
-        BulkTranscoder bulk = new BulkTranscoder(part(BULK, path, "$1"), isFluentBit);
+        ElasticsearchTranscoder bulk = new ElasticsearchTranscoder(part(BULK, path, "$1"), isFluentBit);
         // After a 503 this helper ends for good, and with it pino-elasticsearch. It does retry throttled items.
         boolean retriesOnlyItems = JAVASCRIPT_HELPER.matcher(head.headers().get("x-elastic-client-meta", "")).find();
         return new Plan(
@@ -135,7 +135,7 @@ final class ElasticsearchProtocol extends HttpProtocol {
 
     private static Optional<HttpAnswer> eachThrottled(RequestBody body) {
         try {
-            return Optional.of(ElasticsearchAnswers.eachThrottled(BulkTranscoder.actionNames(body.array(), body.length())));
+            return Optional.of(ElasticsearchAnswers.eachThrottled(ElasticsearchTranscoder.actionNames(body.array(), body.length())));
         } catch (MalformedRequestException _) {
             return Optional.empty(); // The client learns the cause when its retry is read.
         }

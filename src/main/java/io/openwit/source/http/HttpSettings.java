@@ -46,7 +46,7 @@ public final class HttpSettings {
             "ingestion.http.elasticsearch_version", TEXT, "8.19.0",
             "version that /es reports; some shippers refuse a server that is older than they are");
     public static final TlsKeys HTTP_TLS =
-            TlsKeys.ofSource(SECTION, "ingestion.http.tls", "the OTLP/HTTP port", TlsKeys.AS_TENANT);
+            TlsKeys.ofServer(SECTION, "ingestion.http.tls", "the OTLP/HTTP port", TlsKeys.AS_TENANT);
 
     /// Metric readers send every 60 seconds and should find their connection open.
     private static final Duration HTTP_IDLE = Duration.ofSeconds(120);

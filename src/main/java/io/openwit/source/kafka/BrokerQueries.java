@@ -122,10 +122,10 @@ final class BrokerQueries implements AutoCloseable {
     }
 
     /// Answers [KafkaClient#survey]. The later steps run on the admin client's thread.
-    CompletableFuture<Survey> survey(Pattern subscription, Set<Partition> own) {
+    CompletableFuture<BrokerSurvey> survey(Pattern subscription, Set<Partition> own) {
         Admin admin = admin();
         if (admin == null) {
-            return CompletableFuture.completedFuture(Survey.NONE);
+            return CompletableFuture.completedFuture(BrokerSurvey.NONE);
         }
         CompletableFuture<Predicate<Partition>> isUnassigned = unassigned(admin);
         return admin.listTopics(new ListTopicsOptions().timeoutMs(SURVEY_LIMIT_MILLIS)).names()
@@ -139,10 +139,10 @@ final class BrokerQueries implements AutoCloseable {
                     List<Partition> led =
                             own.stream().filter(its -> leaders.getOrDefault(its, Optional.empty()).isPresent())
                                     .toList();
-                    return highWatermarks(admin, led).thenCombine(isUnassigned, (ends, test) -> new Survey(
+                    return highWatermarks(admin, led).thenCombine(isUnassigned, (ends, test) -> new BrokerSurvey(
                             ids, leaders, ends, leaders.keySet().stream().filter(test).collect(toSet())));
                 })
-                .exceptionally(_ -> Survey.NONE);
+                .exceptionally(_ -> BrokerSurvey.NONE);
     }
 
     /// Completes with a test for partitions that no member of the group has. No partition passes if the group's

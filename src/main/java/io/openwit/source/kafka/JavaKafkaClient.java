@@ -126,7 +126,7 @@ final class JavaKafkaClient implements KafkaClient {
     }
 
     @Override
-    public CompletableFuture<Survey> survey(Set<Partition> own) {
+    public CompletableFuture<BrokerSurvey> survey(Set<Partition> own) {
         // Acts one survey late, so that [RecreatedTopics] has committed the start of the new topic by then.
         isOutdated = hasRecreatedTopic;
         return queries.survey(topics, own).thenApply(survey -> {

@@ -30,8 +30,8 @@ public interface KafkaClient extends AutoCloseable {
     /// Asks the brokers about all subscribed topics and about the group. Does not wait.
     ///
     /// @param own the partitions whose ends are wanted
-    /// @return never fails; completes with [Survey#NONE] if the brokers do not answer
-    CompletableFuture<Survey> survey(Set<Partition> own);
+    /// @return never fails; completes with [BrokerSurvey#NONE] if the brokers do not answer
+    CompletableFuture<BrokerSurvey> survey(Set<Partition> own);
 
     /// Whether the consumer has joined its group, with or without partitions, and has not lost its place since.
     boolean isMember();

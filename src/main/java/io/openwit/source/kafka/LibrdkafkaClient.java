@@ -420,7 +420,7 @@ final class LibrdkafkaClient implements KafkaClient {
     }
 
     @Override
-    public CompletableFuture<Survey> survey(Set<Partition> own) {
+    public CompletableFuture<BrokerSurvey> survey(Set<Partition> own) {
         return queries.survey(topics, own);
     }
 

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// partition is being read if its first unsettled record advances, or if it is at an end that its leader has just told.
 /// The rule applies to the partitions of this node, and to those that no member of the group has.
 ///
-/// An end comes from a fetch or from a [Survey], and expires. Without an end, a partition has no lag.
+/// An end comes from a fetch or from a [BrokerSurvey], and expires. Without an end, a partition has no lag.
 final class PartitionWatch {
     /// How long an end is valid, and how long a partition may lack evidence that it is being read.
     private static final long LIMIT_NANOS = 60_000_000_000L;
@@ -49,8 +49,8 @@ final class PartitionWatch {
 
     private final Map<Partition, Evidence> watched = new TreeMap<>();
 
-    /// The last survey; [Survey#NONE] when it has expired.
-    private Survey survey = Survey.NONE;
+    /// The last survey; [BrokerSurvey#NONE] when it has expired.
+    private BrokerSurvey survey = BrokerSurvey.NONE;
 
     private long surveyNanos;
     private long nextSurveyNanos;
@@ -59,7 +59,7 @@ final class PartitionWatch {
     private boolean needsSurvey = true;
 
     /// The pending survey; null if there is none.
-    private @Nullable CompletableFuture<Survey> answer;
+    private @Nullable CompletableFuture<BrokerSurvey> answer;
 
     /// What is known of one partition. All times are monotonic.
     private static final class Evidence {
@@ -144,7 +144,7 @@ final class PartitionWatch {
             surveyNanos = now;
             answer = null;
         } else if (now - surveyNanos >= LIMIT_NANOS) {
-            survey = Survey.NONE;
+            survey = BrokerSurvey.NONE;
         }
         if (answer == null && (needsSurvey || now - nextSurveyNanos >= 0)) {
             needsSurvey = false;
@@ -158,7 +158,7 @@ final class PartitionWatch {
         if (evidence.reader != null && evidence.reader != reader) {
             // The topic was recreated or the partition truncated, so the known ends are wrong.
             evidence.fetchedEnd = -1;
-            survey = Survey.NONE;
+            survey = BrokerSurvey.NONE;
             needsSurvey = true;
         }
         evidence.reader = reader;

@@ -26,7 +26,7 @@ public final class StorageSettings {
     public static final ConfigKey<Optional<Path>> STORAGE_TOKENS = SECTION.key(
             "storage_node.tokens_file", optional(PATH), Optional.empty(),
             "tokens file with the tokens of the ingest nodes; read again when it changes");
-    public static final TlsKeys STORAGE_TLS = TlsKeys.ofSource(
+    public static final TlsKeys STORAGE_TLS = TlsKeys.ofServer(
             SECTION, "storage_node.tls", "the Flight port of storage", TlsKeys.AS_TOKEN);
     public static final ConfigKey<Integer> STORAGE_RETENTION_DAYS = SECTION.key(
             "storage_node.retention.days", integer(0, 36_500), 0,

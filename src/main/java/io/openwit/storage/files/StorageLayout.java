@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 /// The data directory of storage, on its disk. Thread-safe.
 ///
 /// ```
-/// staging/0000000017.land     acknowledged batches that are not yet in Parquet
+/// landing/0000000017.land     acknowledged batches that are not yet in Parquet
 /// parquet/PARTITION/          converted batches, such as 0000000016.parquet; see [DayPartition]
 /// checksums/PARTITION/        checksums of the Parquet files of earlier releases
 /// expected/                   a mark for each file that must exist; see [ExpectedFileMarkers]

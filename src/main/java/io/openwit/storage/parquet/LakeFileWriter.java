@@ -64,10 +64,10 @@ public final class LakeFileWriter implements AutoCloseable {
     ///
     /// @throws SourceException the source cannot be read
     public void add(Path source, Choice choice) throws IOException {
-        try (DiskFile in = ofSource(() -> disk.openForReading(source))) {
-            LocalColumns columns = ofSource(() -> new LocalColumns(in, source, local.signal(), reader));
+        try (DiskFile in = ofServer(() -> disk.openForReading(source))) {
+            LocalColumns columns = ofServer(() -> new LocalColumns(in, source, local.signal(), reader));
             for (RowGroup group : columns.groups()) {
-                BitSet chosen = ofSource(() -> {
+                BitSet chosen = ofServer(() -> {
                     checkSize(source, group);
                     return choose(columns, group, choice);
                 });
@@ -78,7 +78,7 @@ public final class LakeFileWriter implements AutoCloseable {
         }
     }
 
-    private static <T> T ofSource(IoWork<T> reading) throws SourceException {
+    private static <T> T ofServer(IoWork<T> reading) throws SourceException {
         try {
             return reading.run();
         } catch (IOException e) {
@@ -156,7 +156,7 @@ public final class LakeFileWriter implements AutoCloseable {
 
     private static void readChosen(LocalColumns columns, RowGroup group, BitSet chosen, LeafColumn leaf, LeafValues into)
             throws IOException {
-        var _ = ofSource(() -> {
+        var _ = ofServer(() -> {
             columns.read(group, leaf, into);
             return into;
         });

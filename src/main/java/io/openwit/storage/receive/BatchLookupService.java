@@ -35,7 +35,7 @@ final class BatchLookupService {
     /// @throws IllegalArgumentException the request is malformed
     /// @throws IOException storage cannot tell at the moment
     byte[] answer(byte[] request) throws IOException {
-        Set<BatchId> missing = missing(BatchLookup.parseQuestion(request));
+        Set<BatchId> missing = missing(BatchLookup.parseRequest(request));
         return BatchLookup.encode(new BatchLookup.Answer(start(), missing));
     }
 

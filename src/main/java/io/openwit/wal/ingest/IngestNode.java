@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 /// Receives batches, finds the rows that are duplicates, and acknowledges a batch when it is in the short-term WAL.
 ///
 /// [#consume] is thread-safe and blocks until the batch has its answer; [#submit] does not wait. [#writeLoop],
-/// [#keeper] and [#queueWatch] do the work, each on a thread of its own. After a failure of the WAL no batch is
+/// [#housekeeper] and [#queueWatch] do the work, each on a thread of its own. After a failure of the WAL no batch is
 /// acknowledged, and `onPoison` is called once: the process has to end, because only a restart can find out what is
 /// durable.
 public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, AutoCloseable {
@@ -370,8 +370,8 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
     }
 
     /// For the thread `wal-keeper`. Start it after all followers are open.
-    public Stepper keeper() {
-        return wal.keeper();
+    public Stepper housekeeper() {
+        return wal.housekeeper();
     }
 
     // --- shutdown

@@ -41,7 +41,7 @@ public final class BulkSettings {
     public static final ConfigKey<Optional<Path>> INGEST_TOKENS = SECTION.key(
             "ingest_node.tokens_file", optional(PATH), Optional.empty(),
             "tokens file with the tokens of the gateways and standalone nodes; read again when it changes");
-    public static final TlsKeys INGEST_TLS = TlsKeys.ofSource(
+    public static final TlsKeys INGEST_TLS = TlsKeys.ofServer(
             SECTION, "ingest_node.tls", "the port for gateways", TlsKeys.AS_TOKEN);
 
     private BulkSettings() {}

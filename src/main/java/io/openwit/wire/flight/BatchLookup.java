@@ -17,15 +17,15 @@ import java.util.stream.Collectors;
 /// protobuf message.
 ///
 /// ```
-/// question   n1-5e0f93aa-3-8192 2026-11-24 acme     one line for each batch; there may be none
+/// request    n1-5e0f93aa-3-8192 2026-11-24 acme     one line for each batch; there may be none
 /// answer     4f1c…                                  the name of this start of storage
 ///            n1-5e0f93aa-3-8192                     one line for each batch that storage lacks
 /// ```
 ///
 /// Design note: a method of its own instead of a Flight action, so that the gRPC library of any other endpoint answers
-/// UNIMPLEMENTED, and its code never sees the question.
+/// UNIMPLEMENTED, and its code never sees the request.
 public final class BatchLookup {
-    /// Limits the batches of one question.
+    /// Limits the batches of one request.
     public static final int MAX_BATCHES = 5_000;
 
     public static final MethodDescriptor<byte[], byte[]> METHOD = MethodDescriptor.newBuilder(
@@ -36,7 +36,7 @@ public final class BatchLookup {
 
     private BatchLookup() {}
 
-    /// A batch in a question.
+    /// A batch in a request.
     ///
     /// @param day of its newest row, by which storage tells whether the tenant's retention has dropped the batch
     public record Wanted(BatchId id, LocalDate day, TenantId tenant) {}
@@ -44,15 +44,15 @@ public final class BatchLookup {
     /// @param start a name that changes with every start of storage
     public record Answer(String start, Set<BatchId> missing) {}
 
-    public static byte[] encode(List<Wanted> question) {
-        return question.stream()
+    public static byte[] encode(List<Wanted> request) {
+        return request.stream()
                 .map(batch -> batch.id + " " + batch.day + " " + batch.tenant + "\n")
                 .collect(Collectors.joining())
                 .getBytes(US_ASCII);
     }
 
-    /// @throws IllegalArgumentException the bytes are no question, or it has too many batches
-    public static List<Wanted> parseQuestion(byte[] text) {
+    /// @throws IllegalArgumentException the bytes are no request, or it has too many batches
+    public static List<Wanted> parseRequest(byte[] text) {
         List<String> lines = new String(text, US_ASCII).lines().limit(MAX_BATCHES + 1).toList();
         if (lines.size() > MAX_BATCHES) {
             throw new IllegalArgumentException("a lookup can have at most " + MAX_BATCHES + " batches");

@@ -38,7 +38,7 @@ final class AttributeKeyCounter {
     /// Whether the rows that were seen last had these types.
     ///
     /// @param source type letters: the first at `from`, the others at a distance of `stride`
-    boolean hasLetters(byte[] source, int from, int stride) {
+    boolean hasDeadLetters(byte[] source, int from, int stride) {
         int others = 0;
         for (int i = 0; i < letters.length; i++) {
             others |= letters[i] ^ source[from + i * stride];

@@ -89,7 +89,7 @@ public final class OtlpReader {
     }
 
     /// Sets whether times are checked by their distance from the arrival. The default is true.
-    public void judgeTimes(boolean judged) {
+    public void checkTimes(boolean judged) {
         row.checksTimes = judged;
     }
 

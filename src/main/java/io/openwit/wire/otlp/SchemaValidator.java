@@ -73,7 +73,7 @@ final class SchemaValidator {
         if (!group.isMixed || group.size == 1) {
             // A group that is not mixed has the types of the lists before it, so they need not be compared.
             if (group.isMixed || keyCounter.typesVersion != group.keys.typesVersion()) {
-                if (!keyCounter.hasLetters(letters, group.valuesAt, group.stride)) {
+                if (!keyCounter.hasDeadLetters(letters, group.valuesAt, group.stride)) {
                     keyCounter.letters(letters, group.valuesAt, group.stride);
                     keyChecks.checkTypes();
                 }

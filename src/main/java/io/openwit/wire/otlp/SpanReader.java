@@ -70,7 +70,7 @@ final class SpanReader extends RowReader {
             cut(i, 0, name, state, statusMessage);
         }
         validate(i);
-        long time = judgeTimes(i);
+        long time = checkTimes(i);
         // The trace id and the span id identify a span.
         rows.end(true, time, from, end);
     }
@@ -194,7 +194,7 @@ final class SpanReader extends RowReader {
     }
 
     /// @return when the span happened; 0 if it has no time
-    private long judgeTimes(int i) {
+    private long checkTimes(int i) {
         long itsStart = start[i];
         long itsEnd = finish[i];
         if (row.isOutOfRange(itsStart) || row.isOutOfRange(itsEnd)) {

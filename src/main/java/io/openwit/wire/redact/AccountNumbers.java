@@ -96,7 +96,7 @@ final class AccountNumbers {
         int at = from + IBAN_GROUP;
         int remainder = 0;
         boolean isHex = text.isHex(from) && text.isHex(from + 1);
-        boolean hasLetters = false;
+        boolean hasDeadLetters = false;
         for (int count = IBAN_GROUP; count < length; count++, at++) {
             boolean isBlankBetweenGroups = count % IBAN_GROUP == 0 && text.isIn(at, BLANKS);
             at += isBlankBetweenGroups ? 1 : 0;
@@ -104,14 +104,14 @@ final class AccountNumbers {
                 return NOT_FOUND;
             }
             isHex &= text.isHex(at);
-            hasLetters |= text.isLetter(at);
+            hasDeadLetters |= text.isLetter(at);
             remainder = appendModulo97(remainder, text.at(at));
         }
         for (int i = from; i < from + IBAN_GROUP; i++) {
             remainder = appendModulo97(remainder, text.at(i));
         }
         boolean hasRightCheckDigits = remainder == 1;
-        boolean isHexId = isHex && hasLetters;
+        boolean isHexId = isHex && hasDeadLetters;
         boolean isTooLong = text.isWord(at);
         return hasRightCheckDigits && !isHexId && !isTooLong ? text.mark(from, at, SensitiveKind.IBAN) : NOT_FOUND;
     }

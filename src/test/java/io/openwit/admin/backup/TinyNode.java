@@ -100,8 +100,8 @@ final class TinyNode implements AutoCloseable {
             case 0, 1 -> append(random.nextBoolean() ? "acme" : "beta");
             case 2 -> follow();
             case 3 -> storage.converter.step();
-            case 4 -> storage.keeper.step();
-            case 5 -> wal.keeper().step();
+            case 4 -> storage.housekeeper.step();
+            case 5 -> wal.housekeeper().step();
             case 6 -> archive.step();
             default -> clocks.advanceMillis(random.nextInt(40) == 0 ? DAY_MILLIS / 2 : 2_000);
         }
@@ -124,9 +124,9 @@ final class TinyNode implements AutoCloseable {
         follow();
         for (int round = 0; round < 2; round++) {
             SteppedStore.drain(storage.converter);
-            SteppedStore.drain(storage.keeper);
+            SteppedStore.drain(storage.housekeeper);
             SteppedStore.drain(archive);
-            SteppedStore.drain(wal.keeper());
+            SteppedStore.drain(wal.housekeeper());
             clocks.advanceMillis(2_000);
         }
     }

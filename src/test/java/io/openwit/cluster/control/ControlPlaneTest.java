@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
@@ -46,7 +46,7 @@ class ControlPlaneTest {
 
     private ClusterView view() {
         return new ClusterView(
-                members.values().stream().map(member -> new Sighting(member, true, 0)).toList());
+                members.values().stream().map(member -> new SeenMember(member, true, 0)).toList());
     }
 
     private void load(NodeId node, int usedPercent, int waiting) {

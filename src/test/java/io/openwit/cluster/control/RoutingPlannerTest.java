@@ -3,7 +3,7 @@ package io.openwit.cluster.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class RoutingPlannerTest {
     private static final int RESOURCES = 10_000;
 
-    private final List<Sighting> members = new ArrayList<>();
+    private final List<SeenMember> members = new ArrayList<>();
     private RoutingPlan plan = RoutingPlan.NONE;
     private Set<NodeId> failing = Set.of();
 
@@ -29,12 +29,12 @@ class RoutingPlannerTest {
         return new NodeId(name);
     }
 
-    private static Sighting member(String name, boolean alive, MemberState state, int capacity, RoutingPlan plan) {
+    private static SeenMember member(String name, boolean alive, MemberState state, int capacity, RoutingPlan plan) {
         Member member = new Member(
                 node(name), 1, Set.of(MemberRole.INGEST), Map.of(RoutingPlanner.PORT_NAME, "127.0.0.1:1"), state, capacity, 0, plan,
                 1,
                 "test");
-        return new Sighting(member, alive, 0);
+        return new SeenMember(member, alive, 0);
     }
 
     private void add(String... names) {
@@ -89,8 +89,8 @@ class RoutingPlannerTest {
                 node("n2"), 1, Set.of(MemberRole.INGEST), Map.of(), MemberState.READY, Member.IDLE, 0, RoutingPlan.NONE,
                 1,
                 "test");
-        members.add(new Sighting(gateway, true, 0));
-        members.add(new Sighting(closed, true, 0));
+        members.add(new SeenMember(gateway, true, 0));
+        members.add(new SeenMember(closed, true, 0));
 
         assertThat(fitness()).containsOnlyKeys(node("n1"));
     }

@@ -3,7 +3,7 @@ package io.openwit.cluster.gossip;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
@@ -34,7 +34,7 @@ class KnownMembersTest {
                 RoutingPlan.NONE, 1, "test");
     }
 
-    private Sighting n1() {
+    private SeenMember n1() {
         return members.view("self").find(N1).orElseThrow();
     }
 
@@ -47,7 +47,7 @@ class KnownMembersTest {
         members.alive(member("n1", 5), "n1.5", "a:1");
         members.alive(member("n1", 6), "n1.6", "a:2");
         members.lost("n1.5", "does not answer");
-        assertThat(n1()).isEqualTo(new Sighting(member("n1", 6), true, clocks.wallNanos()));
+        assertThat(n1()).isEqualTo(new SeenMember(member("n1", 6), true, clocks.wallNanos()));
 
         members.alive(member("n1", 5), "n1.5", "a:1");
         assertThat(n1().member().epoch()).isEqualTo(6);
@@ -99,7 +99,7 @@ class KnownMembersTest {
         clocks.pass(KnownMembers.FORGET_AFTER.toNanos() - 1);
         ClusterView view = members.view("self");
         assertThat(view.alive()).isEmpty();
-        assertThat(view.members()).containsExactly(new Sighting(member("n1", 5), false, heard));
+        assertThat(view.members()).containsExactly(new SeenMember(member("n1", 5), false, heard));
 
         clocks.pass(1);
         assertThat(members.view("self").members()).isEmpty();

@@ -206,7 +206,7 @@ final class SimulatedCluster {
         }
 
         private void check(ClusterView view) {
-            for (ClusterView.Sighting sighting : view.members()) {
+            for (ClusterView.SeenMember sighting : view.members()) {
                 Member member = sighting.member();
                 long before = newest.getOrDefault(member.node(), 0L);
                 require(member.epoch() >= before, "an older start wins: " + member + " after " + before);

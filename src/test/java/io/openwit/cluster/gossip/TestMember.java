@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.keys.HostPort;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
@@ -94,7 +94,7 @@ final class TestMember {
         return membership.view().alive().stream().map(member -> member.node() + "." + member.epoch()).toList();
     }
 
-    Sighting sighting(String node) {
+    SeenMember sighting(String node) {
         return membership.view().find(new NodeId(node)).orElseThrow();
     }
 

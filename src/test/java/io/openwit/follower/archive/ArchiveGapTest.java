@@ -133,7 +133,7 @@ class ArchiveGapTest {
             assertThat(wal.room().whyNone(64 << 10)).isNull();
             appendOne();
             clocks.advanceMillis(200);
-            wal.keeper().step();
+            wal.housekeeper().step();
         }
 
         assertThat(follower.lagBytes()).isGreaterThan(MAX_LOG * 3 / 4);
@@ -382,7 +382,7 @@ class ArchiveGapTest {
             appendOne();
             handoff.advance(requireNonNull(handoff.next()).end());
             handoff.commit();
-            while (wal.keeper().step()) {
+            while (wal.housekeeper().step()) {
                 // recycles
             }
         }
@@ -444,7 +444,7 @@ class ArchiveGapTest {
     private void step() {
         clocks.advanceMillis(200);
         archive.step();
-        for (int steps = 0; wal.keeper().step(); steps++) {
+        for (int steps = 0; wal.housekeeper().step(); steps++) {
             assertThat(steps).as("steps of the keeper").isLessThan(100);
         }
     }

@@ -23,7 +23,7 @@ import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.follower.output.OutputDirectory;
 import io.openwit.follower.output.OutputGap;
-import io.openwit.follower.output.WalCopyTarget;
+import io.openwit.follower.output.WalCopyReplayTarget;
 import io.openwit.follower.resend.HeardLines;
 import io.openwit.follower.resend.Resend;
 import io.openwit.simulation.SimulatedDisk;
@@ -210,12 +210,12 @@ final class CopyWorld implements AutoCloseable {
         }
 
         @Override
-        public WalCopyTarget endpoint(Destination earlier) {
+        public WalCopyReplayTarget endpoint(Destination earlier) {
             return storage.target((letter, _) -> letters.add(letter));
         }
 
         @Override
-        public WalCopyTarget output(String name) {
+        public WalCopyReplayTarget output(String name) {
             return output.target((letter, _) -> letters.add(letter));
         }
 

@@ -9,7 +9,7 @@ import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.select.Selection;
-import io.openwit.follower.output.WalCopyTarget;
+import io.openwit.follower.output.WalCopyReplayTarget;
 import io.openwit.follower.resend.ResendTarget;
 import io.openwit.wire.columnar.read.BatchOpener;
 import java.io.IOException;
@@ -39,8 +39,8 @@ final class TestRecipient implements Resender {
         return taken.stream().flatMap(batch -> batch.rows.stream()).toList();
     }
 
-    WalCopyTarget target(WalCopyTarget.RejectedRows refused) {
-        return new WalCopyTarget(way(), Optional.empty(), refused);
+    WalCopyReplayTarget target(WalCopyReplayTarget.RejectedRows refused) {
+        return new WalCopyReplayTarget(way(), Optional.empty(), refused);
     }
 
     ResendTarget way() {

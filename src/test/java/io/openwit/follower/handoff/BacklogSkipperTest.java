@@ -147,7 +147,7 @@ class BacklogSkipperTest {
     private void step() {
         clocks.advanceMillis(250);
         handoffs.forEach(Handoff::step);
-        for (int steps = 0; wal.keeper().step(); steps++) {
+        for (int steps = 0; wal.housekeeper().step(); steps++) {
             assertThat(steps).as("steps of the keeper").isLessThan(100);
         }
     }

@@ -5,7 +5,7 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RoutingPlan;
 import io.openwit.base.model.TenantId;
@@ -73,7 +73,7 @@ final class BulkLinks implements ClusterRoutes.Connector {
     private Set<NodeId> outOfReach(ClusterView seen) {
         Set<NodeId> nodes = new TreeSet<>();
         for (NodeId node : around.machines().keySet()) {
-            boolean isHeard = seen.find(node).filter(Sighting::alive).isPresent();
+            boolean isHeard = seen.find(node).filter(SeenMember::alive).isPresent();
             if (!isHeard || !links.containsKey(node) || !links.get(node).works()) {
                 nodes.add(node);
             }

@@ -1,7 +1,7 @@
 package io.openwit.simulation.cluster;
 
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.NodeId;
 import java.time.Duration;
@@ -29,13 +29,13 @@ final class SimulatedGossip {
 
     /// @param lag how late the observer hears of other members
     ClusterView view(NodeId observer, Duration lag) {
-        List<Sighting> members = new ArrayList<>();
+        List<SeenMember> members = new ArrayList<>();
         said.forEach((node, history) -> {
             long then = timeline.now() - (node.equals(observer) ? 0 : lag.toNanos());
             Map.Entry<Long, Member> last = history.floorEntry(then);
             if (last != null) {
                 boolean isAlive = then - last.getKey() < LOST_AFTER.toNanos();
-                members.add(new Sighting(last.getValue(), isAlive, SimulatedProcess.FIRST_WALL_NANOS + last.getKey()));
+                members.add(new SeenMember(last.getValue(), isAlive, SimulatedProcess.FIRST_WALL_NANOS + last.getKey()));
             }
         });
         return new ClusterView(members);

@@ -9,7 +9,7 @@ import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.guards.Effort;
 import io.openwit.source.SourceFixture;
-import io.openwit.wire.elasticsearch.BulkTranscoder;
+import io.openwit.wire.elasticsearch.ElasticsearchTranscoder;
 import io.openwit.wire.otlp.answer.RejectedPositions;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -196,7 +196,7 @@ class ElasticsearchProtocolTest extends ProtocolFixture {
     @Test
     void aBrokenBodyIsRefusedWithItsCause() throws Exception {
         assertAnswer(bulk("{'index':{}}\n"), 400, "has no document");
-        assertAnswer(bulk("{'delete':{}}\n".repeat(BulkTranscoder.MAX_ACTIONS + 1)), 413, "actions");
+        assertAnswer(bulk("{'delete':{}}\n".repeat(ElasticsearchTranscoder.MAX_ACTIONS + 1)), 413, "actions");
         assertAnswer(bulk("{'index':{}}\n{}\n{'message':'one'}\n"), 400, "line 3 is not an action");
         assertThat(behind.rows()).isZero();
     }

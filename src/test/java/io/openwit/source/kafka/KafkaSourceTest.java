@@ -1196,8 +1196,8 @@ abstract class KafkaSourceTest {
         Semaphore ends = new Semaphore(0);
         around = inner -> new TroubledClient(inner) {
             @Override
-            public CompletableFuture<Survey> survey(Set<Partition> own) {
-                return CompletableFuture.completedFuture(Survey.NONE);
+            public CompletableFuture<BrokerSurvey> survey(Set<Partition> own) {
+                return CompletableFuture.completedFuture(BrokerSurvey.NONE);
             }
 
             @Override
@@ -1227,7 +1227,7 @@ abstract class KafkaSourceTest {
         Running member = run();
         await().atMost(LIMIT).until(() -> committed(0) == 1);
         try (var queries = new BrokerQueries(Map.of("bootstrap.servers", broker.address(), "group.id", "g-" + topic))) {
-            Supplier<Survey> survey = () -> queries.survey(Pattern.compile(topic), Set.of(first)).join();
+            Supplier<BrokerSurvey> survey = () -> queries.survey(Pattern.compile(topic), Set.of(first)).join();
 
             await().atMost(LIMIT).untilAsserted(() -> assertThat(survey.get()).satisfies(
                     its -> assertThat(its.ends()).isEqualTo(Map.of(first, 1L)),

@@ -45,7 +45,7 @@ class PartitionWatchTest {
         }
 
         @Override
-        public CompletableFuture<Survey> survey(Set<Partition> own) {
+        public CompletableFuture<BrokerSurvey> survey(Set<Partition> own) {
             return hangs ? new CompletableFuture<>() : super.survey(own);
         }
     };
@@ -143,7 +143,7 @@ class PartitionWatchTest {
     void eachCauseHasOneLineOfBoundedLength() {
         Set<Partition> orphans =
                 IntStream.rangeClosed(1, 500).mapToObj(i -> new Partition("lines", i)).collect(Collectors.toSet());
-        client.survey = new Survey(Map.of(), Map.of(OWN, Optional.empty()), Map.of(), orphans);
+        client.survey = new BrokerSurvey(Map.of(), Map.of(OWN, Optional.empty()), Map.of(), orphans);
         pass(71);
 
         assertThat(alarm().lines()).satisfiesExactly(
@@ -166,7 +166,7 @@ class PartitionWatchTest {
 
     @Test
     void withoutSurveysAnIdlePartitionIsFetchedAgainForItsEnd() {
-        client.survey = Survey.NONE;
+        client.survey = BrokerSurvey.NONE;
         for (int round = 1; round <= 5; round++) {
             pass(21);
             assertThat(resumedAt).hasSize(round).containsOnly(100L);
@@ -222,7 +222,7 @@ class PartitionWatchTest {
     }
 
     private void brokersSay(Optional<String> leader, Map<Partition, Long> ends) {
-        client.survey = new Survey(Map.of(), Map.of(OWN, leader), ends, Set.of());
+        client.survey = new BrokerSurvey(Map.of(), Map.of(OWN, leader), ends, Set.of());
     }
 
     private void pass(int seconds) {

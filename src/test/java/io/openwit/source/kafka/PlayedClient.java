@@ -24,7 +24,7 @@ class PlayedClient implements KafkaClient {
     /// The ids of topics by name.
     final Map<String, TopicId> ids = new HashMap<>();
 
-    Survey survey = Survey.NONE;
+    BrokerSurvey survey = BrokerSurvey.NONE;
     boolean isMember = true;
 
     /// Maximum length of a commit's metadata; a longer text is refused.
@@ -51,7 +51,7 @@ class PlayedClient implements KafkaClient {
     }
 
     @Override
-    public CompletableFuture<Survey> survey(Set<Partition> own) {
+    public CompletableFuture<BrokerSurvey> survey(Set<Partition> own) {
         return CompletableFuture.completedFuture(survey);
     }
 

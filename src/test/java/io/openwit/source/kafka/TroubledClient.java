@@ -40,7 +40,7 @@ class TroubledClient implements KafkaClient {
     }
 
     @Override
-    public CompletableFuture<Survey> survey(Set<Partition> own) {
+    public CompletableFuture<BrokerSurvey> survey(Set<Partition> own) {
         return inner.survey(own);
     }
 

@@ -73,7 +73,7 @@ class FlippedBitTest {
         } else if (kind == Kind.PARQUET_AND_SMALL_FILES) {
             clocks.advanceMillis(Duration.ofMinutes(11).toMillis());
             SteppedStore.drain(process.converter);
-            SteppedStore.drain(process.keeper);
+            SteppedStore.drain(process.housekeeper);
         }
         return disk.afterKill();
     }
@@ -258,7 +258,7 @@ class FlippedBitTest {
         disk.flip(file, bytes.limit() - 8 - bytes.getInt(bytes.limit() - 8) - 16 - 3, 2);
 
         clocks.advanceMillis(Duration.ofHours(1).toMillis());
-        SteppedStore.drain(process.keeper);
+        SteppedStore.drain(process.housekeeper);
 
         assertThat(process.alarms().get("storage-parquet-damaged")).contains(file.toString());
     }

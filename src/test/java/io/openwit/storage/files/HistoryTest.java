@@ -87,8 +87,8 @@ class HistoryTest {
         }
         assertThat(opened).allMatch(file -> file.toString().contains("day=2026-12-31"));
 
-        process.keeper.step();
-        process.keeper.step();
+        process.housekeeper.step();
+        process.housekeeper.step();
         process.scrubAll(clocks);
         assertThat(process.telemetry.metrics().storageParquetFiles.get()).isEqualTo(YEAR);
         assertThat(process.telemetry.metrics().storageCachedFiles.get()).isEqualTo(2);

@@ -51,7 +51,7 @@ class MissingRowGapsTest {
 
     private void keepAfter(Duration time) {
         clocks.advanceMillis(time.toMillis());
-        SteppedStore.drain(process.keeper);
+        SteppedStore.drain(process.housekeeper);
     }
 
     @Test
@@ -104,7 +104,7 @@ class MissingRowGapsTest {
         Path file = store(FIRST).getFirst();
         process.store.layout.disk().deleteBelow(SteppedStore.ROOT.resolve("expected"));
         restart();
-        process.keeper.step();
+        process.housekeeper.step();
 
         disk.delete(file);
 

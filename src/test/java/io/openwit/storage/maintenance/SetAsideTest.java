@@ -118,7 +118,7 @@ class SetAsideTest {
 
         disk.delete(kept);
         process.stage(POISON);
-        process.keeper.step();
+        process.housekeeper.step();
         assertThat(process.bodies()).containsExactlyInAnyOrder("1-0", "1-1", "2-0");
         assertThat(process.alarms()).isEmpty();
         assertThat(isWarned(QueryTimeRange.ALL, "acme")).isFalse();
@@ -159,11 +159,11 @@ class SetAsideTest {
         SteppedStore.drain(process.converter);
         for (int death = 0; death < 3; death++) {
             clocks.advanceMillis(CrashCounter.LAST_ATTEMPT_AFTER.toMillis());
-            dieDuring(() -> SteppedStore.drain(process.keeper));
+            dieDuring(() -> SteppedStore.drain(process.housekeeper));
         }
 
         clocks.advanceMillis(Duration.ofHours(1).toMillis());
-        SteppedStore.drain(process.keeper);
+        SteppedStore.drain(process.housekeeper);
 
         assertThat(process.alarms().get(Alarm.STORAGE_WORK_SET_ASIDE.label())).contains("a merge in", "tenant=acme",
                 "attempts");
@@ -186,7 +186,7 @@ class SetAsideTest {
                     pending.add(CompletableFuture.supplyAsync(() -> {
                         process.stage(OTHER);
                         SteppedStore.drain(process.converter);
-                        SteppedStore.drain(process.keeper);
+                        SteppedStore.drain(process.housekeeper);
                         return process.store.catalogue.pendingRows();
                     })
                             .orTimeout(1, TimeUnit.MINUTES)

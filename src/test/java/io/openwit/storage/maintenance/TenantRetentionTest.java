@@ -55,7 +55,7 @@ class TenantRetentionTest {
     private void restart(RetentionConfig retention) throws IOException {
         disk = disk.afterKill();
         process = new SteppedStore(disk, RunningStorage.eager(SteppedStore.ROOT).withRetention(retention), clocks, 1);
-        SteppedStore.drain(process.keeper);
+        SteppedStore.drain(process.housekeeper);
     }
 
     private static RetentionConfig days(int general, Map<TenantId, Integer> ofTenants) {
@@ -97,7 +97,7 @@ class TenantRetentionTest {
     private void keepFor(int minutes) {
         for (int passed = 0; passed < minutes; passed += 5) {
             clocks.advanceMillis(Duration.ofMinutes(5).toMillis());
-            SteppedStore.drain(process.keeper);
+            SteppedStore.drain(process.housekeeper);
         }
     }
 
@@ -323,7 +323,7 @@ class TenantRetentionTest {
             behind.setWrongBy(Duration.ofDays(jumpDays));
             for (int hour = 0; hour < 8; hour++) {
                 behind.advance(Duration.ofHours(1));
-                SteppedStore.drain(process.keeper);
+                SteppedStore.drain(process.housekeeper);
             }
             assertThat(process.store.retention.dropped().firstKeptOfAny()).isEqualTo(right.minusDays(6));
         }

@@ -105,7 +105,7 @@ class FollowerBacklogsTest {
             clocks.passSeconds(1);
         }
         finish(handoff, 5);
-        while (wal.keeper().step()) {
+        while (wal.housekeeper().step()) {
             // recycles the segments that only the metastore has not passed
         }
         assertThat(wal.oldest().bytes()).isPositive();

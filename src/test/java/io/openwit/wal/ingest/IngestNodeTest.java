@@ -141,7 +141,7 @@ class IngestNodeTest {
         assertThat(node.wal().clock().suspect()).isTrue();
 
         Files.createFile(dir.resolve("wal/clock-is-right"));
-        node.keeper().step();
+        node.housekeeper().step();
         node.writeLoop().step();
 
         assertThat(node.wal().clock().suspect()).isFalse();
@@ -457,7 +457,7 @@ class IngestNodeTest {
         }
         handoff.advance(last.end());
         handoff.commit();
-        while (node.keeper().step()) {
+        while (node.housekeeper().step()) {
             // until nothing is left to do
         }
         assertThat(dir.resolve("wal/000001.wal")).doesNotExist();
@@ -484,7 +484,7 @@ class IngestNodeTest {
             consume(TestBatches.parts(List.of(new Part(false, true, many))));
         }
         node.wal().follower("handoff", true);
-        while (node.keeper().step()) {
+        while (node.housekeeper().step()) {
             // until nothing is left to do
         }
         disk.crash();
@@ -617,7 +617,7 @@ class IngestNodeTest {
         int taken = 0;
         while (consume(TestBatches.ofBytes(flood, "flood " + taken, 60_000)) instanceof Outcome.Accepted) {
             taken++;
-            node.keeper().step();
+            node.housekeeper().step();
         }
 
         assertThat(taken * 60_000L).isBetween(maxBytes / 3, maxBytes * 2 / 3);
@@ -642,7 +642,7 @@ class IngestNodeTest {
             assertThat(consume(TestBatches.ofBytes(new TenantId("big"), "big " + i, 60_000))).isEqualTo(accepted(1, 0));
             assertThat(consume(TestBatches.ofBytes(new TenantId("small"), "s" + i, 100))).isEqualTo(accepted(1, 0));
             catchUp(storage);
-            node.keeper().step();
+            node.housekeeper().step();
         }
 
         assertThat(node.usedShare()).as("the load that the cluster sees").isLessThan(0.1);
@@ -657,14 +657,14 @@ class IngestNodeTest {
         int bytes = (int) (SEGMENT_BYTES * 0.6);
         for (int i = 0; consume(TestBatches.ofBytes("large " + i, bytes)) instanceof Outcome.Accepted; i++) {
             catchUp(storage);
-            node.keeper().step();
+            node.housekeeper().step();
         }
         assertThat(consume(TestBatches.ofBytes("tiny", 100))).isEqualTo(accepted(1, 0));
 
         assertThat(alarmsAfter(1).get("wal-full")).contains("processing.wal.max_bytes", "waits for output:vendor;");
         assertThat(alarmsAfter(30)).as("while the client waits to retry").containsKey("wal-full");
         catchUp(vendor);
-        while (node.keeper().step()) {
+        while (node.housekeeper().step()) {
             assertThat(poisonings).hasValue(0);
         }
         assertThat(alarmsAfter(11)).isEmpty();
@@ -679,7 +679,7 @@ class IngestNodeTest {
         while (consume(
                 TestBatches.ofBytes(new TenantId("flood"), "row " + taken, 60_000)) instanceof Outcome.Accepted) {
             taken++;
-            node.keeper().step();
+            node.housekeeper().step();
         }
 
         assertThat(alarmsAfter(30).get("wal-full")).contains("its share", "waits for handoff").doesNotContain("flood");
@@ -735,7 +735,7 @@ class IngestNodeTest {
                 storage.advance(frame.position());
             }
             storage.commit();
-            node.keeper().step();
+            node.housekeeper().step();
         }
     }
 

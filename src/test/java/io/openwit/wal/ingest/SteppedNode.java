@@ -72,7 +72,7 @@ public final class SteppedNode implements AutoCloseable {
     }
 
     public boolean stepKeeper() {
-        return node.keeper().step();
+        return node.housekeeper().step();
     }
 
     /// The node itself, for everything that needs no thread.

@@ -94,7 +94,7 @@ class RetentionLimitTest {
     @Test
     void aNodeThatDoubtsItsClockRejectsNoRowForItsAge() throws Exception {
         Reading reading = new Reading(Signal.LOGS, WEEK);
-        reading.reader.judgeTimes(false);
+        reading.reader.checkTimes(false);
 
         assertThat(reading.read(request(Signal.LOGS, OLD, TIME)).result.rows()).isEqualTo(1);
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.bytes.Bytes;
-import io.openwit.wire.elasticsearch.BulkTranscoder;
+import io.openwit.wire.elasticsearch.ElasticsearchTranscoder;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loki.LokiJsonTranscoder;
@@ -36,7 +36,7 @@ public final class ForeignTarget {
             case 1 -> new RemoteWriteTranscoder(true);
             case 2 -> new LokiTranscoder();
             case 3 -> LokiJsonTranscoder::toProtobuf;
-            default -> new BulkTranscoder("logs", false);
+            default -> new ElasticsearchTranscoder("logs", false);
         };
         Reading reading = transcoder instanceof RemoteWriteTranscoder ? METRICS : LOGS;
         reading.result.clear();
@@ -55,7 +55,7 @@ public final class ForeignTarget {
                 reading.result);
         reading.columns.endPart();
         transcoder.decoded(reading.result);
-        if (transcoder instanceof BulkTranscoder bulk) {
+        if (transcoder instanceof ElasticsearchTranscoder bulk) {
             assertThat(IntStream.range(0, bulk.actions().size()).filter(i -> bulk.failure(i).isEmpty()).count())
                     .isEqualTo(reading.result.rows());
         }

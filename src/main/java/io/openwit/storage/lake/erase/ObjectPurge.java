@@ -35,7 +35,7 @@ record ObjectPurge(DataFileRewriter rewriter, Signal signal, DiskUrlSet affected
         Set<String> unneeded = manifestsOf(iceberg);
         expire(iceberg);
 
-        // Writes the hint, so that no reader is led to an expired snapshot, and looks again for a set-back.
+        // Writes the hint, so that no reader is led to an expired snapshot, and looks again for an outdated ledger.
         LakeTable expired = rewriter.current(signal);
         for (Snapshot snapshot : expired.iceberg().snapshots()) {
             if (affectedIn(expired.iceberg(), snapshot).isPresent()) {

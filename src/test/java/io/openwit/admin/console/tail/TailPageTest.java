@@ -191,7 +191,7 @@ class TailPageTest {
             follower.advance(frame.end());
         }
         follower.commit();
-        while (wal.keeper().step()) {
+        while (wal.housekeeper().step()) {
             nowNanos++;
         }
 

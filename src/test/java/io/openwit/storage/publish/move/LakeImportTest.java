@@ -266,7 +266,7 @@ class LakeImportTest {
                 new NodeId("s1"), real.config(), real.objects(), hooked(real.ledger()), real.postgres(),
                 real.tables());
         publisher = new LakeConversion(node.store, hooked, new SecureRandom(), Runnable::run);
-        importer = new LakeImport(node.store, hooked, publisher, limits, new SecureRandom(), node.keeper);
+        importer = new LakeImport(node.store, hooked, publisher, limits, new SecureRandom(), node.housekeeper);
     }
 
     private LakeLedger hooked(LakeLedger real) {
@@ -305,7 +305,7 @@ class LakeImportTest {
     private void merge() throws IOException {
         for (int hours = 0; hours < 3; hours++) {
             clocks.advanceMillis(3_600_000);
-            SteppedStore.drain(node.keeper);
+            SteppedStore.drain(node.housekeeper);
         }
         assertThat(localFiles()).hasSize(1);
     }

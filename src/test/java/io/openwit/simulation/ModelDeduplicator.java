@@ -9,7 +9,7 @@ import java.util.Map;
 ///
 /// The model compares ages in nanoseconds, the WAL in units of 16.8 ms. Up to [#UNSURE_NANOS] after the end of a window
 /// both verdicts are correct, and the model adopts that of the WAL.
-final class ModelJudge {
+final class ModelDeduplicator {
     private static final long UNSURE_NANOS = 3L << 24;
 
     private final long rowWindowNanos;
@@ -23,7 +23,7 @@ final class ModelJudge {
         EITHER
     }
 
-    ModelJudge(long rowWindowNanos, long partWindowNanos) {
+    ModelDeduplicator(long rowWindowNanos, long partWindowNanos) {
         this.rowWindowNanos = rowWindowNanos;
         this.partWindowNanos = partWindowNanos;
     }

@@ -3,7 +3,7 @@ package io.openwit.wire.elasticsearch;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.elasticsearch.BulkTranscoder.Action;
+import io.openwit.wire.elasticsearch.ElasticsearchTranscoder.Action;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.JsonText;
 import io.openwit.wire.encoding.MalformedRequestException;
@@ -24,7 +24,7 @@ import java.util.List;
 /// Reads the pairs of lines in a bulk request: an action, and a document that [LogLine] reads. Not thread-safe.
 ///
 /// Source: Elasticsearch reference, "Bulk API".
-final class BulkLines {
+final class BulkRequestReader {
     static final String NO_OBJECT = "the document " + NdjsonTranscoder.NO_OBJECT;
     static final String ONLY_APPENDS = "only the actions index and create are supported";
 
@@ -50,7 +50,7 @@ final class BulkLines {
     private long actionLine;
     private final ByteSink attributes = new ByteSink(NdjsonTranscoder.MAX_LINE_BYTES);
 
-    BulkLines(byte[] body, int length, String index, RowRules rules, ReadResult result)
+    BulkRequestReader(byte[] body, int length, String index, RowRules rules, ReadResult result)
             throws MalformedRequestException {
         this.body = body;
         this.length = length;

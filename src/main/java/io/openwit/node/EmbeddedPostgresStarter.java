@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Starts the embedded Postgres and migrates its tables in the background, because that takes seconds. The node opens
 /// its ports first, if it can tell without Postgres which epochs Postgres knows.
-final class MetadataStart {
-    private static final Logger LOG = Logger.getLogger(MetadataStart.class.getName());
+final class EmbeddedPostgresStarter {
+    private static final Logger LOG = Logger.getLogger(EmbeddedPostgresStarter.class.getName());
 
     private final Wiring wiring;
     private final Path directory;
@@ -47,7 +47,7 @@ final class MetadataStart {
     private volatile @Nullable EmbeddedPostgresServer server;
     private volatile @Nullable CommandException failure;
 
-    MetadataStart(Wiring wiring) {
+    EmbeddedPostgresStarter(Wiring wiring) {
         this.wiring = wiring;
         directory = wiring.directory().resolve("postgres");
         note = new EpochFile(new FileDisk(), directory, Release.version(), wiring.get(NodeSettings.NODE_ID_KEY));

@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 /// What the workers of one gateway share. Each part is thread-safe; the constructor of [Gateway] describes them.
 ///
 /// @param buffers memory for requests and sealed batches
-record GatewayParts(
+record GatewayDependencies(
         GatewayConfig config, Supplier<Routes> routes, FingerprintKey key, Clocks clocks, BooleanSupplier clockSuspect,
         TenantRules rules, RejectedRowSink rejects, Telemetry telemetry, MemoryPermits permits, BufferPool buffers, BatchOriginGenerator origins,
         SeenSchemas schemas) {}

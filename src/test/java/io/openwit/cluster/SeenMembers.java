@@ -1,7 +1,7 @@
 package io.openwit.cluster;
 
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.Sighting;
+import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
@@ -13,36 +13,36 @@ import java.util.Map;
 import java.util.Set;
 
 /// Builds the members of a cluster as gossip would show them.
-final class Sightings {
-    private Sightings() {}
+final class SeenMembers {
+    private SeenMembers() {}
 
-    static ClusterView view(Sighting... members) {
+    static ClusterView view(SeenMember... members) {
         return new ClusterView(List.of(members));
     }
 
     /// A living ingest node with epoch 1 that takes work.
-    static Sighting ingest(String node) {
+    static SeenMember ingest(String node) {
         return ingest(node, 1, node + ":50051", MemberState.READY);
     }
 
-    static Sighting ingest(String node, long epoch, String bulk, MemberState state) {
+    static SeenMember ingest(String node, long epoch, String bulk, MemberState state) {
         return alive(node, epoch, MemberRole.INGEST, Map.of(RoutingPlanner.PORT_NAME, bulk), state, RoutingPlan.NONE);
     }
 
     /// A leading control node whose plan drains these nodes.
-    static Sighting leader(NodeId... draining) {
+    static SeenMember leader(NodeId... draining) {
         RoutingPlan plan = new RoutingPlan(1, 1, Set.of(draining), Set.of());
         return alive("c1", 1, MemberRole.CONTROL, Map.of(), MemberState.READY, plan);
     }
 
-    static Sighting silent(Sighting member) {
-        return new Sighting(member.member(), false, 0);
+    static SeenMember silent(SeenMember member) {
+        return new SeenMember(member.member(), false, 0);
     }
 
-    private static Sighting alive(
+    private static SeenMember alive(
             String node, long epoch, MemberRole role, Map<String, String> ports, MemberState state, RoutingPlan plan) {
         Member member =
                 new Member(new NodeId(node), epoch, Set.of(role), ports, state, Member.IDLE, 0, plan, 1, "test");
-        return new Sighting(member, true, 0);
+        return new SeenMember(member, true, 0);
     }
 }

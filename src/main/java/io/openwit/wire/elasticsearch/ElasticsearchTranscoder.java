@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Converts an Elasticsearch bulk request, or a single document, to OTLP. Notes for the answer what has become of each
 /// action.
-public final class BulkTranscoder implements Transcoder {
+public final class ElasticsearchTranscoder implements Transcoder {
     /// The answer has an item for each action, so their number and the size of the answer are limited.
     public static final int MAX_ACTIONS = 1 << 18;
 
@@ -52,25 +52,25 @@ public final class BulkTranscoder implements Transcoder {
 
     /// @param index for the actions that name none; may be empty
     /// @param areIdsHashes whether the client may give one id to equal events
-    public BulkTranscoder(String index, boolean areIdsHashes) {
+    public ElasticsearchTranscoder(String index, boolean areIdsHashes) {
         this(index, null, areIdsHashes);
     }
 
-    private BulkTranscoder(String index, @Nullable Action single, boolean areIdsHashes) {
+    private ElasticsearchTranscoder(String index, @Nullable Action single, boolean areIdsHashes) {
         this.areIdsHashes = areIdsHashes;
         this.index = index;
         this.single = single;
     }
 
     /// For a request whose body is one document.
-    public static BulkTranscoder ofDocument(String index, String id) {
-        return new BulkTranscoder(index, new Action("index", index, id), false);
+    public static ElasticsearchTranscoder ofDocument(String index, String id) {
+        return new ElasticsearchTranscoder(index, new Action("index", index, id), false);
     }
 
     /// The names of the actions in a bulk request. It does not read the documents.
     public static List<String> actionNames(byte[] body, int length) throws MalformedRequestException {
         List<String> names = new ArrayList<>();
-        BulkLines lines = new BulkLines(body, length, "", RowRules.NONE, new ReadResult());
+        BulkRequestReader lines = new BulkRequestReader(body, length, "", RowRules.NONE, new ReadResult());
         while (lines.nextAction()) {
             names.add(lines.action().name());
             if (names.size() > MAX_ACTIONS) {
@@ -87,7 +87,7 @@ public final class BulkTranscoder implements Transcoder {
         ends.truncate(0);
         rejected.clear();
         answerBytes = 0;
-        BulkLines lines = new BulkLines(body, length, index, rules, result);
+        BulkRequestReader lines = new BulkRequestReader(body, length, index, rules, result);
         if (single != null) {
             lines.takeAllFor(single);
             convert(lines, out);
@@ -98,7 +98,7 @@ public final class BulkTranscoder implements Transcoder {
         lines.close(out);
     }
 
-    private void convert(BulkLines lines, ByteSink out) throws MalformedRequestException {
+    private void convert(BulkRequestReader lines, ByteSink out) throws MalformedRequestException {
         Action action = lines.action();
         unread.set(actions.size(), !lines.document(out));
         ACTION_LIMIT.add(ends, out.length());
@@ -159,7 +159,7 @@ public final class BulkTranscoder implements Transcoder {
     /// Why an action has failed; empty if it has not. Rows that the decoder has rejected share one text.
     public String failure(int i) {
         if (unread.get(i)) {
-            return actions.get(i).stores() ? BulkLines.NO_OBJECT : BulkLines.ONLY_APPENDS;
+            return actions.get(i).stores() ? BulkRequestReader.NO_OBJECT : BulkRequestReader.ONLY_APPENDS;
         }
         return rejected.get(i) ? reasons : "";
     }

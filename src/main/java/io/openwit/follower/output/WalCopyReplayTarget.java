@@ -13,9 +13,9 @@ import java.util.Optional;
 /// A storage endpoint or an output of a node that recovers from the copy of its WAL.
 ///
 /// @param answered the batches that it has taken in earlier replays, for a recipient that would store them again
-public record WalCopyTarget(ResendTarget way, Optional<AnsweredBatches> answered, RejectedRows rejections) {
-    static WalCopyTarget of(Selection selection, ResendTarget.Connector connector, BatchDeadLetterStore deadLetters) {
-        return new WalCopyTarget(new ResendTarget(selection, connector), Optional.empty(), (deadLetter, sealed) -> {
+public record WalCopyReplayTarget(ResendTarget way, Optional<AnsweredBatches> answered, RejectedRows rejections) {
+    static WalCopyReplayTarget of(Selection selection, ResendTarget.Connector connector, BatchDeadLetterStore deadLetters) {
+        return new WalCopyReplayTarget(new ResendTarget(selection, connector), Optional.empty(), (deadLetter, sealed) -> {
             if (!deadLetters.keep(deadLetter, DeadLetterCodec.of(deadLetter.signal(), sealed))) {
                 throw new IOException(deadLetter.reason() + "; the dead letters are full: see deadletter.max_bytes");
             }
@@ -23,12 +23,12 @@ public record WalCopyTarget(ResendTarget way, Optional<AnsweredBatches> answered
     }
 
     /// As [ResendTarget#closed].
-    public static WalCopyTarget closed(String why) {
-        return new WalCopyTarget(ResendTarget.closed(why), Optional.empty(), (_, _) -> {});
+    public static WalCopyReplayTarget closed(String why) {
+        return new WalCopyReplayTarget(ResendTarget.closed(why), Optional.empty(), (_, _) -> {});
     }
 
-    public WalCopyTarget remembering(AnsweredBatches state) {
-        return new WalCopyTarget(way, Optional.of(state), rejections);
+    public WalCopyReplayTarget remembering(AnsweredBatches state) {
+        return new WalCopyReplayTarget(way, Optional.of(state), rejections);
     }
 
     /// Keeps the rows that the recipient has rejected, so that no later replay sends them.

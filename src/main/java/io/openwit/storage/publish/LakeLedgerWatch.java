@@ -28,8 +28,8 @@ import java.util.logging.Logger;
 /// The name of an endpoint may point to any storage node, so a batch without a claim may have been staged on another
 /// one. Each node therefore reports up to which time it has published what it took. A batch is missing only when all
 /// running nodes have passed the time at which this node was first asked for it.
-public final class LakeWatch implements PublishedBatches {
-    private static final Logger LOG = Logger.getLogger(LakeWatch.class.getName());
+public final class LakeLedgerWatch implements PublishedBatches {
+    private static final Logger LOG = Logger.getLogger(LakeLedgerWatch.class.getName());
 
     private static final Duration REPORT_EVERY = Duration.ofSeconds(2);
 
@@ -70,7 +70,7 @@ public final class LakeWatch implements PublishedBatches {
     }
 
     /// Call this before batches are staged.
-    public LakeWatch(DiskStore store, Lake lake, LakeConversion conversion) {
+    public LakeLedgerWatch(DiskStore store, Lake lake, LakeConversion conversion) {
         this.store = store;
         this.lake = lake;
         nodes = new NodeTable(lake.postgres(), lake.node());

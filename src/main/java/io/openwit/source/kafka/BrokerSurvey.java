@@ -10,11 +10,11 @@ import java.util.Set;
 /// @param leaders of all partitions, for people: `broker 3 at kafka3:9092`; empty if a partition has none
 /// @param ends the high watermarks of the partitions that were asked for, if their leader has answered
 /// @param unassigned partitions that no member of the group has; empty if the group's coordinator has not answered
-public record Survey(
+public record BrokerSurvey(
         Map<String, String> topicIds,
         Map<Partition, Optional<String>> leaders,
         Map<Partition, Long> ends,
         Set<Partition> unassigned) {
     /// The brokers have not answered.
-    static final Survey NONE = new Survey(Map.of(), Map.of(), Map.of(), Set.of());
+    static final BrokerSurvey NONE = new BrokerSurvey(Map.of(), Map.of(), Map.of(), Set.of());
 }
