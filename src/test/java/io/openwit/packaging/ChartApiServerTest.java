@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Helm installs the chart on a real API server, in namespaces that enforce the pod security level `restricted`.
@@ -37,7 +39,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag(Effort.WIDE)
 @EnabledOnOs(architectures = "amd64", disabledReason = "this version of etcd is confirmed only for x86-64")
 class ChartApiServerTest {
-    private static final String EARLIER_COMMIT = "2fb46439";
+    private static final List<String> RELEASES = List.of("2fb46439", "9aab346d");
     private static final String TOKEN = UUID.randomUUID().toString();
     private static final List<BackendProcess> SERVERS = new ArrayList<>();
 
@@ -114,15 +116,19 @@ class ChartApiServerTest {
         assertThat(all("pods")).isEmpty();
     }
 
-    /// Nightly, because continuous integration checks out no history.
+    static Stream<Arguments> releasesAndModes() {
+        return RELEASES.stream().flatMap(commit -> modes().stream().map(values -> Arguments.of(commit, values)));
+    }
+
+    /// Nightly, because the other runs of continuous integration check out no history.
     @Tag(Effort.NIGHTLY)
     @ParameterizedTest
-    @MethodSource("modes")
-    void anUpgradeFromTheEarlierChartChangesNoImmutableField(String values) throws Exception {
-        Needs.need(new ProcessBuilder("git", "cat-file", "-e", EARLIER_COMMIT).start().waitFor() == 0,
-                "the commit " + EARLIER_COMMIT + " is missing: use a clone with the whole history");
+    @MethodSource("releasesAndModes")
+    void anUpgradeFromAReleasedChartChangesNoImmutableField(String commit, String values) throws Exception {
+        Needs.need(new ProcessBuilder("git", "cat-file", "-e", commit).start().waitFor() == 0,
+                "the commit " + commit + " is missing: use a clone with the whole history");
         String earlier = directory + "/earlier.tgz";
-        Command.of("git", "archive", "--prefix=openwit/", "--output", earlier, EARLIER_COMMIT + ":" + CHART).run();
+        Command.of("git", "archive", "--prefix=openwit/", "--output", earlier, commit + ":" + CHART).run();
         helm("install", earlier, values);
 
         assertThat(helm("upgrade", CHART, values)).contains("STATUS: deployed", "REVISION: 2");

@@ -19,7 +19,7 @@ class ReleasedDataTest {
     private static final int ROWS = 400;
 
     @ParameterizedTest
-    @ValueSource(strings = {"89d7077", "50c5db9", "2fb4643"})
+    @ValueSource(strings = {"89d7077", "50c5db9", "2fb4643", "9aab346"})
     void everyRowIsThere(String release, @TempDir Path directory) throws Exception {
         ReleasedData.unpack(release, directory);
         Path data = directory.resolve("data");

@@ -15,6 +15,8 @@ import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Checks that the generated documents are what the code says, and that the names of released versions still exist.
 class ReferenceTest {
@@ -51,13 +53,15 @@ class ReferenceTest {
         all.assertAll();
     }
 
-    /// The list was taken from the build of that release, and includes the names of the earlier ones. Never remove
+    /// Each list was taken from the build of that release, and includes the names of the earlier ones. Never remove
     /// a line from it.
-    @Test
-    void everyNameOfRelease2fb4643IsStillThere() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"2fb4643", "9aab346"})
+    void everyNameOfAReleaseIsStillThere(String release) throws IOException {
         Set<String> present = pages.stream().flatMap(Page::names).collect(Collectors.toSet());
 
-        List<String> released = Files.readAllLines(Path.of("src/test/resources/reference/names-of-2fb4643.txt"));
+        List<String> released =
+                Files.readAllLines(Path.of("src/test/resources/reference/names-of-" + release + ".txt"));
 
         assertThat(released).isNotEmpty().filteredOn(name -> !present.contains(name)).as("names that are gone")
                 .isEmpty();
