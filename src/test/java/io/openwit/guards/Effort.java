@@ -47,6 +47,12 @@ public final class Effort {
         return of(inBuild, nightly) * FAULTS_SCALE;
     }
 
+    /// The seeds of `count` runs: consecutive numbers, which begin at `usualFirst` if [#SEED] is 1.
+    public static int[] seeds(int usualFirst, int count) {
+        int first = usualFirst + Math.floorMod(SEED - 1, 1 << 30);
+        return IntStream.range(first, first + count).toArray();
+    }
+
     /// Draws `inBuild` of the cases by [#SEED], and keeps their order. A nightly run gets all cases.
     public static <T> List<T> sample(List<T> cases, int inBuild) {
         if (IS_FULL || cases.size() <= inBuild) {

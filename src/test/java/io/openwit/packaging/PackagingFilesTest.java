@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Checks the Dockerfile, the Compose file, the systemd unit, the workflow and the scripts, without running them.
+/// Checks the Dockerfile, the Compose file, the systemd unit, the workflows and the scripts, without running them.
 @Tag(Effort.WIDE)
 class PackagingFilesTest {
     private static final Path DOCKERFILE = Path.of("packaging/docker/Dockerfile");
@@ -50,11 +50,13 @@ class PackagingFilesTest {
     }
 
     @Test
-    void theWorkflowPassesActionlint() throws Exception {
+    void theWorkflowsPassActionlint() throws Exception {
         // Without ShellCheck, actionlint silently leaves out the scripts.
         Needs.tool("shellcheck", "shellcheck");
 
-        assertThat(Command.of(Linters.actionlint(), ".github/workflows/build.yaml").run()).isEmpty();
+        for (String name : List.of("build", "nightly")) {
+            assertThat(Command.of(Linters.actionlint(), ".github/workflows/" + name + ".yaml").run()).isEmpty();
+        }
     }
 
     @Test

@@ -41,7 +41,7 @@ class NodeInJvmTest {
             }
             assertThat(Files.readString(Path.of("/proc/self/maps"))).doesNotContain(data.toString());
             assertThat(openFiles()).noneMatch(file -> file.startsWith(data));
-            await().atMost(Duration.ofSeconds(10)).pollInSameThread()
+            await().pollInSameThread()
                     .untilAsserted(() -> assertThat(threadsBesides(before)).isEmpty());
         }
     }
