@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.openwit</groupId>
   <artifactId>openwit</artifactId>
-  <version>0.3.0</version>
+  <version>0.5.0-SNAPSHOT</version>
   <name>OpenWit</name>
   <description>The write path for logs, traces and metrics</description>
   <licenses>
@@ -35,7 +35,7 @@
     <!-- Error Prone runs only the checks that fail a build. The profiles `warnings` and `nightly` add the others. -->
     <errorprone.checks>-XepDisableAllWarnings</errorprone.checks>
 
-    <!-- How many inputs each fuzz target gets in `nightly`, and each property of jqwik in a build. -->
+    <!-- How many inputs each fuzz target gets in `nightly`, and how many cases each test of io.openwit.guards.RandomCases draws in a build. -->
     <fuzz.runs>2000</fuzz.runs>
     <property.tries>300</property.tries>
 
@@ -57,6 +57,9 @@
     <tests.cpu.minutes>16</tests.cpu.minutes>
     <!-- Tags of JUnit: what only the profiles `nightly` and `deep` run. -->
     <tests.excluded>(second-kafka-client &amp; !each-kafka-client) | nightly</tests.excluded>
+    <!-- The seed of samples, random cases and simulations. -->
+    <openwit.seed>1</openwit.seed>
+    <simulation.first>${openwit.seed}</simulation.first>
     <!-- Whether tests run all their repetitions, or a sample. See io.openwit.guards.Effort. -->
     <openwit.nightly>false</openwit.nightly>
     <!-- The tests run too briefly to profit from C2, which would take a third of their CPU time. Huge pages save page faults. -->
@@ -102,6 +105,10 @@
       <dependency>
         <groupId>software.amazon.awssdk</groupId><artifactId>bom</artifactId>
         <version>${aws.version}</version><type>pom</type><scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>com.fasterxml.jackson</groupId><artifactId>jackson-bom</artifactId>
+        <version>2.22.2</version><type>pom</type><scope>import</scope>
       </dependency>
       <dependency>
         <groupId>org.junit</groupId><artifactId>junit-bom</artifactId>
@@ -235,16 +242,10 @@
     <dependency>
       <groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId><version>3.2</version>
     </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId><version>2.21.0</version>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><version>2.21.0</version>
-    </dependency>
-    <!-- The edition that gRPC brings. -->
-    <dependency>
-      <groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.6.0-android</version>
-    </dependency>
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
+    <!-- Replaces the edition for Android that gRPC brings. -->
+    <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.6.0-jre</version></dependency>
 
     <!-- Metrics and traces -->
     <dependency>
@@ -256,7 +257,17 @@
       <version>${prometheus.version}</version>
     </dependency>
     <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-sdk</artifactId></dependency>
-    <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-otlp</artifactId></dependency>
+    <dependency>
+      <groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-otlp</artifactId>
+      <exclusions>
+        <exclusion>
+          <groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-sender-okhttp</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-sender-jdk</artifactId><scope>runtime</scope>
+    </dependency>
 
     <!-- A real Kafka broker, which the demo and the tests start as a separate process. -->
     <dependency>
@@ -313,13 +324,15 @@
             <openwit.nightly>${openwit.nightly}</openwit.nightly>
             <openwit.stage>${tests.stage}</openwit.stage>
             <openwit.fuzz.runs>${fuzz.runs}</openwit.fuzz.runs>
-            <jqwik.tries.default>${property.tries}</jqwik.tries.default>
+            <openwit.seed>${openwit.seed}</openwit.seed>
+            <openwit.property.tries>${property.tries}</openwit.property.tries>
+            <simulation.first>${simulation.first}</simulation.first>
             <simulation.seeds>${simulation.seeds}</simulation.seeds>
             <simulation.samples>${simulation.samples}</simulation.samples>
             <openwit.faults.scale>${faults.scale}</openwit.faults.scale>
             <openwit.soak.seconds>${soak.seconds}</openwit.soak.seconds>
-            <!-- The order of the methods, apart from `runOrder`. Some early ones in the alphabet have deadlines that a cold JVM misses on a busy machine. -->
-            <junit.jupiter.testmethod.order.default>org.apache.maven.surefire.junitplatform.ReverseOrdering$ReverseMethodOrder</junit.jupiter.testmethod.order.default>
+            <!-- Clients with the Java SDK use its default sender. SpanExport chooses its own. -->
+            <io.opentelemetry.sdk.common.export.HttpSenderProvider>io.opentelemetry.exporter.sender.okhttp.internal.OkHttpHttpSenderProvider</io.opentelemetry.sdk.common.export.HttpSenderProvider>
             <junit.jupiter.execution.timeout.default>${test.minutes} m</junit.jupiter.execution.timeout.default>
             <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
           </systemPropertyVariables>
@@ -502,6 +515,11 @@
           <groupId>io.opentelemetry.proto</groupId><artifactId>opentelemetry-proto</artifactId>
           <version>1.11.0-alpha</version><scope>test</scope>
         </dependency>
+        <!-- Tests send as applications with the Java SDK do, and use OkHttp as a client of HTTP/2. -->
+        <dependency>
+          <groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-sender-okhttp</artifactId>
+          <scope>test</scope>
+        </dependency>
         <dependency><groupId>io.netty</groupId><artifactId>netty-pkitesting</artifactId><scope>test</scope></dependency>
         <!-- The registry that Spring Boot applications send metrics with. -->
         <dependency>
@@ -519,9 +537,6 @@
         </dependency>
         <dependency>
           <groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>4.3.0</version><scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><version>1.10.1</version><scope>test</scope>
         </dependency>
         <dependency>
           <groupId>com.code-intelligence</groupId><artifactId>jazzer-junit</artifactId>

@@ -12,6 +12,7 @@ import io.opentelemetry.proto.metrics.v1.MetricsData;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
+import io.openwit.guards.RandomCases;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -25,8 +26,6 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.StringJoiner;
 import java.util.zip.GZIPOutputStream;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -101,8 +100,12 @@ final class FileImportTest {
                 .containsExactly("shöp", "own");
     }
 
-    @Property
-    void anyMixtureInAnyEncodingKeepsEveryRow(@ForAll long seed) throws Exception {
+    @Test
+    void anyMixtureInAnyEncodingKeepsEveryRow() {
+        RandomCases.check(FileImportTest::assertMixtureKeepsEveryRow);
+    }
+
+    private static void assertMixtureKeepsEveryRow(long seed) throws Exception {
         Random random = new Random(seed);
         List<String> bodies = new ArrayList<>();
         StringBuilder text = new StringBuilder();
@@ -143,8 +146,12 @@ final class FileImportTest {
                 .doesNotContainAnyElementsOf(keys);
     }
 
-    @Property(tries = 6)
-    void eachPointOfALargeRequestKeepsTheMembersThatFollowIt(@ForAll long seed) throws Exception {
+    @Test
+    void eachPointOfALargeRequestKeepsTheMembersThatFollowIt() {
+        RandomCases.check(6, FileImportTest::assertPointsKeepTheirMembers);
+    }
+
+    private static void assertPointsKeepTheirMembers(long seed) throws Exception {
         Random random = new Random(seed);
         List<String> expected = new ArrayList<>();
         StringJoiner metrics = new StringJoiner(",");

@@ -2,6 +2,7 @@ package io.openwit.wire.loglines;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.RandomCases;
 import io.openwit.wire.loglines.LinePrefixParser.Head;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -11,8 +12,8 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
 import java.util.Random;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -58,8 +59,16 @@ final class LinePrefixParserTest {
                 .containsExactly(time == null ? 0 : nanos(time), level == null ? "" : level);
     }
 
-    @Property
-    void eachFormGivesBackAnyMomentOfTheLastYearWhateverTheMessage(@ForAll long seed, @ForAll String message) {
+    @Test
+    void eachFormGivesBackAnyMomentOfTheLastYearWhateverTheMessage() {
+        RandomCases.check(seed -> {
+            for (String message : List.of("", "\0", " ", "\uFFFD", anyText(new SplittableRandom(seed)))) {
+                assertEachFormIsRead(seed, message);
+            }
+        });
+    }
+
+    private static void assertEachFormIsRead(long seed, String message) {
         Instant time = WRITTEN.minusSeconds(new Random(seed).nextInt(360 * 86_400));
 
         for (String form : List.of("'<14>1 'yyyy-MM-dd'T'HH:mm:ssXXX", "'<14>'MMM ppd HH:mm:ss' host'",
@@ -68,9 +77,17 @@ final class LinePrefixParserTest {
             String start = DateTimeFormatter.ofPattern(form, Locale.US).format(time.atZone(ZONE));
             Head head = HEADS.read(start + ' ' + message);
 
-            assertThat(head.nanos()).as(form).isEqualTo(nanos(time));
-            assertThat(head.level()).as(form).isEqualToIgnoringCase("info");
+            assertThat(head.nanos()).as("%s with [%s]", form, message).isEqualTo(nanos(time));
+            assertThat(head.level()).as("%s with [%s]", form, message).isEqualToIgnoringCase("info");
         }
+    }
+
+    /// Up to 255 characters, from ASCII with its control characters or from all of Unicode.
+    private static String anyText(SplittableRandom random) {
+        int end = List.of(0x80, 0x1_0000, Character.MAX_CODE_POINT + 1).get(random.nextInt(3));
+        int[] text = random.ints(0, end).filter(code -> Character.getType(code) != Character.SURROGATE)
+                .limit(random.nextInt(random.nextBoolean() ? 16 : 256)).toArray();
+        return new String(text, 0, text.length);
     }
 
     @ParameterizedTest

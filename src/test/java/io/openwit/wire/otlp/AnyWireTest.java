@@ -5,29 +5,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.Message;
 import io.openwit.base.model.Signal;
 import io.openwit.guards.Effort;
+import io.openwit.guards.RandomCases;
 import java.util.SplittableRandom;
-import net.jqwik.api.EdgeCasesMode;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.ShrinkingMode;
-import net.jqwik.api.Tag;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /// The encoding of a request changes neither its sealed rows, byte for byte, nor its fingerprints.
 @Tag(Effort.SLOW)
 class AnyWireTest {
-    @Property(shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
-    void logsAreReadFromAnyWire(@ForAll long seed) throws Exception {
-        assertSame(Signal.LOGS, seed);
+    @Test
+    void logsAreReadFromAnyWire() {
+        RandomCases.check(seed -> assertSame(Signal.LOGS, seed));
     }
 
-    @Property(shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
-    void spansAreReadFromAnyWire(@ForAll long seed) throws Exception {
-        assertSame(Signal.TRACES, seed);
+    @Test
+    void spansAreReadFromAnyWire() {
+        RandomCases.check(seed -> assertSame(Signal.TRACES, seed));
     }
 
-    @Property(shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
-    void metricsAreReadFromAnyWire(@ForAll long seed) throws Exception {
-        assertSame(Signal.METRICS, seed);
+    @Test
+    void metricsAreReadFromAnyWire() {
+        RandomCases.check(seed -> assertSame(Signal.METRICS, seed));
     }
 
     private static void assertSame(Signal signal, long seed) throws Exception {

@@ -10,6 +10,7 @@ import io.opentelemetry.proto.common.v1.KeyValue;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.guards.Effort;
+import io.openwit.guards.RandomCases;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.read.SealedRows;
 import io.openwit.wire.encoding.ByteSink;
@@ -21,12 +22,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
-import net.jqwik.api.EdgeCasesMode;
-import net.jqwik.api.Example;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.ShrinkingMode;
-import net.jqwik.api.Tag;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /// Tests the round trip OTLP → columns → sealed → opened → OTLP with random values in every field of the protocol. The
 /// differences that [CanonicalOtlp] describes are allowed.
@@ -43,24 +40,24 @@ class RoundTripTest {
             KeyValue.getDescriptor().findFieldByName("key_strindex"),
             AnyValue.getDescriptor().findFieldByName("string_value_strindex"));
 
-    @Property(shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
-    void logsComeBackAsTheyCame(@ForAll long seed) throws Exception {
-        assertComesBack(Signal.LOGS, seed);
+    @Test
+    void logsComeBackAsTheyCame() {
+        RandomCases.check(seed -> assertComesBack(Signal.LOGS, seed));
     }
 
-    @Property(shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
-    void spansComeBackAsTheyCame(@ForAll long seed) throws Exception {
-        assertComesBack(Signal.TRACES, seed);
+    @Test
+    void spansComeBackAsTheyCame() {
+        RandomCases.check(seed -> assertComesBack(Signal.TRACES, seed));
     }
 
-    @Property(shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
-    void metricsComeBackAsTheyCame(@ForAll long seed) throws Exception {
-        assertComesBack(Signal.METRICS, seed);
+    @Test
+    void metricsComeBackAsTheyCame() {
+        RandomCases.check(seed -> assertComesBack(Signal.METRICS, seed));
     }
 
     /// A field that a later release of the protocol adds is generated automatically. It fails this test until the
     /// decoder and the writer support it.
-    @Example
+    @Test
     void everyFieldOfTheProtosIsDrawnAndComesBack() throws Exception {
         Set<FieldDescriptor> reachable = new HashSet<>();
         Set<FieldDescriptor> drawn = new HashSet<>();

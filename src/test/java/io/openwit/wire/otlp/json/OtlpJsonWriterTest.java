@@ -14,16 +14,13 @@ import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.opentelemetry.proto.logs.v1.ResourceLogs;
 import io.opentelemetry.proto.logs.v1.ScopeLogs;
 import io.openwit.base.model.Signal;
+import io.openwit.guards.RandomCases;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.DrawnOtlp;
 import java.util.Arrays;
 import java.util.SplittableRandom;
-import net.jqwik.api.EdgeCasesMode;
-import net.jqwik.api.Example;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.ShrinkingMode;
+import org.junit.jupiter.api.Test;
 
 /// The files read by `GoldenBatchTest` show the format of the JSON.
 class OtlpJsonWriterTest {
@@ -54,8 +51,12 @@ class OtlpJsonWriterTest {
         return "{\"resourceLogs\":[{\"scopeLogs\":[{\"logRecords\":[{" + members + "}]}]}]}";
     }
 
-    @Property(shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
-    void theJsonSourceReadsTheSameRequest(@ForAll Signal signal, @ForAll long seed) throws Exception {
+    @Test
+    void theJsonSourceReadsTheSameRequest() {
+        RandomCases.check(seed -> assertReadsTheSame(Signal.values()[Math.floorMod(seed, Signal.values().length)], seed));
+    }
+
+    private static void assertReadsTheSame(Signal signal, long seed) throws Exception {
         Message request = new DrawnOtlp(new SplittableRandom(seed)).draw(signal);
 
         byte[] json = json(signal, request.toByteArray()).getBytes(UTF_8);
@@ -66,7 +67,7 @@ class OtlpJsonWriterTest {
         assertThat(back).isEqualTo(request);
     }
 
-    @Example
+    @Test
     void partsOfASplitMessageAreMerged() throws Exception {
         ByteString first = body(AnyValue.newBuilder().setArrayValue(strings("a")).build());
         ByteString second = body(AnyValue.newBuilder().setArrayValue(strings("b")).build());
@@ -76,7 +77,7 @@ class OtlpJsonWriterTest {
                         "\"body\":{\"arrayValue\":{\"values\":[{\"stringValue\":\"a\"},{\"stringValue\":\"b\"}]}}"));
     }
 
-    @Example
+    @Test
     void theLastMemberOfAOneofStands() throws Exception {
         ByteString array = AnyValue.newBuilder().setArrayValue(strings("a")).build().toByteString();
         ByteString text = AnyValue.newBuilder().setStringValue("t").build().toByteString();
@@ -94,7 +95,7 @@ class OtlpJsonWriterTest {
                 .build();
     }
 
-    @Example
+    @Test
     void unknownFieldsAreLeftOutAndInvalidTextIsCorrected() throws Exception {
         ByteString text = field(3, ByteString.copyFrom(new byte[] {'a', (byte) 0xff, '"'}));
         ByteString unknown = field(99, ByteString.copyFromUtf8("?"));
@@ -103,7 +104,7 @@ class OtlpJsonWriterTest {
                 .isEqualTo(record("\"severityText\":\"a\ufffd\\\"\""));
     }
 
-    @Example
+    @Test
     void aTruncatedOrTooDeeplyNestedRequestIsRefused() {
         byte[] whole = ExportLogsServiceRequest.newBuilder()
                 .addResourceLogs(ResourceLogs.newBuilder()
