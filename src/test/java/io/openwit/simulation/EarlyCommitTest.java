@@ -3,6 +3,7 @@ package io.openwit.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.openwit.guards.Effort;
 import io.openwit.source.kafka.CommitRun;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -29,7 +30,7 @@ class EarlyCommitTest {
 
     @Test
     void nothingIsCommittedThatTheNodeHasNotTaken() throws IOException {
-        for (long seed = 1; seed <= SEEDS; seed++) {
+        for (long seed : Effort.seeds(1, SEEDS)) {
             assertThat(CommitRun.violation(directory, seed)).as("seed %d", seed).isEmpty();
         }
     }

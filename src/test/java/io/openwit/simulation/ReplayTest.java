@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.guards.Effort;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.ingest.SteppedNode;
@@ -50,7 +51,7 @@ class ReplayTest {
     @Test
     void theSameBytesGiveTheSameBatchesAndTheSameVerdictsOnWhatComesNext() {
         Simulation.quietly(() -> {
-            for (int seed = 0; seed < SEEDS; seed++) {
+            for (int seed : Effort.seeds(0, SEEDS)) {
                 World world = world(seed);
                 List<Sent> probes = new ArrayList<>();
                 world.ledger().all().forEach(sent -> probes.add(world.traffic().repeat(sent)));
@@ -86,7 +87,7 @@ class ReplayTest {
     @Test
     void threeCrashesInsideAReplayChangeNeitherIdsNorRowsNorOrder() {
         Simulation.quietly(() -> {
-            for (int seed = 0; seed < SEEDS; seed++) {
+            for (int seed : Effort.seeds(0, SEEDS)) {
                 World world = world(seed);
                 Map<BatchId, String> whole = new LinkedHashMap<>();
                 follow(world, world.disk().afterKill(), whole, Integer.MAX_VALUE);

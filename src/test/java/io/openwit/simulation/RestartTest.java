@@ -66,7 +66,7 @@ class RestartTest {
 
     @Test
     void aPositionWhoseForceFailedIsForcedBeforeAnythingIsRecycledBehindIt() {
-        for (int seed = 0; seed < DRAWS; seed++) {
+        for (int seed : Effort.seeds(0, DRAWS)) {
             world = new World(seed, Mutation.NONE, 8);
             Simulation.quietly(() -> {
                 world.start();
@@ -142,7 +142,7 @@ class RestartTest {
 
     @Test
     void noBatchOvertakesAnotherOfItsGroupWhereThePowerTookAPartOfIt() {
-        for (int seed = 0; seed < Effort.of(2, 10) * DRAWS; seed++) {
+        for (int seed : Effort.seeds(0, Effort.of(2, 10) * DRAWS)) {
             world = new World(seed, Mutation.NONE, 8);
             Simulation.quietly(() -> {
                 world.start();
@@ -168,7 +168,7 @@ class RestartTest {
     /// says that the group was refused.
     @Test
     void aGroupThatTheDiskWasTooFullForIsNotTakenForOneOfTheLog() {
-        for (int seed = 0; seed < DRAWS; seed++) {
+        for (int seed : Effort.seeds(0, DRAWS)) {
             world = new World(seed, Mutation.NONE, 8);
             Simulation.quietly(() -> {
                 world.start();

@@ -110,7 +110,9 @@ class LostAnswersTest {
     @Test
     void aCallWhoseDeadlineHasPassed() {
         ManagedChannel channel = channel();
-        assertThatThrownBy(() -> stub(channel).withDeadlineAfter(Duration.ofSeconds(2)).export(LOG))
+        // An empty request connects and loads the classes, so that the deadline has to cover only the call.
+        stub(channel).export(ExportLogsServiceRequest.getDefaultInstance());
+        assertThatThrownBy(() -> stub(channel).withDeadlineAfter(Duration.ofSeconds(4)).export(LOG))
                 .isInstanceOf(StatusRuntimeException.class)
                 .hasMessageContaining("DEADLINE_EXCEEDED");
         channel.shutdownNow();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
+import io.openwit.guards.Effort;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,7 +64,7 @@ class CertificateChainTest {
                 sameKey.copy().notBefore(now.plus(Duration.ofDays(9))).notAfter(later).buildIssuedBy(root),
                 Authority.leaf("door").keyPair(own.getKeyPair()).notAfter(yesterday).buildIssuedBy(issuer)));
 
-        for (int seed = 0; seed < 20; seed++) {
+        for (int seed : Effort.seeds(0, 20)) {
             Collections.shuffle(all, new Random(seed));
             TlsFiles files = files(own, all);
 

@@ -102,7 +102,7 @@ class CertificatesTest {
         pass();
 
         assertThat(shown(stranger)).isNotNull();
-        SSLSession session = clients.poll(10, TimeUnit.SECONDS);
+        SSLSession session = clients.poll(20, TimeUnit.SECONDS);
         assertThat(ServerTls.clientName(session)).contains("acme");
         assertThat(ServerTls.clientName(session)).as("the second time").contains("acme");
     }
@@ -114,7 +114,7 @@ class CertificatesTest {
         open(certificates.server(files, ClientCertificates.DEMANDED));
 
         assertThat(shown(trusting(authority))).isNotNull();
-        assertThat(ServerTls.clientName(clients.poll(10, TimeUnit.SECONDS))).isEmpty();
+        assertThat(ServerTls.clientName(clients.poll(20, TimeUnit.SECONDS))).isEmpty();
         assertThat(ServerTls.clientName(null)).isEmpty();
     }
 

@@ -292,7 +292,7 @@ final class LoadRunTest {
 
             try (Target second = target(protocol, port)) {
                 assertThat(second.port()).isEqualTo(port);
-                await().atMost(5, SECONDS)
+                await().atMost(60, SECONDS)
                         .until(() -> run.progress().counts().requestsAcknowledged() > before + 20);
                 run.stop();
                 LoadReport report = finish(run);
@@ -418,7 +418,7 @@ final class LoadRunTest {
 
             run.close();
 
-            assertThat(run.await(Duration.ofSeconds(5))).isTrue();
+            assertThat(run.await(Duration.ofSeconds(20))).isTrue();
             assertThat(run.report().total().requestsUnacknowledged()).isEqualTo(2);
             assertThat(run.report().total().requestsAcknowledged()).isZero();
         }

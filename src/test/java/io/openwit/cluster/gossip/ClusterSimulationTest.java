@@ -2,6 +2,7 @@ package io.openwit.cluster.gossip;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.guards.Effort;
 import java.util.Set;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -21,7 +22,7 @@ class ClusterSimulationTest {
     void gatewaysAgreeOnTheLivingNodesWhateverTheNetworkLoses() {
         MEMBERS.setLevel(Level.OFF);
         Integer only = Integer.getInteger("simulation.cluster.seed");
-        for (int seed = only == null ? 1 : only; seed <= (only == null ? SEEDS : only); seed++) {
+        for (int seed : only == null ? Effort.seeds(1, SEEDS) : new int[] {only}) {
             run(seed);
         }
         MEMBERS.setLevel(null);
@@ -34,9 +35,8 @@ class ClusterSimulationTest {
                 cluster.storm(STORM_TICKS / 3);
                 cluster.calm();
                 assertThat(Set.copyOf(cluster.tables())).as("different tables").hasSize(1);
-                Set<String> free = cluster.free();
-                if (!free.isEmpty()) {
-                    assertThat(cluster.tables().getFirst()).containsExactlyInAnyOrderElementsOf(free);
+                if (!cluster.free().isEmpty()) {
+                    assertThat(cluster.tables().getFirst()).containsExactlyInAnyOrderElementsOf(cluster.expectedTable());
                 }
             }
         } catch (AssertionError e) {

@@ -97,9 +97,26 @@ final class SimulatedCluster {
     /// Repairs the network, and changes nothing more. One control node leads.
     void calm() {
         loss = 0;
+        stopUnrecognisedOldStarts();
         lead();
         for (int i = 0; i < CALM_TICKS; i++) {
             pass();
+        }
+    }
+
+    /// A gateway cannot know that a start is replaced, if the later starts have ended before it heard them. The
+    /// operator stops such a process. Other replaced starts keep running, and the gateways must ignore them.
+    private void stopUnrecognisedOldStarts() {
+        for (Start start : starts) {
+            NodeId node = start.member.node();
+            long epoch = start.member.epoch();
+            boolean hasRunningSuccessor = starts.stream().anyMatch(
+                    other -> other.isRunning && other.member.node().equals(node) && other.member.epoch() > epoch);
+            if (start.isRunning && epoch < epochs.get(node.value()) && !hasRunningSuccessor
+                    && gateways.stream().anyMatch(gateway -> gateway.newest.getOrDefault(node, 0L) <= epoch)) {
+                start.isRunning = false;
+                start.stoppedTick = tick;
+            }
         }
     }
 
@@ -160,19 +177,33 @@ final class SimulatedCluster {
 
     /// The ingest nodes whose latest start runs, takes rows and has room.
     Set<String> free() {
-        Set<String> free = new TreeSet<>();
+        return ready(true);
+    }
+
+    /// The free nodes, and the full ones too if they outnumber the free ones.
+    Set<String> expectedTable() {
+        Set<String> table = free();
+        Set<String> full = ready(false);
+        if (full.size() > table.size()) {
+            table.addAll(full);
+        }
+        return table;
+    }
+
+    private Set<String> ready(boolean hasRoom) {
+        Set<String> ready = new TreeSet<>();
         for (Start start : starts) {
             Member member = start.member;
             if (start.isRunning
                     && epochs.get(member.node().value()) == member.epoch()
                     && member.roles().contains(MemberRole.INGEST)
                     && member.state() == MemberState.READY
-                    && member.capacity() > 0
+                    && (member.capacity() > 0) == hasRoom
                     && !plan.draining().contains(member.node())) {
-                free.add(member.node().value());
+                ready.add(member.node().value());
             }
         }
-        return free;
+        return ready;
     }
 
     /// One gateway, with what it has heard.

@@ -343,6 +343,8 @@ class HandoffTest {
                 telemetry.alarms().standing().getOrDefault("storage-unreachable", ""))
                 .contains("not responded for 300 ms")
                 .contains("grpc://127.0.0.1:" + storage.port()));
+        // A cold JVM may need the whole timeout to connect.
+        await().until(() -> !storage.received().isEmpty());
         storage.react((id, answers) -> answers.answer(id));
         awaitStored();
         assertThat(storage.timesReceived()).hasSize(1);

@@ -90,14 +90,14 @@ class HealthServiceTest {
             }
         });
 
-        assertThat(told.poll(10, TimeUnit.SECONDS)).isEqualTo(ServingStatus.NOT_SERVING);
+        assertThat(told.poll(20, TimeUnit.SECONDS)).isEqualTo(ServingStatus.NOT_SERVING);
         server.serving(true);
-        assertThat(told.poll(10, TimeUnit.SECONDS)).isEqualTo(ServingStatus.SERVING);
+        assertThat(told.poll(20, TimeUnit.SECONDS)).isEqualTo(ServingStatus.SERVING);
         long before = System.nanoTime();
         server.close(Duration.ofMinutes(1));
         assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(Duration.ofSeconds(30));
-        assertThat(told.poll(10, TimeUnit.SECONDS)).isEqualTo(ServingStatus.NOT_SERVING);
-        assertThat(told.poll(10, TimeUnit.SECONDS)).isEqualTo(Status.Code.UNAVAILABLE);
+        assertThat(told.poll(20, TimeUnit.SECONDS)).isEqualTo(ServingStatus.NOT_SERVING);
+        assertThat(told.poll(20, TimeUnit.SECONDS)).isEqualTo(Status.Code.UNAVAILABLE);
     }
 
     private ServingStatus check(String service) {

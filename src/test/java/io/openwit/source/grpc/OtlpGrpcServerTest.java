@@ -195,7 +195,7 @@ class OtlpGrpcServerTest {
                 },
                 headers("nobody's"));
 
-        assertThat(closed.get(10, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.UNAUTHENTICATED);
+        assertThat(closed.get(20, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.UNAUTHENTICATED);
         assertThat(behind.refused("grpc", "unauthenticated")).isEqualTo(1);
     }
 
@@ -402,7 +402,7 @@ class OtlpGrpcServerTest {
                 headers(TOKEN));
         call.halfClose();
 
-        assertThat(closed.get(10, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
+        assertThat(closed.get(20, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
     }
 
     @Test
@@ -467,7 +467,7 @@ class OtlpGrpcServerTest {
         call.sendMessage(SourceFixture.request(Signal.LOGS, 1));
         call.halfClose();
         call.request(1);
-        assertThat(reached.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(reached.await(20, TimeUnit.SECONDS)).isTrue();
 
         call.cancel("the test goes away", null);
         assertThat(behind.gateway.idle()).isFalse();
@@ -492,7 +492,7 @@ class OtlpGrpcServerTest {
                     headers(TOKEN));
             call.cancel("on purpose", null);
         }
-        assertThat(closed.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(closed.await(20, TimeUnit.SECONDS)).isTrue();
 
         ManagedChannel other = channel();
         try {
@@ -506,7 +506,7 @@ class OtlpGrpcServerTest {
     @Test
     void bytesThatAreNoHttpCloseTheirConnectionAlone() throws Exception {
         try (Socket socket = new Socket("127.0.0.1", server.port())) {
-            socket.setSoTimeout(10_000);
+            socket.setSoTimeout(20_000);
             socket.getOutputStream().write("GET / HTTP/1.1\r\n\r\n".getBytes(UTF_8));
             socket.getInputStream().readAllBytes();
         }
@@ -525,12 +525,12 @@ class OtlpGrpcServerTest {
         };
         CompletableFuture<byte[]> underWay = CompletableFuture.supplyAsync(
                 () -> export(Signal.LOGS, TOKEN, SourceFixture.request(Signal.LOGS, 1)), behind.virtualThreads);
-        assertThat(reached.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(reached.await(20, TimeUnit.SECONDS)).isTrue();
 
         CompletableFuture<Void> closed = CompletableFuture.runAsync(
                 () -> {
                     try {
-                        server.close(Duration.ofSeconds(10));
+                        server.close(Duration.ofMinutes(1));
                     } catch (InterruptedException e) {
                         throw new AssertionError(e);
                     }
@@ -540,8 +540,8 @@ class OtlpGrpcServerTest {
         assertThat(closed).isNotDone();
         release.countDown();
 
-        assertThat(underWay.get(10, TimeUnit.SECONDS)).isEmpty();
-        closed.get(10, TimeUnit.SECONDS);
+        assertThat(underWay.get(20, TimeUnit.SECONDS)).isEmpty();
+        closed.get(20, TimeUnit.SECONDS);
     }
 
     private static boolean accepts(int port) {

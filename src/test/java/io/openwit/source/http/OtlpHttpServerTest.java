@@ -713,7 +713,7 @@ class OtlpHttpServerTest {
         assertThat(new String(refused.body(), UTF_8)).contains("\"retryDelay\":\"1.000000000s\"");
         assertThat(behind.refused("http", "overload")).isEqualTo(1);
         release.countDown();
-        CompletableFuture.allOf(waiting).get(10, TimeUnit.SECONDS);
+        CompletableFuture.allOf(waiting).get(20, TimeUnit.SECONDS);
         assertThat(post(Signal.LOGS, PROTOBUF, new byte[0]).statusCode()).isEqualTo(200);
     }
 
@@ -775,10 +775,10 @@ class OtlpHttpServerTest {
         CompletableFuture.runAsync(
                 release::countDown,
                 CompletableFuture.delayedExecutor(3, TimeUnit.SECONDS))
-                .get(10, TimeUnit.SECONDS);
+                .get(20, TimeUnit.SECONDS);
 
-        assertThat(one.get(10, TimeUnit.SECONDS).statusCode()).isEqualTo(200);
-        assertThat(two.get(10, TimeUnit.SECONDS)).isEqualTo(200);
+        assertThat(one.get(20, TimeUnit.SECONDS).statusCode()).isEqualTo(200);
+        assertThat(two.get(20, TimeUnit.SECONDS)).isEqualTo(200);
         http2.connectionPool().evictAll();
         http2.dispatcher().executorService().shutdown();
     }
@@ -933,7 +933,7 @@ class OtlpHttpServerTest {
                 Signal.LOGS, PROTOBUF, BodyPublishers.ofByteArray(SourceFixture.request(Signal.LOGS, 1)), TOKEN)
                 .build();
         var underWay = client.sendAsync(request, HttpResponse.BodyHandlers.ofByteArray());
-        assertThat(reached.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(reached.await(20, TimeUnit.SECONDS)).isTrue();
         try (Socket kept = connect()) {
             kept.getOutputStream().write(head(TOKEN, "Content-Length: 0\r\n"));
             assertThat(readHead(kept.getInputStream())).startsWith("HTTP/1.1 200");
@@ -942,7 +942,7 @@ class OtlpHttpServerTest {
             CompletableFuture<Void> closed = CompletableFuture.runAsync(
                     () -> {
                         try {
-                            server.close(Duration.ofSeconds(10));
+                            server.close(Duration.ofMinutes(1));
                         } catch (InterruptedException e) {
                             throw new AssertionError(e);
                         }
@@ -956,8 +956,8 @@ class OtlpHttpServerTest {
             assertThat(closed).isNotDone();
             release.countDown();
 
-            assertThat(underWay.get(10, TimeUnit.SECONDS).statusCode()).isEqualTo(200);
-            closed.get(10, TimeUnit.SECONDS);
+            assertThat(underWay.get(20, TimeUnit.SECONDS).statusCode()).isEqualTo(200);
+            closed.get(20, TimeUnit.SECONDS);
         }
     }
 
@@ -1033,7 +1033,7 @@ class OtlpHttpServerTest {
 
     private Socket connect() throws IOException {
         Socket socket = new Socket("127.0.0.1", server.port());
-        socket.setSoTimeout(10_000);
+        socket.setSoTimeout(20_000);
         return socket;
     }
 

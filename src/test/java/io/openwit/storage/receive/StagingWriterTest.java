@@ -10,6 +10,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.files.DiskStore;
@@ -60,7 +61,7 @@ class StagingWriterTest {
     void noRowIsLostWhateverSeveralNodesHaveRemoved() throws Exception {
         ByteBuffer sealed = SealedLogs.of("acme", 1, "a");
         try (StagingWriter stagingWriter = stagingWriter()) {
-            for (int seed = 1; seed <= SEEDS; seed++) {
+            for (int seed : Effort.seeds(1, SEEDS)) {
                 Random random = new Random(seed);
                 Set<Integer> sent = new TreeSet<>();
                 List<Copy> copies = copies(seed, random, sent);

@@ -217,7 +217,7 @@ class TwoNodesTest {
     /// converts and merges its files and starts again, and a node's archive is restored.
     @Test
     void noRowIsLostWhateverHappensBetweenTheCopies() throws Exception {
-        for (long seed = 1; seed <= Effort.of(1, 5); seed++) {
+        for (long seed : Effort.seeds(1, Effort.of(1, 5))) {
             Random random = new Random(seed);
             Path home = dir.resolve("seed-" + seed);
             TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);

@@ -3,6 +3,7 @@ package io.openwit.wal.ingest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.openwit.guards.Effort;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -172,7 +173,7 @@ class DedupWindowTest {
 
     @Test
     void theWindowBehavesAsAMapWithTimes() {
-        long seed = System.identityHashCode(new Object());
+        long seed = Effort.SEED;
         Random random = new Random(seed);
         for (int maxEntries : new int[] {1, 7, 1000, 1024, 3000}) {
             Model model = new Model(maxEntries);

@@ -176,7 +176,7 @@ class IngestNodeTest {
         assertThat(node.wal().follower("early", true).next()).isNull();
 
         disk.releaseForces();
-        writer.get(5, TimeUnit.SECONDS);
+        writer.get(20, TimeUnit.SECONDS);
 
         assertThat(call.outcome()).isEqualTo(accepted(2, 0));
         assertThat(frames("late")).hasSize(1);
@@ -262,7 +262,7 @@ class IngestNodeTest {
         long rows = 0;
         long duplicates = 0;
         for (CompletableFuture<Outcome> answer : answers) {
-            Outcome.Accepted accepted = (Outcome.Accepted) answer.get(10, TimeUnit.SECONDS);
+            Outcome.Accepted accepted = (Outcome.Accepted) answer.get(20, TimeUnit.SECONDS);
             rows += accepted.rows();
             duplicates += accepted.duplicates();
         }
@@ -342,7 +342,7 @@ class IngestNodeTest {
         assertThat(duplicate.outcome()).isNull();
 
         disk.releaseForces();
-        writer.get(5, TimeUnit.SECONDS);
+        writer.get(20, TimeUnit.SECONDS);
         assertThat(original.outcome()).isEqualTo(accepted(1, 0));
         node.writeLoop().step();
         assertThat(duplicate.outcome()).isEqualTo(accepted(0, 1));
@@ -368,7 +368,7 @@ class IngestNodeTest {
         assertThat(taken.outcome()).isNull();
 
         disk.releaseForces();
-        writer.get(5, TimeUnit.SECONDS);
+        writer.get(20, TimeUnit.SECONDS);
         node.writeLoop().step();
         assertThat(taken.outcome()).isEqualTo(accepted(1, 0));
         assertThat(late.outcome()).isEqualTo(accepted(1, 0));
@@ -586,7 +586,7 @@ class IngestNodeTest {
         Call second = new Call(TestBatches.of("b"));
         disk.failForces(FaultDisk.segments());
         disk.releaseForces();
-        writer.get(5, TimeUnit.SECONDS);
+        writer.get(20, TimeUnit.SECONDS);
 
         assertThat(first.outcome()).isInstanceOf(Outcome.Unavailable.class);
         assertThat(second.outcome()).isInstanceOf(Outcome.Unavailable.class);

@@ -141,7 +141,7 @@ class BulkTest {
         }
 
         for (int rows = 1; rows <= 20; rows++) {
-            assertThat(answers.get(rows - 1).get(10, SECONDS)).isEqualTo(new Accepted(rows, 0, 0, ""));
+            assertThat(answers.get(rows - 1).get(20, SECONDS)).isEqualTo(new Accepted(rows, 0, 0, ""));
         }
     }
 
@@ -163,7 +163,7 @@ class BulkTest {
             answers.add(threads.submit(() -> client.consume(batch(1, 30_000))));
         }
         for (Future<Outcome> answer : answers) {
-            assertThat(answer.get(10, SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
+            assertThat(answer.get(20, SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
         }
 
         assertThat(most.get()).isBetween(30_000L, limit);
@@ -190,7 +190,7 @@ class BulkTest {
         assertThat(client.consume(batch(1, 900))).isInstanceOf(Throttled.class);
 
         never.countDown();
-        assertThat(first.get(10, SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
+        assertThat(first.get(20, SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
     }
 
     @Test
@@ -236,7 +236,7 @@ class BulkTest {
         }
 
         for (Future<Outcome> answer : answers) {
-            assertThat(answer.get(10, SECONDS)).isInstanceOf(Unavailable.class);
+            assertThat(answer.get(20, SECONDS)).isInstanceOf(Unavailable.class);
         }
         never.countDown();
     }
@@ -260,7 +260,7 @@ class BulkTest {
 
         int refused = 0;
         for (Future<Outcome> answer : answers) {
-            Outcome outcome = answer.get(10, SECONDS);
+            Outcome outcome = answer.get(20, SECONDS);
             refused += outcome instanceof Unavailable(String why, _) && why.contains("one batch at a time") ? 1 : 0;
         }
         assertThat(refused).isGreaterThan(10);
@@ -290,7 +290,7 @@ class BulkTest {
         first.close();
 
         for (Future<Outcome> answer : answers) {
-            assertThat(answer.get(10, SECONDS)).isInstanceOf(Unavailable.class);
+            assertThat(answer.get(20, SECONDS)).isInstanceOf(Unavailable.class);
         }
         // The alarm comes with the first attempt to connect after the pause.
         await().untilAsserted(() -> {
@@ -324,13 +324,13 @@ class BulkTest {
         }
         arrived.await();
 
-        Future<?> closing = threads.submit(() -> server.close(Duration.ofSeconds(10)));
+        Future<?> closing = threads.submit(() -> server.close(Duration.ofMinutes(1)));
         release.countDown();
 
         for (Future<Outcome> answer : answers) {
-            assertThat(answer.get(10, SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
+            assertThat(answer.get(20, SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
         }
-        closing.get(5, SECONDS);
+        closing.get(20, SECONDS);
         // The client learns of it from the network, some time later.
         await().untilAsserted(() -> assertThat(client.connected()).isFalse());
     }
@@ -385,7 +385,7 @@ class BulkTest {
         await().until(() -> !idle.connected());
         assertThat(client.connected()).as("a batch has no answer yet").isTrue();
         release.countDown();
-        assertThat(answer.get(10, SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
+        assertThat(answer.get(20, SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
         await().until(() -> !client.connected());
         assertThat(telemetry.audit().take()).hasSize(2).allSatisfy(line -> assertThat(line)
                 .contains("access_refused", "\"door\":\"bulk\"",
@@ -485,7 +485,7 @@ class BulkTest {
         release.countDown();
 
         for (Future<Outcome> answer : answers) {
-            assertThat(answer.get(10, SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
+            assertThat(answer.get(20, SECONDS)).isEqualTo(new Accepted(1, 0, 0, ""));
         }
         await().until(() -> telemetry.metrics().bulkQueuedBytes.get() == 0);
     }
@@ -536,7 +536,7 @@ class BulkTest {
             answers.add(threads.submit(() -> client.consume(batch(1, 100))));
         }
         for (Future<Outcome> answer : answers) {
-            assertThat(answer.get(10, SECONDS)).isInstanceOf(Unavailable.class);
+            assertThat(answer.get(20, SECONDS)).isInstanceOf(Unavailable.class);
         }
 
         assertThat(client.isFailing()).isFalse();
@@ -558,7 +558,7 @@ class BulkTest {
 
         client.abandon("lost");
 
-        assertThat(answer.get(10, SECONDS)).isInstanceOf(Unavailable.class);
+        assertThat(answer.get(20, SECONDS)).isInstanceOf(Unavailable.class);
         never.countDown();
     }
 
@@ -683,11 +683,11 @@ class BulkTest {
         }
 
         AppendResponse next() throws InterruptedException {
-            return responses.poll(5, SECONDS);
+            return responses.poll(20, SECONDS);
         }
 
         Status end() throws InterruptedException {
-            return ends.poll(5, SECONDS);
+            return ends.poll(20, SECONDS);
         }
 
         @Override

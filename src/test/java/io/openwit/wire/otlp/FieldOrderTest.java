@@ -53,7 +53,7 @@ class FieldOrderTest {
     @ParameterizedTest
     @EnumSource(Signal.class)
     void longScopesInAnyOrderGiveWhatProtobufReads(Signal signal) throws Exception {
-        for (int seed = 0; seed < SEEDS; seed++) {
+        for (int seed : Effort.seeds(0, SEEDS)) {
             SplittableRandom random = new SplittableRandom(seed);
             ByteString first = field(1, resourceEntry(signal, random));
             ByteString request = first.concat(field(1, resourceEntry(signal, random)));

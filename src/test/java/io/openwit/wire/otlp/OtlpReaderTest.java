@@ -45,6 +45,7 @@ import io.opentelemetry.proto.trace.v1.Status;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.guards.Effort;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.OpenedRows;
@@ -496,7 +497,7 @@ class OtlpReaderTest {
     /// The last attribute of a row has the tag of a row and ends with it. The texts contain bytes like those of rows.
     @Test
     void partsOfRowsAreNotTakenForRows() throws Exception {
-        for (int seed = 0; seed < 200; seed++) {
+        for (int seed : Effort.seeds(0, 200)) {
             Random random = new Random(seed);
             LogRecord[] records = IntStream.range(0, 100)
                     .mapToObj(i -> LogRecord.newBuilder()

@@ -12,6 +12,7 @@ import io.opentelemetry.proto.logs.v1.ResourceLogs;
 import io.opentelemetry.proto.logs.v1.ScopeLogs;
 import io.opentelemetry.proto.resource.v1.Resource;
 import io.openwit.base.model.Signal;
+import io.openwit.guards.Effort;
 import io.openwit.wire.encoding.MalformedRequestException;
 import java.util.Arrays;
 import java.util.Collections;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class RepeatedEnvelopeTest {
     @Test
     void rowsThatShareTheirResourceAreSealedLikeRowsThatEachHaveTheirOwn() throws Exception {
-        for (int seed = 0; seed < 40; seed++) {
+        for (int seed : Effort.seeds(0, 40)) {
             SplittableRandom random = new SplittableRandom(seed);
             Reading shared = new Reading(Signal.LOGS);
             Reading apart = new Reading(Signal.LOGS);

@@ -35,7 +35,7 @@ class RoutedRowsTest {
         Routes one = new Routes(signal, 1);
         Routes three = new Routes(signal, ROUTES);
         int sharing = 0;
-        for (int seed = 0; seed < SEEDS; seed++) {
+        for (int seed : Effort.seeds(0, SEEDS)) {
             byte[] request = request(signal, seed);
 
             List<String> together = one.read(request);
