@@ -55,7 +55,8 @@ public final class AdminServer implements AutoCloseable {
         if (guard.tls.isEmpty()) {
             return new ConnectionFactory[] {http};
         }
-        ConnectionFactory encrypted = guard.tls.get().forJetty(http.getProtocol(), AdminGuard.PORT_NAME, telemetry.audit());
+        ConnectionFactory encrypted =
+                guard.tls.get().forJetty(http.getProtocol(), AdminGuard.PORT_NAME, telemetry.audit());
         return new ConnectionFactory[] {encrypted, http};
     }
 

@@ -249,7 +249,8 @@ final class ArchiveRestoreCommand extends Subcommand {
             throws CommandException, IOException, InterruptedException {
         FlightEndpoint address = config.endpoint();
         RestoreFilter filter = all ? RestoreFilter.all() : share(reader, address);
-        BatchSource source = new ArchiveRestore(reader, selection, filter, ResendTarget.storage(config, clocks).checked());
+        BatchSource source =
+                new ArchiveRestore(reader, selection, filter, ResendTarget.storage(config, clocks).checked());
         Path usual = reader.directory().resolve("restore-" + address.host() + "-" + address.port() + ".state");
         ResendProgress counts = ArchiveRestore.toStorage(source, address, disk, stateOr(usual), report::resume);
         filter.leftOut().forEach(line -> say("left out: " + line));

@@ -32,7 +32,8 @@ final class ConfigCommand extends CommandGroup {
         @Override
         public Integer call() {
             try {
-                Config config = ConfigRules.read(Optional.of(file), ConfigOverrides.ofProcess(List.of()), System::getenv);
+                Config config =
+                        ConfigRules.read(Optional.of(file), ConfigOverrides.ofProcess(List.of()), System::getenv);
                 ConfigRules.warnings(config, Instant.now()).forEach(this::tell);
                 long written = config.settings().stream()
                         .filter(setting -> !setting.origin().equals(Config.DEFAULT))
@@ -58,7 +59,8 @@ final class ConfigCommand extends CommandGroup {
 
         @Override
         public Integer call() throws ConfigException {
-            Config config = ConfigRules.read(Optional.ofNullable(file), ConfigOverrides.ofProcess(List.of()), System::getenv);
+            Config config =
+                    ConfigRules.read(Optional.ofNullable(file), ConfigOverrides.ofProcess(List.of()), System::getenv);
             for (Config.Setting<?> setting : config.settings()) {
                 String value = setting.shown();
                 String line = setting.name() + ": " + (value.isEmpty() ? "\"\"" : value);

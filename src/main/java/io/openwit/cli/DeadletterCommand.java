@@ -140,7 +140,8 @@ final class DeadletterCommand extends CommandGroup {
 
         @Override
         int run(AdminClient admin) throws CommandException, InterruptedException {
-            DeadLetterPages.Moved moved = admin.post(narrowed(PATH + "/set-aside", '?'), id, DeadLetterPages.Moved.class);
+            DeadLetterPages.Moved moved =
+                    admin.post(narrowed(PATH + "/set-aside", '?'), id, DeadLetterPages.Moved.class);
             moved.letters().orElse(List.of(id)).forEach(deadLetter -> say(deadLetter + " is a dead letter"));
             return ExitCode.DONE;
         }

@@ -21,7 +21,8 @@ import java.util.Optional;
 record LocalNodeConfig(Config config) {
     /// Does not check the files that the configuration names, because the user of a command may not read all of them.
     static LocalNodeConfig read(Optional<Path> file, List<String> sets) throws ConfigException {
-        return new LocalNodeConfig(ConfigReader.read(file, ConfigOverrides.ofProcess(sets), System::getenv, _ -> List.of()));
+        return new LocalNodeConfig(
+                ConfigReader.read(file, ConfigOverrides.ofProcess(sets), System::getenv, _ -> List.of()));
     }
 
     /// @throws CommandException the configuration leaves the port to chance

@@ -204,7 +204,8 @@ public final class RunCommand extends Subcommand {
     /// Also sets the log up, so that a mistake of the configuration is reported in the configured format.
     private Config read(Optional<Path> source) throws ConfigException {
         Map<String, String> variables = ignoresEnvironment ? Map.of() : System.getenv();
-        ConfigOverrides overrides = new ConfigOverrides(variables, sets, Optional.ofNullable(role), Optional.ofNullable(forward));
+        ConfigOverrides overrides =
+                new ConfigOverrides(variables, sets, Optional.ofNullable(role), Optional.ofNullable(forward));
         boolean isVerbose = spec.root().userObject() instanceof Main main && main.isVerbose();
         try {
             Config config = ConfigRules.read(source, overrides, System::getenv);

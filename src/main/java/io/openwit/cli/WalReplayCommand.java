@@ -126,7 +126,8 @@ final class WalReplayCommand extends WalCommand.Reading {
             @Nullable AnsweredBatches before)
             throws CommandException, IOException, InterruptedException {
         Map<String, Boolean> known = copy.outputs();
-        List<String> undelivered = known.entrySet().stream().filter(Map.Entry::getValue).map(Map.Entry::getKey).toList();
+        List<String> undelivered =
+                known.entrySet().stream().filter(Map.Entry::getValue).map(Map.Entry::getKey).toList();
         ResendReport report = new ResendReport(ResendReport.Source.WAL_COPY, spec.commandLine(), Optional.empty());
         boolean isComplete;
         if (output.isPresent()) {
@@ -208,7 +209,8 @@ final class WalReplayCommand extends WalCommand.Reading {
         return isComplete && gaps == 0;
     }
 
-    private boolean fromDirectory(WalReplay replay, Optional<OutputConfig> output, Map<Destination, ResendTarget> storage)
+    private boolean fromDirectory(WalReplay replay, Optional<OutputConfig> output,
+            Map<Destination, ResendTarget> storage)
             throws CommandException, IOException, InterruptedException {
         try (AnsweredBatches before = answeredBefore(output, storage);
                 ProgressBar bar = openBar("replaying", Unit.BYTES)) {
@@ -283,7 +285,8 @@ final class WalReplayCommand extends WalCommand.Reading {
     }
 
     /// Names the recipients that need a replay of their own.
-    private void nameOthers(Optional<OutputConfig> served, boolean isUndeliveredToStorage, List<String> undeliveredOutputs) {
+    private void nameOthers(Optional<OutputConfig> served, boolean isUndeliveredToStorage,
+            List<String> undeliveredOutputs) {
         String remedy = "; send its batches with `openwit wal replay " + place();
         if (isUndeliveredToStorage) {
             tell("also not yet delivered: storage" + remedy + " --endpoint …`");
@@ -308,7 +311,8 @@ final class WalReplayCommand extends WalCommand.Reading {
     }
 
     /// @return null without `--state`
-    private @Nullable AnsweredBatches answeredBefore(Optional<OutputConfig> output, Map<Destination, ResendTarget> storage)
+    private @Nullable AnsweredBatches answeredBefore(Optional<OutputConfig> output,
+            Map<Destination, ResendTarget> storage)
             throws CommandException {
         if (state == null) {
             return null;

@@ -87,7 +87,8 @@ public final class LocalMember {
     /// addresses is reached where gossip is.
     private String reachable(HostPort server) {
         if (config.get(ClusterSettings.ADVERTISE).isEmpty() && GossipRules.isAnyAddress(server.host())) {
-            return GossipRules.listen(config).map(at -> new HostPort(at.host(), server.port())).orElse(server).toString();
+            return GossipRules.listen(config).map(at -> new HostPort(at.host(), server.port())).orElse(server)
+                    .toString();
         }
         boolean isElsewhere = config.get(ClusterSettings.ADVERTISE).isPresent() && !HostPort.isLoopback(server.host());
         return (isElsewhere

@@ -13,7 +13,8 @@ import java.util.function.Supplier;
 ///
 /// @param members empty if this node belongs to no cluster
 /// @param endpoints HOST:PORT of the other endpoints that the senders of this storage have
-public record OtherStorageNodes(NodeId self, Optional<Supplier<ClusterView>> members, Supplier<List<String>> endpoints) {
+public record OtherStorageNodes(NodeId self, Optional<Supplier<ClusterView>> members,
+        Supplier<List<String>> endpoints) {
     /// Keeps the warning short enough for an HTTP header.
     private static final int MAX_NAMED = 8;
 

@@ -13,7 +13,8 @@ import java.util.Optional;
 public record IsolatedFollowerService(List<FollowerCursor> cursors) implements FollowerService {
     /// Opens each cursor of the WAL that none of the running followers has.
     public static IsolatedFollowerService besides(List<FollowerService> running, Wal wal) throws IOException {
-        List<String> open = running.stream().flatMap(each -> each.cursors().stream()).map(FollowerCursor::name).toList();
+        List<String> open =
+                running.stream().flatMap(each -> each.cursors().stream()).map(FollowerCursor::name).toList();
         List<FollowerCursor> others = new ArrayList<>();
         for (String name : wal.followers().positions().keySet()) {
             if (!open.contains(name)) {

@@ -73,7 +73,8 @@ public final class DryRun {
     /// @param stored the rows that would be stored, as an export request in protobuf; empty if there are none
     /// @param reasons why rows would be rejected, one line for each kind of reason
     /// @param corrected number of corrected rows by reason
-    public record Result(Outcome outcome, ByteSink stored, List<String> reasons, Map<CorrectionReason, Long> corrected) {}
+    public record Result(Outcome outcome, ByteSink stored, List<String> reasons,
+            Map<CorrectionReason, Long> corrected) {}
 
     /// @param clockSuspect as in [Gateway]
     /// @param seen the attributes of earlier rows; a dry run adds nothing to them
@@ -212,7 +213,8 @@ public final class DryRun {
         if (stored.isTooLarge) {
             return withoutRows(new Rejected(Refusal.TOO_LARGE, TooLargeToShowException.detail(MAX_STORED_BYTES)));
         }
-        return new Result(outcome, stored.request, List.copyOf(reasons.lines()), corrected(telemetry.metrics(), request));
+        return new Result(outcome, stored.request, List.copyOf(reasons.lines()),
+                corrected(telemetry.metrics(), request));
     }
 
     /// The rows of all batches as one request. Requests in protobuf can be joined, because they only have repeated

@@ -15,5 +15,6 @@ import java.util.function.Supplier;
 /// @param buffers memory for requests and sealed batches
 record GatewayDependencies(
         GatewayConfig config, Supplier<Routes> routes, FingerprintKey key, Clocks clocks, BooleanSupplier clockSuspect,
-        TenantRules rules, RejectedRowSink rejects, Telemetry telemetry, MemoryPermits permits, BufferPool buffers, BatchOriginGenerator origins,
+        TenantRules rules, RejectedRowSink rejects, Telemetry telemetry, MemoryPermits permits, BufferPool buffers,
+        BatchOriginGenerator origins,
         SeenSchemas schemas) {}

@@ -76,7 +76,8 @@ final class IngestNodeDelivery {
     /// A batch that is being delivered.
     ///
     /// @param first the node of the first attempt
-    private record BatchInDelivery(Key key, Batch batch, List<Part> parts, int rows, DeliveryAttempts attempts, Route first) {}
+    private record BatchInDelivery(Key key, Batch batch, List<Part> parts, int rows, DeliveryAttempts attempts,
+            Route first) {}
 
     private void submit(AsyncBatchConsumer queue, BatchInDelivery inFlight) {
         // A node that throws may have answered before, or may still answer. Only the first outcome counts.

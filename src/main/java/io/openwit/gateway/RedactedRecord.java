@@ -99,7 +99,8 @@ public record RedactedRecord(Encoding encoding, byte[] value) {
             return Optional.of(new RedactedRecord(Encoding.NDJSON_REDACTED, new byte[0]));
         }
         copies.rules(secrets.forLines(), keepsHashes);
-        byte[] lines = copies.text(DamagedProtobufRedactor.withoutSecrets(value, new SecretKeyRules(secrets)), MAX_BYTES);
+        byte[] lines =
+                copies.text(DamagedProtobufRedactor.withoutSecrets(value, new SecretKeyRules(secrets)), MAX_BYTES);
         return Arrays.equals(lines, value)
                 ? Optional.empty()
                 : Optional.of(new RedactedRecord(Encoding.NDJSON_REDACTED, lines));

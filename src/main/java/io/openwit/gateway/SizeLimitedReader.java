@@ -92,7 +92,8 @@ final class SizeLimitedReader {
         last = usual;
     }
 
-    private RequestTimes.Precision read(OtlpReader with, Signal signal, byte[] bytes, int length, RequestInProgress inProgress)
+    private RequestTimes.Precision read(OtlpReader with, Signal signal, byte[] bytes, int length,
+            RequestInProgress inProgress)
             throws MalformedRequestException {
         ExportRequest request = inProgress.pending().request();
         last = with;

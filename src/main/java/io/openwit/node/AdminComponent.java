@@ -91,7 +91,8 @@ final class AdminComponent {
         hasStorage = true;
         OtherStorageNodes others = new OtherStorageNodes(self, cluster.members(), storage::otherEndpoints);
         routes().add(
-                AdminPath.QUERY, new SqlQueryPage(storage.sql(), storage.hasLake() ? Optional::empty : others::warning));
+                AdminPath.QUERY,
+                new SqlQueryPage(storage.sql(), storage.hasLake() ? Optional::empty : others::warning));
         new LakeImportPages(storage.lakeImport(), wiring.telemetry()).addTo(routes());
     }
 

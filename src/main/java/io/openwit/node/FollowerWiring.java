@@ -161,7 +161,8 @@ final class FollowerWiring {
         erasure.erasures().cutAt(ofWal);
         erasure.erasures().add(ofWal);
         return new Open(
-                new FollowerLifecycle(all, wiring.stopWatch(), wiring.clocks()), deadLetters.kinds(), metastore::replacedBy,
+                new FollowerLifecycle(all, wiring.stopWatch(), wiring.clocks()), deadLetters.kinds(),
+                metastore::replacedBy,
                 metastore::askedNanos);
     }
 }

@@ -119,7 +119,8 @@ final class GatewayComponent {
     void openSources() throws CommandException {
         if (grpc != null) {
             open("grpc", GrpcSettings.GRPC_BIND, GrpcSettings.GRPC_PORT, grpc);
-            accessCheck.start("grpc-access", Job.every(ListenAddresses.ACCESS_CHECK, wiring.clocks(), grpc::checkStreams));
+            accessCheck.start("grpc-access",
+                    Job.every(ListenAddresses.ACCESS_CHECK, wiring.clocks(), grpc::checkStreams));
         }
         if (http != null) {
             open("http", HttpSettings.HTTP_BIND, HttpSettings.HTTP_PORT, http);

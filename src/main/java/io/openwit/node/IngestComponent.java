@@ -51,7 +51,8 @@ final class IngestComponent {
     ///
     /// @param metadata the caller stops it, after this component
     IngestComponent(
-            Wiring wiring, MemoryPlan memory, MetadataComponent metadata, FollowerWiring list, Predicate<String> gateways,
+            Wiring wiring, MemoryPlan memory, MetadataComponent metadata, FollowerWiring list,
+            Predicate<String> gateways,
             ErasureComponent erasure)
             throws IOException, CommandException, InterruptedException {
         this.wiring = wiring;

@@ -63,7 +63,8 @@ record IngestNodes(
                     () -> routes, own.fingerprintKey(), clockSuspect, node -> !node.equals(own.node()), () -> {});
         }
         IngestConnections links = new IngestConnections(wiring);
-        HostPort address = HostPort.parse(Objects.requireNonNull(wiring.ports().addresses().get(RoutingPlanner.PORT_NAME)));
+        HostPort address =
+                HostPort.parse(Objects.requireNonNull(wiring.ports().addresses().get(RoutingPlanner.PORT_NAME)));
         StandaloneRoutes routes = new StandaloneRoutes(
                 new StandaloneRoutes.Own(own.node(), address, new DirectConnection(own), own.fencing()::hasEnded),
                 links, cluster.get(), wiring.clocks(), wiring.telemetry());
@@ -103,7 +104,8 @@ record IngestNodes(
 
     /// Waits as long as it takes for routes and for the key.
     private static IngestNodes await(
-            IngestConnections links, Supplier<@Nullable Routes> routes, Supplier<Optional<FingerprintKey>> key, String which)
+            IngestConnections links, Supplier<@Nullable Routes> routes, Supplier<Optional<FingerprintKey>> key,
+            String which)
             throws InterruptedException {
         BooleanSupplier isKnown = () -> routes.get() != null && key.get().isPresent();
         if (!links.await(isKnown, SILENT_WAIT.toMillis())) {

@@ -44,7 +44,8 @@ public final class KafkaComponent {
     private record Reader(KafkaSource source, StepperThreads.Group thread) {}
 
     /// @throws CommandException the configuration has a mistake; the message says what to change
-    KafkaComponent(Wiring wiring, Gateway gateway, InputDeadLetterStore deadLetters, boolean drains) throws CommandException {
+    KafkaComponent(Wiring wiring, Gateway gateway, InputDeadLetterStore deadLetters, boolean drains)
+            throws CommandException {
         this.wiring = wiring;
         this.gateway = gateway;
         this.deadLetters = deadLetters;

@@ -40,10 +40,12 @@ public final class LakeThreads {
     /// @return ends the maintenance; the caller runs it before the store is closed
     public Runnable maintainWith(DiskStore store, Consumer<LakeErasure.Parts> erasure) {
         boolean isExternal = wiring.get(LakeSettings.LAKE_MAINTENANCE) == LakeMaintainer.EXTERNAL;
-        LakeMaintenance maintenance = new LakeMaintenance(lake, store, isExternal, committer::holdsLease, wiring.random());
+        LakeMaintenance maintenance =
+                new LakeMaintenance(lake, store, isExternal, committer::holdsLease, wiring.random());
         DataFileRewriter rewriter = new DataFileRewriter(lake, committer, store, wiring.random());
         ErasureAwareStepper tasks = new ErasureAwareStepper(maintenance);
-        ErasureAwareStepper days = new ErasureAwareStepper(new TenantRetention(rewriter, committer::holdsLease, store.retention::dropped));
+        ErasureAwareStepper days =
+                new ErasureAwareStepper(new TenantRetention(rewriter, committer::holdsLease, store.retention::dropped));
         erasure.accept(new LakeErasure.Parts(rewriter, store, List.of(tasks, days)));
         StepperThreads.Group threads = wiring.threads();
         threads.start("lake-maintenance", tasks);

@@ -75,9 +75,11 @@ public final class StorageNode implements AutoCloseable {
 
     /// The parts that only a storage with a lake has.
     private record LakeParts(
-            LakeReader reader, LakeConversion publisher, LakeLedgerWatch watch, PeerAnnouncer announcer, LakeImport importer) {
+            LakeReader reader, LakeConversion publisher, LakeLedgerWatch watch, PeerAnnouncer announcer,
+            LakeImport importer) {
         static LakeParts open(
-                DiskStore store, Lake lake, StagedRowCopies copies, Stepper housekeeper, RandomGenerator random, Executor threads)
+                DiskStore store, Lake lake, StagedRowCopies copies, Stepper housekeeper, RandomGenerator random,
+                Executor threads)
                 throws IOException {
             LakeReader reader = new LakeReader(store, copies, lake, random, threads);
             LakeConversion publisher = new LakeConversion(store, lake, random, threads);
@@ -133,7 +135,8 @@ public final class StorageNode implements AutoCloseable {
                 stagingWriter.roomMade();
             });
             stagingWriterMailbox = new TaskMailbox("the writer of storage", stagingWriter);
-            housekeeper = new TaskMailbox("the merge of Parquet files", inLake.isPresent() ? inLake.get().importer : housekeeping);
+            housekeeper = new TaskMailbox("the merge of Parquet files",
+                    inLake.isPresent() ? inLake.get().importer : housekeeping);
         } catch (IOException | RuntimeException e) {
             closeAll(e);
             throw e;

@@ -34,7 +34,8 @@ public final class FollowerCursor {
     }
 
     /// @param bornAt as for [FrameCursor]
-    FollowerCursor(Segments segments, WalCapacity capacity, String name, boolean needsRows, PositionFile file, long start, long bornAt) {
+    FollowerCursor(Segments segments, WalCapacity capacity, String name, boolean needsRows, PositionFile file,
+            long start, long bornAt) {
         this.segments = segments;
         this.capacity = capacity;
         this.name = name;

@@ -84,7 +84,8 @@ public final class FollowerCursors implements Iterable<FollowerCursor> {
             file.write(start, note(needsRows));
         }
         boolean knowsAllBefore = known.isPresent() && start == known.get().position();
-        FollowerCursor follower = new FollowerCursor(segments, capacity, name, needsRows, file, start, knowsAllBefore ? 0 : start);
+        FollowerCursor follower =
+                new FollowerCursor(segments, capacity, name, needsRows, file, start, knowsAllBefore ? 0 : start);
         open.add(follower);
         return follower;
     }
@@ -180,7 +181,8 @@ public final class FollowerCursors implements Iterable<FollowerCursor> {
     /// batch stands there.
     public Optional<Missed> missed(String name) throws IOException {
         long first =
-                stored(name).filter(FollowerCursors::isReleased).map(PositionFile.Value::position).orElse(Long.MAX_VALUE);
+                stored(name).filter(FollowerCursors::isReleased).map(PositionFile.Value::position)
+                        .orElse(Long.MAX_VALUE);
         long end = segments.oldest(true);
         if (first >= end || isEmpty(first, end)) {
             return Optional.empty();

@@ -197,7 +197,8 @@ final class WalRecovery {
 
     /// Reads all groups of a segment to find its end.
     private void scan(Segment segment) throws IOException {
-        try (FrameIterator walk = new FrameIterator(GroupReader.open(disk, segment.path(), GroupReader.CHUNK_WITH_ROWS))) {
+        try (FrameIterator walk =
+                new FrameIterator(GroupReader.open(disk, segment.path(), GroupReader.CHUNK_WITH_ROWS))) {
             GroupReader in = walk.reader();
             long limit = in.size();
             GroupHeader last = null;

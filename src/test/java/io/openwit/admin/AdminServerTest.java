@@ -112,7 +112,8 @@ class AdminServerTest {
     private DrainState drain;
     private SqlQuery queries = (sql, visible, rows) -> {
         rows.columns(COLUMNS);
-        String seen = visible.equals(VisibleTenants.only(ACME)) ? "acme" : visible.equals(VisibleTenants.ALL) ? "all" : "others";
+        String seen = visible.equals(VisibleTenants.only(ACME)) ? "acme"
+                : visible.equals(VisibleTenants.ALL) ? "all" : "others";
         rows.row(List.of(seen + " " + sql));
     };
 

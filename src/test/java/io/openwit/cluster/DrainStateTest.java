@@ -167,7 +167,8 @@ class DrainStateTest {
     private ControlPlane newLeader(DrainState drain) {
         Supplier<ClusterView> seen = () -> announced(
                 N1, drain.drains() ? MemberState.DRAINING : MemberState.READY, RoutingPlan.NONE);
-        return new ControlPlane("c1", postgres, seen, LoadThresholds.OWN, ControlPlane.LEASE, ControlPlane.LEASE, clocks,
+        return new ControlPlane("c1", postgres, seen, LoadThresholds.OWN, ControlPlane.LEASE, ControlPlane.LEASE,
+                clocks,
                 new Telemetry(clocks, OpenTelemetry.noop()));
     }
 

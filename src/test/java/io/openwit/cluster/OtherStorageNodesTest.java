@@ -45,7 +45,8 @@ class OtherStorageNodesTest {
     }
 
     private static Optional<String> warning(List<String> endpoints, SeenMember... members) {
-        return new OtherStorageNodes(new NodeId("s1"), Optional.of(() -> new ClusterView(List.of(members))), () -> endpoints)
+        return new OtherStorageNodes(new NodeId("s1"), Optional.of(() -> new ClusterView(List.of(members))),
+                () -> endpoints)
                 .warning();
     }
 

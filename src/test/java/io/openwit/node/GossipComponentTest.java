@@ -80,7 +80,8 @@ class GossipComponentTest {
 
     private LocalMember own(Wiring wiring) throws IOException {
         Path file = wiring.directory().resolve("drain");
-        LocalMemberState state = new LocalMemberState(new DrainState(new NodeId("any"), file, Duration.ZERO, wiring.clocks()));
+        LocalMemberState state =
+                new LocalMemberState(new DrainState(new NodeId("any"), file, Duration.ZERO, wiring.clocks()));
         state.setEpoch(1);
         states.add(state);
         return new LocalMember(wiring.config(), state, wiring.ports()::addresses, wiring.clocks());

@@ -87,7 +87,8 @@ class ArchiveInBucketTest {
             assertThat(archive("ls", url, "--tenant", "t1", "--signal", "logs").out()).contains("days, 10 batches");
         }
 
-        try (ObjectStore store = new RoutingObjectStore(s3.config(), new Metrics()); FakeStorage third = new FakeStorage(0)) {
+        try (ObjectStore store = new RoutingObjectStore(s3.config(), new Metrics());
+                FakeStorage third = new FakeStorage(0)) {
             List<ObjectUrl> objects = new ArrayList<>();
             store.list(url, object -> objects.add(object.url()));
             ObjectUrl pack = objects.stream().filter(name -> name.name().endsWith(".pack")).findAny().orElseThrow();

@@ -217,7 +217,8 @@ class CopyOutageTest {
 
     private NodeInJvm startMember(String role, Map<String, String> settings, RunningNode... seeds) throws IOException {
         settings.put("networking.gossip.listen_addr", "127.0.0.1:0");
-        settings.put("networking.gossip.seeds", Stream.of(seeds).map(seed -> seed.server("gossip")).toList().toString());
+        settings.put("networking.gossip.seeds",
+                Stream.of(seeds).map(seed -> seed.server("gossip")).toList().toString());
         return NodeInJvm.start(directory, role, settings);
     }
 

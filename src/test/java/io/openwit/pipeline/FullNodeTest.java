@@ -26,7 +26,8 @@ class FullNodeTest {
         try (NodeInJvm storage = start("storage", "s1", Map.of());
                 NodeInJvm roomy = startIngest("n1", storage, "1MiB");
                 NodeInJvm full = startIngest("n2", storage, "1TiB");
-                NodeInJvm gateway = start("gateway", "g1", Map.of("networking.gossip.seeds", storage.server("gossip")))) {
+                NodeInJvm gateway =
+                        start("gateway", "g1", Map.of("networking.gossip.seeds", storage.server("gossip")))) {
             await().atMost(LIMIT).untilAsserted(() -> assertThat(gateway.admin("/api/cluster"))
                     .containsPattern("\"n1\"[^}]*\"share_percent\" : 100")
                     .containsPattern("\"n2\"[^}]*\"used_percent\" : 100"));

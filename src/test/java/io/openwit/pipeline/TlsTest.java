@@ -116,7 +116,8 @@ class TlsTest {
         Path unknown = Files.createDirectory(directory.resolve("unknown-" + source));
         ClientTls stranger = ClientTls.of(new Authority(unknown, "unknown").sign("stranger").trusting(authority));
         try (Socket socket =
-                stranger.context().getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), node.port(source))) {
+                stranger.context().getSocketFactory().createSocket(InetAddress.getLoopbackAddress(),
+                        node.port(source))) {
             socket.setSoTimeout((int) LIMIT.toMillis());
             assertThatThrownBy(() -> socket.getInputStream().read()).isInstanceOf(IOException.class);
 

@@ -44,7 +44,8 @@ final class Training {
         start("control", seeds);
         NodeRuntime gateway = start("gateway", seeds, "gateway.ingest_nodes=[" + ingest.ports().get("bulk") + "]");
         for (String source : List.of("grpc", "http")) {
-            command("load", "--target", source + "://" + gateway.ports().get(source), "--rows-per-request", "10", "--rate",
+            command("load", "--target", source + "://" + gateway.ports().get(source), "--rows-per-request", "10",
+                    "--rate",
                     "100", "--duration", "1s");
         }
         command("query", "--url", "http://" + storage.ports().get("admin"), "--format", "json", "from logs limit 1");

@@ -57,7 +57,8 @@ final class MetricsPage implements Page {
                 .heading(2, "Reasons for corrected rows")
                 .table(
                         List.of("reason", "meaning"),
-                        Stream.of(CorrectionReason.values()).map(reason -> List.of(code(reason.label()), reason.text())))
+                        Stream.of(CorrectionReason.values())
+                                .map(reason -> List.of(code(reason.label()), reason.text())))
                 .toString();
     }
 

@@ -195,7 +195,8 @@ class ErasureCrashTest {
         assertThat(damages).as(name).isEmpty();
         assertThat(archived).as(name).doesNotHaveDuplicates().containsAll(ofOther).containsAll(image.later)
                 .isSubsetOf(Stream.concat(ofOther.stream(), later.stream()).toList());
-        assertThat(node.stage(new Rows(6, "acme", 1, 2))).isEqualTo(new StagingWriter.Stored(StoredBatchIndex.Copy.ERASED));
+        assertThat(node.stage(new Rows(6, "acme", 1, 2)))
+                .isEqualTo(new StagingWriter.Stored(StoredBatchIndex.Copy.ERASED));
         assertThat(node.storage.bodies()).as(name).doesNotHaveDuplicates().containsAll(storedOfOther)
                 .containsAll(image.stored)
                 .isSubsetOf(Stream.concat(storedOfOther.stream(), storedLater.stream()).toList());
@@ -257,7 +258,8 @@ class ErasureCrashTest {
             erasures.add(new BatchDeadLetterEraser(disk, List.of(batches), List.of(), erasures, () -> {}));
             erasures.add(new InputDeadLetterEraser(List.of(new DeadLetterQueue(input, clocks, telemetry))));
             erasures.add(new OfStore(storage.store, stagingWriter, keeper));
-            steppers = List.of(writer, wal.housekeeper(), archiving, stagingWriter, storage.converter, keeper, erasures);
+            steppers =
+                    List.of(writer, wal.housekeeper(), archiving, stagingWriter, storage.converter, keeper, erasures);
         }
 
         Outcome send(TenantId tenant, String row) {

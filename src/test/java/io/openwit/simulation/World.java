@@ -557,6 +557,7 @@ final class World {
 
     /// Compares every duplicate verdict with that of the model.
     void checkVerdicts() {
-        violations.addAll(new ModelDeduplicator(Setup.ROW_WINDOW.toNanos(), Setup.PART_WINDOW.toNanos()).judge(log(), ledger));
+        violations.addAll(
+                new ModelDeduplicator(Setup.ROW_WINDOW.toNanos(), Setup.PART_WINDOW.toNanos()).judge(log(), ledger));
     }
 }

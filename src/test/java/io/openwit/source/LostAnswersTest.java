@@ -83,7 +83,8 @@ class LostAnswersTest {
 
     private LogsServiceGrpc.LogsServiceBlockingStub stub(ManagedChannel channel) {
         Metadata headers = new Metadata();
-        headers.put(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), "Bearer " + SourceFixture.TOKEN);
+        headers.put(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
+                "Bearer " + SourceFixture.TOKEN);
         return LogsServiceGrpc.newBlockingStub(channel)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
     }

@@ -216,7 +216,8 @@ public final class SourceFixture implements AutoCloseable {
     }
 
     /// Submits a request as the HTTP source does, and waits for its outcome.
-    public Outcome export(TenantId tenant, Signal signal, Encoding encoding, byte[] bytes) throws BodyRejectedException {
+    public Outcome export(TenantId tenant, Signal signal, Encoding encoding, byte[] bytes)
+            throws BodyRejectedException {
         try (RequestBody body = gateway.newBody(tenant, "http")) {
             body.write(bytes, 0, bytes.length);
             Caller caller = new Caller(tenant, "test", Set.of(signal));

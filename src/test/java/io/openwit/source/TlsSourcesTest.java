@@ -101,7 +101,8 @@ class TlsSourcesTest {
     @Test
     void grpcIsServedOverTls() {
         Metadata headers = new Metadata();
-        headers.put(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), "Bearer " + SourceFixture.TOKEN);
+        headers.put(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
+                "Bearer " + SourceFixture.TOKEN);
         ManagedChannel channel = NettyChannelBuilder.forAddress("localhost", grpc.port())
                 .sslContext(client.forGrpc())
                 .build();

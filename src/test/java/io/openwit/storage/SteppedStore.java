@@ -131,7 +131,8 @@ public final class SteppedStore {
         return snapshot(Signal.LOGS, times, visible);
     }
 
-    public QuerySnapshot snapshot(Signal signal, QueryTimeRange times, VisibleTenants visible) throws QueryFailedException {
+    public QuerySnapshot snapshot(Signal signal, QueryTimeRange times, VisibleTenants visible)
+            throws QueryFailedException {
         return QuerySnapshot.take(store, copies,
                 new QueryScope(Map.of(signal, times), visible, store.clocks.monotonicNanos() + (1L << 50)));
     }

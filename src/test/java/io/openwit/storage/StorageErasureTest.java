@@ -125,7 +125,8 @@ class StorageErasureTest {
 
     @Test
     void newRowsOfANodeThatWasSetBackBelowTheCutAreStored() throws Exception {
-        ErasureRunner erasures = new ErasureRunner(disk, SteppedStore.ROOT.resolveSibling("erasures"), clocks, process.telemetry);
+        ErasureRunner erasures =
+                new ErasureRunner(disk, SteppedStore.ROOT.resolveSibling("erasures"), clocks, process.telemetry);
         process.stagingWriter.obey(erasures);
         store(ACME);
         BatchId cut = BatchId.parse("n1-0000000a-7-1");
@@ -163,7 +164,8 @@ class StorageErasureTest {
 
     private static ErasureRunner.Order orderAt(int sequence) {
         BatchId cut = BatchId.parse("n1-5e0f93aa-3-" + sequence);
-        return new ErasureRunner.Order(new TenantId("acme"), "", "test", List.of(cut), Set.of(cut.node()), false, Set.of());
+        return new ErasureRunner.Order(new TenantId("acme"), "", "test", List.of(cut), Set.of(cut.node()), false,
+                Set.of());
     }
 
     private void store(Rows... batches) {

@@ -61,7 +61,8 @@ class StorageInvariantsTest {
         }
 
         private long count(Path directory, String suffix) throws IOException {
-            return SteppedStore.files(disk, directory).stream().filter(file -> file.toString().endsWith(suffix)).count();
+            return SteppedStore.files(disk, directory).stream().filter(file -> file.toString().endsWith(suffix))
+                    .count();
         }
     }
 

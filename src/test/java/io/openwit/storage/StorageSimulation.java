@@ -270,7 +270,8 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
     }
 
     private void query() {
-        VisibleTenants visible = random.nextBoolean() ? VisibleTenants.ALL : VisibleTenants.only(new TenantId(TENANTS.getLast()));
+        VisibleTenants visible =
+                random.nextBoolean() ? VisibleTenants.ALL : VisibleTenants.only(new TenantId(TENANTS.getLast()));
         hasFailed = false;
         try {
             QuerySnapshot snapshot = process.snapshot(QueryTimeRange.ALL, visible);
@@ -388,7 +389,8 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
     private void settle() {
         for (int round = 0; round < 3; round++) {
             clocks.advanceMillis(Duration.ofMinutes(16).toMillis());
-            List.of(process.stagingWriter, process.converter, process.housekeeper, process.housekeeper).forEach(SteppedStore::drain);
+            List.of(process.stagingWriter, process.converter, process.housekeeper, process.housekeeper)
+                    .forEach(SteppedStore::drain);
         }
     }
 

@@ -36,8 +36,10 @@ public final class DeadLetterPrinter {
     }
 
     /// @param output empty for a dead letter of storage
-    void print(BatchDeadLetterStore deadLetters, BatchDeadLetter deadLetter, Optional<String> output, OutputStream out) throws IOException {
-        String head = "{\"batch_id\":\"" + deadLetter.batch() + output.map(name -> "\",\"output\":\"" + name).orElse("");
+    void print(BatchDeadLetterStore deadLetters, BatchDeadLetter deadLetter, Optional<String> output, OutputStream out)
+            throws IOException {
+        String head =
+                "{\"batch_id\":\"" + deadLetter.batch() + output.map(name -> "\",\"output\":\"" + name).orElse("");
         RowJson json = new RowJson();
         open(deadLetters, deadLetter, rows -> {
             OtlpWriter writer = new OtlpWriter(rows);
@@ -67,7 +69,8 @@ public final class DeadLetterPrinter {
         }
         try {
             reader.read(
-                    new RowOpener(MAX_OPENED_BYTES).open(deadLetter.signal(), DeadLetterCodec.messages(deadLetters.rows(deadLetter))));
+                    new RowOpener(MAX_OPENED_BYTES).open(deadLetter.signal(),
+                            DeadLetterCodec.messages(deadLetters.rows(deadLetter))));
         } catch (MalformedBatchException | MalformedRequestException e) {
             throw new IOException("batch " + deadLetter.batch() + " cannot be opened: " + e.getMessage(), e);
         } finally {

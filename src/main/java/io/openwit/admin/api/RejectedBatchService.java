@@ -80,7 +80,8 @@ public final class RejectedBatchService implements DeadLetterCollection {
 
     private Listed listed(BatchDeadLetter deadLetter) {
         return new Listed(
-                deadLetter.batch() + suffix, output, deadLetter.tenant(), deadLetter.signal(), deadLetter.rows(), deadLetter.bytes(),
+                deadLetter.batch() + suffix, output, deadLetter.tenant(), deadLetter.signal(), deadLetter.rows(),
+                deadLetter.bytes(),
                 deadLetter.at(), deadLetter.stage(), deadLetter.endpoint(), deadLetter.reason());
     }
 
@@ -120,7 +121,8 @@ public final class RejectedBatchService implements DeadLetterCollection {
         for (BatchDeadLetter deadLetter : visible) {
             String pattern = patterns.computeIfAbsent(deadLetter.reason(), DeadLetterCause::patternOf);
             DeadLetterCause cause = new DeadLetterCause(pattern, deadLetter.tenant(), source, deadLetter.signal());
-            groups.add(cause, deadLetter.reason(), 1, deadLetter.rows(), deadLetter.at(), Stream.of(deadLetter.batch() + suffix));
+            groups.add(cause, deadLetter.reason(), 1, deadLetter.rows(), deadLetter.at(),
+                    Stream.of(deadLetter.batch() + suffix));
         }
     }
 
@@ -128,7 +130,8 @@ public final class RejectedBatchService implements DeadLetterCollection {
     public Optional<DeadLetterContent> content(String id, AdminCaller caller) throws IOException {
         Optional<BatchId> batch = batchOf(id);
         Optional<String> damage = batch.map(deadLetters.damaged()::get).filter(_ -> caller.maySee(null));
-        Optional<BatchDeadLetter> found = batch.flatMap(deadLetters::find).filter(deadLetter -> caller.maySee(deadLetter.tenant()));
+        Optional<BatchDeadLetter> found =
+                batch.flatMap(deadLetters::find).filter(deadLetter -> caller.maySee(deadLetter.tenant()));
         if (damage.isPresent() || found.isEmpty()) {
             return damage.map(what -> DeadLetterContent.without(what, null));
         }

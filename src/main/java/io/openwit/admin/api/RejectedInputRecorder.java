@@ -44,12 +44,14 @@ public final class RejectedInputRecorder implements RejectedRowSink {
     private final InputRedrive redrive;
 
     /// @param directory of all dead letters
-    public RejectedInputRecorder(Config config, Path directory, Clocks clocks, Telemetry telemetry, StepperThreads.Group loops)
+    public RejectedInputRecorder(Config config, Path directory, Clocks clocks, Telemetry telemetry,
+            StepperThreads.Group loops)
             throws IOException {
         this.clocks = clocks;
         this.loops = loops;
         long maxBytes = config.get(DeadLetterSettings.DEADLETTER_MAX_BYTES) / SHARE;
-        InputDeadLetterStore records = new InputDeadLetterStore(new FileDisk(), directory, Kind.RECORDS, maxBytes, telemetry);
+        InputDeadLetterStore records =
+                new InputDeadLetterStore(new FileDisk(), directory, Kind.RECORDS, maxBytes, telemetry);
         InputDeadLetterStore rows = new InputDeadLetterStore(new FileDisk(), directory, Kind.ROWS, maxBytes, telemetry);
         recordsQueue = new DeadLetterQueue(records, clocks, telemetry);
         rowsQueue = new DeadLetterQueue(rows, clocks, telemetry);
@@ -77,7 +79,8 @@ public final class RejectedInputRecorder implements RejectedRowSink {
     }
 
     public List<DeadLetterCollection> letters() {
-        return queues().stream().<DeadLetterCollection>map(queue -> new InputDeadLetterService(queue.letters(), redrive)).toList();
+        return queues().stream()
+                .<DeadLetterCollection>map(queue -> new InputDeadLetterService(queue.letters(), redrive)).toList();
     }
 
     /// Whether the request is answered only after its rejected rows are kept. That answer settles the offset of a

@@ -35,7 +35,8 @@ import java.util.function.LongConsumer;
 public record Backup(Disk disk, Clocks clocks, boolean acceptsDamage, int maxOpenFiles, LongConsumer progress) {
     /// Names at the top of a data directory that are not copied, or not as plain files.
     private static final Set<String> NOT_PLAIN = Set.of(
-            DataDirectory.LOCK, DataDirectoryId.FILE, "tmp", "postgres-binaries", "postgres", "wal", "storage", "archive");
+            DataDirectory.LOCK, DataDirectoryId.FILE, "tmp", "postgres-binaries", "postgres", "wal", "storage",
+            "archive");
 
     /// A complete backup.
     ///
@@ -53,7 +54,8 @@ public record Backup(Disk disk, Clocks clocks, boolean acceptsDamage, int maxOpe
         try (Closeable _ = backup.claim()) {
             BackupManifest present = backup.settle();
             Instant began = Instant.ofEpochSecond(clocks.wallNanos() / 1_000_000_000L);
-            BackupManifest next = new BackupManifest(DataDirectoryId.of(disk, data), began, new TreeMap<>(), new TreeMap<>());
+            BackupManifest next =
+                    new BackupManifest(DataDirectoryId.of(disk, data), began, new TreeMap<>(), new TreeMap<>());
             if (backup.isComplete() && !List.of(next.source(), data.toString()).contains(present.source())) {
                 throw new BackupRefusedException(backup.root() + " has the backup of another data directory than "
                         + data + "; a node that was restored, or has lost its disk, needs a new backup directory");
@@ -71,10 +73,12 @@ public record Backup(Disk disk, Clocks clocks, boolean acceptsDamage, int maxOpe
         }
     }
 
-    private Summary replace(Path data, BackupDirectory backup, BackupManifest present, BackupManifest next) throws IOException {
+    private Summary replace(Path data, BackupDirectory backup, BackupManifest present, BackupManifest next)
+            throws IOException {
         backup.begin();
         try (FileCopy bytes = new FileCopy(disk, backup.root(), progress);
-                BackupFileCollector collector = new BackupFileCollector(disk, clocks, data, backup, present, next, bytes, maxOpenFiles)) {
+                BackupFileCollector collector =
+                        new BackupFileCollector(disk, clocks, data, backup, present, next, bytes, maxOpenFiles)) {
             takeAll(data, collector);
             collector.finish();
             List<String> damages = collector.damages();

@@ -63,7 +63,8 @@ final class BackupFileCollector implements Closeable {
 
     /// @param next receives the files and directories
     /// @param bytes borrowed
-    BackupFileCollector(Disk disk, Clocks clocks, Path data, BackupDirectory backup, BackupManifest present, BackupManifest next, FileCopy bytes,
+    BackupFileCollector(Disk disk, Clocks clocks, Path data, BackupDirectory backup, BackupManifest present,
+            BackupManifest next, FileCopy bytes,
             int maxPinned) {
         this.disk = disk;
         this.clocks = clocks;
@@ -112,7 +113,8 @@ final class BackupFileCollector implements Closeable {
                 && take(file, length, isAppendOnly, check);
     }
 
-    private boolean take(Path file, long maxLength, boolean isAppendOnly, BackupChecksumCheck check) throws IOException {
+    private boolean take(Path file, long maxLength, boolean isAppendOnly, BackupChecksumCheck check)
+            throws IOException {
         // The stamp is read before the bytes. If the file changes in between, the next backup finds another stamp.
         long now = clocks.wallNanos();
         FileStatus status = FileStatus.of(file).filter(FileStatus::isFile).orElse(null);

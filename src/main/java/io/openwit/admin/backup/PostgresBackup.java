@@ -20,7 +20,8 @@ import java.util.TreeMap;
 ///
 /// @param cluster `DATA_DIR/postgres/data`
 /// @param session empty if no server answers
-record PostgresBackup(Disk disk, BackupFileCollector collector, Path cluster, Optional<BaseBackup> session) implements Closeable {
+record PostgresBackup(Disk disk, BackupFileCollector collector, Path cluster,
+        Optional<BaseBackup> session) implements Closeable {
     /// Belong to the running server.
     private static final Set<String> LEFT_OUT = Set.of("postmaster.pid", "postmaster.opts", "pg_internal.init");
 
@@ -37,10 +38,12 @@ record PostgresBackup(Disk disk, BackupFileCollector collector, Path cluster, Op
     /// Copies the tables. Does nothing if the node has no embedded Postgres.
     ///
     /// @param directory `DATA_DIR/postgres`
-    static PostgresBackup begin(Disk disk, Clocks clocks, BackupFileCollector collector, Path directory) throws IOException {
+    static PostgresBackup begin(Disk disk, Clocks clocks, BackupFileCollector collector, Path directory)
+            throws IOException {
         long began = clocks.monotonicNanos();
         while (clocks.monotonicNanos() - began < PATIENCE_NANOS) {
-            PostgresBackup copy = new PostgresBackup(disk, collector, directory.resolve("data"), BaseBackup.begin(directory));
+            PostgresBackup copy =
+                    new PostgresBackup(disk, collector, directory.resolve("data"), BaseBackup.begin(directory));
             try {
                 if (copy.copyTables()) {
                     return copy;

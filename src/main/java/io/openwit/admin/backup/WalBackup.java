@@ -143,6 +143,7 @@ final class WalBackup {
             collector.take(file);
             return;
         }
-        collector.writePosition(file, new PositionFile.Value(Math.min(end, value.get().position()), value.get().note()));
+        collector.writePosition(file,
+                new PositionFile.Value(Math.min(end, value.get().position()), value.get().note()));
     }
 }

@@ -362,7 +362,8 @@ public final class BatchDeadLetterStore implements PacedScrub.Check {
     /// Checks both files of the next dead letter.
     @Override
     public OptionalLong checkNext() {
-        Map.Entry<BatchId, BatchDeadLetter> next = checked == null ? deadLetters.firstEntry() : deadLetters.higherEntry(checked);
+        Map.Entry<BatchId, BatchDeadLetter> next =
+                checked == null ? deadLetters.firstEntry() : deadLetters.higherEntry(checked);
         checked = next == null ? null : next.getKey();
         if (next == null) {
             return OptionalLong.empty();

@@ -119,6 +119,7 @@ public record Erasure(
             }
         }
         return new Erasure(
-                tenant, orderId, Instant.parse(lines.get(0)), lines.get(1), cuts, takingPart, absent, pendingBuckets, done);
+                tenant, orderId, Instant.parse(lines.get(0)), lines.get(1), cuts, takingPart, absent, pendingBuckets,
+                done);
     }
 }

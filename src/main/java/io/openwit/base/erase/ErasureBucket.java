@@ -9,7 +9,8 @@ public record ErasureBucket(Kind kind, String url) {
 
     /// What the place holds.
     public enum Kind {
-        LAKE("the lake", ErasurePlace.STORAGE), COPY("the copy of the WAL", ErasurePlace.WAL), ARCHIVE("the archive", ErasurePlace.ARCHIVE);
+        LAKE("the lake", ErasurePlace.STORAGE), COPY("the copy of the WAL", ErasurePlace.WAL),
+        ARCHIVE("the archive", ErasurePlace.ARCHIVE);
 
         private final String words;
 

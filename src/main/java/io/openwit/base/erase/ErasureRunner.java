@@ -169,7 +169,8 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
             watches.clear();
         }
         return watches
-                .computeIfAbsent(tenant, _ -> new StagedBatchWatch(clocks.wallNanos() + "." + clocks.monotonicNanos())).id;
+                .computeIfAbsent(tenant,
+                        _ -> new StagedBatchWatch(clocks.wallNanos() + "." + clocks.monotonicNanos())).id;
     }
 
     /// As [#order(Order)], if storage has no batch of the tenant behind the order's cuts.
@@ -319,7 +320,8 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
             return false;
         }
         Long until = heldUntilNanos.get(tenant);
-        return !erasure.done().containsAll(ErasurePlace.WITH_PAUSE) || (until != null && clocks.monotonicNanos() - until < 0);
+        return !erasure.done().containsAll(ErasurePlace.WITH_PAUSE)
+                || (until != null && clocks.monotonicNanos() - until < 0);
     }
 
     @Override

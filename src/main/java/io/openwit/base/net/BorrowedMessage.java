@@ -13,7 +13,8 @@ import java.util.Arrays;
 /// otherwise later on another thread.
 public final class BorrowedMessage extends ByteArrayInputStream implements Drainable, KnownLength {
     /// For a method whose messages are streams already, such as these.
-    public static final Marshaller<InputStream> MARSHALLER = new GrpcMarshalling<>(message -> message, message -> message);
+    public static final Marshaller<InputStream> MARSHALLER =
+            new GrpcMarshalling<>(message -> message, message -> message);
 
     public BorrowedMessage(byte[] bytes, int offset, int length) {
         super(bytes, offset, length);

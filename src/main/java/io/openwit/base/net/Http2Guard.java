@@ -74,7 +74,8 @@ public final class Http2Guard extends ChannelInboundHandlerAdapter {
     /// @param tooLarge makes the answer to a request whose headers are too large
     /// @param countsPings false for gRPC, whose clients ping after each answer, and whose server limits pings itself
     public Http2Guard(
-            Http2ConnectionHandler http2, RequestHeadDeadline deadline, Supplier<Http2Headers> tooLarge, boolean countsPings) {
+            Http2ConnectionHandler http2, RequestHeadDeadline deadline, Supplier<Http2Headers> tooLarge,
+            boolean countsPings) {
         this.http2 = http2;
         this.deadline = deadline;
         this.countsPings = countsPings;

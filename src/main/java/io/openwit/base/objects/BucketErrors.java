@@ -125,11 +125,14 @@ final class BucketErrors {
         boolean isOfFile = Stream.of(cause.getStackTrace())
                 .anyMatch(frame -> frame.getClassName().contains("Profile"));
         if (isOfFile && config.credentialsFile().isPresent()) {
-            return new ObjectStoreRejectedException(failure + config.credentialsFile().get() + " must be readable, and have"
-                    + " the lines `[default]`, `aws_access_key_id = …` and `aws_secret_access_key = …`", e);
+            return new ObjectStoreRejectedException(
+                    failure + config.credentialsFile().get() + " must be readable, and have"
+                            + " the lines `[default]`, `aws_access_key_id = …` and `aws_secret_access_key = …`",
+                    e);
         }
         if (message.startsWith("Unable to load credentials")) {
-            return new ObjectStoreRejectedException(failure + "there are no keys; set object_store.credentials_file", e);
+            return new ObjectStoreRejectedException(failure + "there are no keys; set object_store.credentials_file",
+                    e);
         }
         String at = config.endpoint().map(URI::toString).orElse("S3");
         boolean lacksBucketHost = cause instanceof UnknownHostException

@@ -73,7 +73,8 @@ public interface ObjectStore extends Closeable {
         put(probe, ObjectContent.of(content));
         try (InputStream in = read(probe, 0)) {
             if (!Arrays.equals(in.readNBytes(content.length + 1), content)) {
-                throw new ObjectStoreRejectedException(probe + " was written, but is read with other bytes" + advice, null);
+                throw new ObjectStoreRejectedException(probe + " was written, but is read with other bytes" + advice,
+                        null);
             }
         } catch (NoSuchFileException e) {
             throw new ObjectStoreRejectedException(probe + " was written, but cannot be found" + advice, e);
@@ -82,7 +83,8 @@ public interface ObjectStore extends Closeable {
         list(probes, object -> listed.add(object.url()));
         delete(probe);
         if (!listed.contains(probe)) {
-            throw new ObjectStoreRejectedException(probe + " was written, but the store does not list it" + advice, null);
+            throw new ObjectStoreRejectedException(probe + " was written, but the store does not list it" + advice,
+                    null);
         }
     }
 

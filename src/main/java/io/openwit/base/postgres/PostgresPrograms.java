@@ -90,7 +90,8 @@ public final class PostgresPrograms {
     }
 
     private static Optional<String> problem(Path cache) throws IOException {
-        return NativeLibraryDirectory.own(cache).problem(Files.isDirectory(cache.resolve(homeName())) ? 0 : UNPACKED_BYTES);
+        return NativeLibraryDirectory.own(cache)
+                .problem(Files.isDirectory(cache.resolve(homeName())) ? 0 : UNPACKED_BYTES);
     }
 
     /// In a directory that all users share, another user could have prepared programs under this name.

@@ -41,7 +41,8 @@ public final class ListenAddresses {
             open.put(name, new HostPort(host, taken).toString());
             LOG.fine("port open: name=" + name + " address=" + new HostPort(host, taken));
         } catch (IOException | RuntimeException e) {
-            throw CommandException.usage(portKey.name() + ": " + why(e, new HostPort(host, port)), e).see("docs/troubleshooting.md#the-node-does-not-start");
+            throw CommandException.usage(portKey.name() + ": " + why(e, new HostPort(host, port)), e)
+                    .see("docs/troubleshooting.md#the-node-does-not-start");
         }
     }
 

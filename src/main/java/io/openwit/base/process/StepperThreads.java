@@ -281,7 +281,8 @@ public final class StepperThreads {
         private static final int MIN_THREADS = 3;
 
         private final ScheduledThreadPoolExecutor pool = new ScheduledThreadPoolExecutor(
-                MIN_THREADS, Thread.ofPlatform().name(FREE).daemon(true).factory(), new ThreadPoolExecutor.DiscardPolicy());
+                MIN_THREADS, Thread.ofPlatform().name(FREE).daemon(true).factory(),
+                new ThreadPoolExecutor.DiscardPolicy());
         private int busy;
 
         IdleStepperThreads() {

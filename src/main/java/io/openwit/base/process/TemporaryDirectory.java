@@ -91,15 +91,18 @@ public final class TemporaryDirectory {
         return NativeLibraryDirectory.existing(Files.isDirectory(temporary) ? temporary : data);
     }
 
-    private static List<NativeLibraryDirectory> candidates(NativeLibraryDirectory current, List<NativeLibraryDirectory> inData) {
+    private static List<NativeLibraryDirectory> candidates(NativeLibraryDirectory current,
+            List<NativeLibraryDirectory> inData) {
         List<NativeLibraryDirectory> candidates = new ArrayList<>(List.of(current));
         Optional.ofNullable(System.getenv("TMPDIR"))
                 .filter(name -> !name.isEmpty())
                 .ifPresent(name -> candidates.add(NativeLibraryDirectory.existing(Path.of(name))));
         candidates.addAll(inData);
-        NativeLibraryDirectory.userCache().ifPresent(cache -> candidates.add(NativeLibraryDirectory.own(cache.resolve("tmp"))));
+        NativeLibraryDirectory.userCache()
+                .ifPresent(cache -> candidates.add(NativeLibraryDirectory.own(cache.resolve("tmp"))));
         // Files in /dev/shm count as memory, so it comes last.
-        Stream.of("/tmp", "/var/tmp", "/dev/shm").map(Path::of).map(NativeLibraryDirectory::existing).forEach(candidates::add);
+        Stream.of("/tmp", "/var/tmp", "/dev/shm").map(Path::of).map(NativeLibraryDirectory::existing)
+                .forEach(candidates::add);
         return candidates;
     }
 

@@ -127,7 +127,8 @@ public final class Spans {
 
     /// The mark for the origin of a batch that is being sealed.
     public BatchSamplingMark mark(boolean hasSampledRequest) {
-        return hasSampledRequest ? BatchSamplingMark.TRACED : isOn() ? BatchSamplingMark.UNTRACED : BatchSamplingMark.NONE;
+        return hasSampledRequest ? BatchSamplingMark.TRACED
+                : isOn() ? BatchSamplingMark.UNTRACED : BatchSamplingMark.NONE;
     }
 
     /// @param id null if the batch has none

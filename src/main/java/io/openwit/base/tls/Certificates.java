@@ -72,7 +72,8 @@ public final class Certificates implements IdleStepper {
         Optional<Trusted> trust = trust(files);
         Supplier<SSLContext> contexts = () -> ClientTls.context(keys, trust.map(Trusted::check));
         if (trust.isEmpty()) {
-            return new ServerTls(contexts.get(), ClientCertificates.UNUSED, new CertificateConnections(List::of, clocks));
+            return new ServerTls(contexts.get(), ClientCertificates.UNUSED,
+                    new CertificateConnections(List::of, clocks));
         }
         CheckingPort port = new CheckingPort(
                 new ResettableSslContext(contexts), new CertificateConnections(trust.get().authorities(), clocks));

@@ -80,7 +80,8 @@ public final class PeersBench extends Benchmark {
         }
     }
 
-    private void measure(BenchedProgram program, List<LoadShape> shapes, DiscardingFlightServer sink, PeerFigures figures)
+    private void measure(BenchedProgram program, List<LoadShape> shapes, DiscardingFlightServer sink,
+            PeerFigures figures)
             throws CommandException, IOException, InterruptedException {
         try (BenchedProcess process = start(program, sink)) {
             figures.addStart(process.awaitPort(plan.protocol()));

@@ -73,7 +73,8 @@ public record PeersPlan(
 
     /// `logs over HTTP, medians of 3 rounds of 12 s`.
     String describe() {
-        boolean hasFileQueue = peer.orElse(null) instanceof BenchedProgram.Collector collector && collector.hasFileQueue();
+        boolean hasFileQueue =
+                peer.orElse(null) instanceof BenchedProgram.Collector collector && collector.hasFileQueue();
         return signal.label() + " over " + (protocol == Protocol.GRPC ? "gRPC" : "HTTP")
                 + (forwards ? ", forwarded as OTLP" : "") + (hasFileQueue ? ", the Collector's queue in a file" : "")
                 + (rounds == 1 ? ", one round" : ", medians of " + rounds + " rounds") + " of " + time.toSeconds()

@@ -126,7 +126,8 @@ public final class PipelineBench extends Benchmark implements AutoCloseable {
         long began = System.nanoTime();
         while (System.nanoTime() - began < pause.toNanos()) {
             if (steady.hasNoRate()) {
-                load.hold(read(NodeMeasurement.ACKNOWLEDGED_ROWS) - read(NodeMeasurement.PARQUET_ROWS) > maxBacklogRows);
+                load.hold(
+                        read(NodeMeasurement.ACKNOWLEDGED_ROWS) - read(NodeMeasurement.PARQUET_ROWS) > maxBacklogRows);
             }
             Thread.sleep(LOOK_MILLIS);
         }

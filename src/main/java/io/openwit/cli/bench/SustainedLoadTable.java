@@ -30,7 +30,8 @@ record SustainedLoadTable(SteadyLoad steady, NodeMeasurements readings, LoadRepo
         }
         double rows = readings.growth(NodeMeasurement.ACKNOWLEDGED_ROWS);
         table.add("CPU of node and load",
-                rows == 0 ? "no rows" : format("%.2f µs per row", readings.growth(NodeMeasurement.CPU_NANOS) / 1e3 / rows));
+                rows == 0 ? "no rows"
+                        : format("%.2f µs per row", readings.growth(NodeMeasurement.CPU_NANOS) / 1e3 / rows));
         bytes(table);
         bounds(table);
         return table;
@@ -93,17 +94,20 @@ record SustainedLoadTable(SteadyLoad steady, NodeMeasurements readings, LoadRepo
                                 perByte(NodeMeasurement.WAL_BYTES, NodeMeasurement.ACKNOWLEDGED_ROWS),
                                 perByte(NodeMeasurement.ZERO_BYTES, NodeMeasurement.ACKNOWLEDGED_ROWS),
                                 perByte(NodeMeasurement.ARCHIVE_BYTES, NodeMeasurement.ACKNOWLEDGED_ROWS)));
-        double counted = readings.growth(NodeMeasurement.STAGING_BYTES, NodeMeasurement.PARQUET_BYTES, NodeMeasurement.MERGED_BYTES,
+        double counted = readings.growth(NodeMeasurement.STAGING_BYTES, NodeMeasurement.PARQUET_BYTES,
+                NodeMeasurement.MERGED_BYTES,
                 NodeMeasurement.WAL_BYTES, NodeMeasurement.ZERO_BYTES, NodeMeasurement.ARCHIVE_BYTES);
         table.add("written to disks, as Linux and as the metrics count", "%,.0f MB, %,.0f MB",
                 readings.growth(NodeMeasurement.WRITTEN_BYTES) / 1e6, counted / 1e6);
     }
 
     private void bounds(BenchTable table) {
-        table.add("memory of the process, at most", "%,.0f MiB", readings.most(NodeMeasurement.RESIDENT_BYTES) / (1 << 20));
+        table.add("memory of the process, at most", "%,.0f MiB",
+                readings.most(NodeMeasurement.RESIDENT_BYTES) / (1 << 20));
         table.add("open files and sockets, at most", "%,.0f", readings.most(NodeMeasurement.OPEN_FILES));
         table.add("Parquet files, at most", "%,.0f", readings.most(NodeMeasurement.PARQUET_FILES));
-        table.add("time from a staging file to Parquet, at most", "%.1f s", readings.most(NodeMeasurement.PENDING_SECONDS));
+        table.add("time from a staging file to Parquet, at most", "%.1f s",
+                readings.most(NodeMeasurement.PENDING_SECONDS));
     }
 
     /// Bytes that were written for each byte of OTLP, of the rows that came as far as the bytes.

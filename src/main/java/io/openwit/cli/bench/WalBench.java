@@ -73,7 +73,8 @@ public final class WalBench extends Benchmark {
             long cpuUsed = (long) JvmMetrics.cpuNanos() - cpu;
             noteAllocation("2 rows", allocated, result);
             long groups = node.disk().appends.sum() - forces;
-            groupBytes = (int) Math.min(DiskSpeedBench.MAX_BLOCK_BYTES, result.bytes() / groups) & -DiskSpeedBench.PAGE_BYTES;
+            groupBytes = (int) Math.min(DiskSpeedBench.MAX_BLOCK_BYTES, result.bytes() / groups)
+                    & -DiskSpeedBench.PAGE_BYTES;
             double forcesPerSecond = groups * 1e9 / result.nanos();
             table.add(PRODUCERS + " producers of 1 KiB", "%,.0f acknowledgements/s in %,.0f groups/s",
                     result.perSecond(), forcesPerSecond)
@@ -103,7 +104,8 @@ public final class WalBench extends Benchmark {
         Batch ten = BenchBatches.ofRequests(Signal.LOGS, 1, TENANT_ROWS);
         List<TenantId> names =
                 IntStream.range(0, TENANTS).mapToObj(i -> new TenantId(format("tenant-%03d", i))).toList();
-        try (BenchIngestNode node = new BenchIngestNode(directory.resolve("tenants"), Behind.ARCHIVING, 3 * GIB, true)) {
+        try (BenchIngestNode node =
+                new BenchIngestNode(directory.resolve("tenants"), Behind.ARCHIVING, 3 * GIB, true)) {
             node.send(PRODUCERS, ten, names, time, TENANTS * 10L);
             node.awaitFollower(FOLLOWER_LIMIT);
             long allocated = LinuxProcess.allocatedBy(BenchIngestNode.WRITER);
@@ -132,7 +134,8 @@ public final class WalBench extends Benchmark {
             progress("both WALs, " + signal.label());
             Batch batch = BenchBatches.ofRequests(signal, REQUESTS_PER_BATCH, BATCH_ROWS / REQUESTS_PER_BATCH);
             long batches = OTLP_BYTES / batch.header().sourceBytes();
-            try (BenchIngestNode node = new BenchIngestNode(directory.resolve("both"), Behind.ARCHIVING, 5 * GIB, true)) {
+            try (BenchIngestNode node =
+                    new BenchIngestNode(directory.resolve("both"), Behind.ARCHIVING, 5 * GIB, true)) {
                 long allocated = LinuxProcess.allocatedBy(BenchIngestNode.WRITER);
                 Throughput result = node.send(2, batch, ONE_TENANT, FOLLOWER_LIMIT, batches).checked();
                 if (signal == Signal.LOGS) {

@@ -48,8 +48,10 @@ final class WalWriterBench extends Benchmark {
         directory.require(LOG_BYTES + DiskSpeedBench.FILE_BYTES + 4 * GIB);
         Batch deduplicated = BenchBatches.ofNoise(ROWS, DiskSpeedBench.MAX_BLOCK_BYTES - FRAMING_BYTES);
         try (DiskSpeedBench limit = new DiskSpeedBench(directory.resolve("limit"));
-                BenchIngestNode normal = new BenchIngestNode(directory.resolve("normal"), Behind.PASSING, LOG_BYTES, false);
-                BenchIngestNode deduplicating = new BenchIngestNode(directory.resolve("judging"), Behind.PASSING, LOG_BYTES, true)) {
+                BenchIngestNode normal =
+                        new BenchIngestNode(directory.resolve("normal"), Behind.PASSING, LOG_BYTES, false);
+                BenchIngestNode deduplicating =
+                        new BenchIngestNode(directory.resolve("judging"), Behind.PASSING, LOG_BYTES, true)) {
             progress("warming up");
             limit.measure(DiskSpeedBench.MAX_BLOCK_BYTES, time);
             sendLarge(normal, Long.MAX_VALUE);
@@ -60,7 +62,8 @@ final class WalWriterBench extends Benchmark {
                 long forces = normal.disk().appends.sum();
                 Throughput plain = sendLarge(normal, Long.MAX_VALUE).checked();
                 double groupBytes = plain.bytes() / (double) (normal.disk().appends.sum() - forces);
-                Throughput withVerdicts = deduplicating.send(PRODUCERS, deduplicated, ONE_TENANT, time, Long.MAX_VALUE).accepted();
+                Throughput withVerdicts =
+                        deduplicating.send(PRODUCERS, deduplicated, ONE_TENANT, time, Long.MAX_VALUE).accepted();
                 rounds.add(new Round(disk.bytesPerSecond(), plain.bytesPerSecond(), withVerdicts.bytesPerSecond(),
                         backlog(), groupBytes));
             }
@@ -89,7 +92,8 @@ final class WalWriterBench extends Benchmark {
                 rate(Round::normal), rounds.getLast().groupBytes / 1024);
         addShare(table, "  against the disk", round -> round.normal / round.disk, 70);
         table.add(format("  with %,d rows per group checked for duplicates", ROWS), "%s, %,.1f M rows/s",
-                rate(Round::deduplicated), sorted(Round::deduplicated)[ROUNDS / 2] / DiskSpeedBench.MAX_BLOCK_BYTES * ROWS / 1e6);
+                rate(Round::deduplicated),
+                sorted(Round::deduplicated)[ROUNDS / 2] / DiskSpeedBench.MAX_BLOCK_BYTES * ROWS / 1e6);
         table.add("WAL writer with a backlog, nothing recycled", rate(Round::backlog));
         addShare(table, "  against its normal rate", round -> round.backlog / round.normal, 60);
     }

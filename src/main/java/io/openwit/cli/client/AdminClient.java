@@ -140,13 +140,15 @@ public final class AdminClient implements AutoCloseable {
             if (certificate.isPresent()) {
                 throw CommandException.failed(
                         url + ": " + certificate.get()
-                                + "; --ca names the CA, --cert and --key this client's certificate", e).see("docs/security.md#tls");
+                                + "; --ca names the CA, --cert and --key this client's certificate",
+                        e).see("docs/security.md#tls");
             }
             throw CommandException.failed(
                     "no answer from " + url + " (" + FailureText.of(e)
                             + "): is a node running there? --url sets the address"
                             + ("https".equals(url.getScheme()) ? "" : ", with https:// if the node uses TLS")
-                            + ", and --config takes it from the node's file", e).see("docs/troubleshooting.md");
+                            + ", and --config takes it from the node's file",
+                    e).see("docs/troubleshooting.md");
         }
         if (response.statusCode() == OK) {
             return response;

@@ -35,7 +35,8 @@ public final class AnswerReader {
     /// Reads the response to log lines.
     static SendResult.Acknowledged exportResponseInJson(byte[] bytes) throws IOException {
         JsonNode part = JSON.readTree(bytes).path("partialSuccess");
-        return new SendResult.Acknowledged(part.path("rejectedLogRecords").asLong(), part.path("errorMessage").asText());
+        return new SendResult.Acknowledged(part.path("rejectedLogRecords").asLong(),
+                part.path("errorMessage").asText());
     }
 
     /// The message of a status, or the whole of any other JSON.

@@ -120,7 +120,8 @@ public final class HttpSender implements Sender {
         String why = code + reason(response);
         if (code == 429 || code == 502 || code == 503 || code == 504) {
             String retryAfter = response.headers().firstValue("Retry-After").orElse("");
-            return new SendResult.Again(retryAfterNanos(retryAfter, clocks.wallNanos()), code == 429 || code == 503, why);
+            return new SendResult.Again(retryAfterNanos(retryAfter, clocks.wallNanos()), code == 429 || code == 503,
+                    why);
         }
         return new SendResult.Rejected(why, code == 413);
     }

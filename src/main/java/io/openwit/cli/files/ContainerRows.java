@@ -49,7 +49,8 @@ final class ContainerRows {
         }
     }
 
-    ContainerRows(LinePrefixParser prefixes, LineDefaults defaults, ImportRequestPacker packer, FileImport.Target target) {
+    ContainerRows(LinePrefixParser prefixes, LineDefaults defaults, ImportRequestPacker packer,
+            FileImport.Target target) {
         this.prefixes = prefixes;
         this.defaults = defaults;
         this.packer = packer;

@@ -50,7 +50,8 @@ public final class ImportUploader implements FileImport.Target {
     private String file = "";
     private long rejections;
 
-    public ImportUploader(Sender sender, String url, Optional<TenantId> tenant, Clocks clocks, Consumer<String> messages) {
+    public ImportUploader(Sender sender, String url, Optional<TenantId> tenant, Clocks clocks,
+            Consumer<String> messages) {
         this.sender = sender;
         this.url = url;
         this.tenant = tenant;
@@ -100,7 +101,8 @@ public final class ImportUploader implements FileImport.Target {
 
     private SendResult attempt(LoadRequest request, long line) throws CommandException {
         try {
-            LoadRequest own = new LoadRequest(request.signal(), tenant, request.body(), false, request.isLines(), request.key());
+            LoadRequest own =
+                    new LoadRequest(request.signal(), tenant, request.body(), false, request.isLines(), request.key());
             return sender.send(own, REQUEST_TIMEOUT.toNanos());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -104,7 +104,8 @@ public record InputFile(String label, Optional<String> name, long bytes, Instant
                 }
             }.asByteSource(UTF_8).openStream();
         }
-        if (!(BinaryBodyDetector.findFormat(start, length, true) + BinaryBodyDetector.findNoise(start, 0, length, true)).isEmpty()) {
+        if (!(BinaryBodyDetector.findFormat(start, length, true) + BinaryBodyDetector.findNoise(start, 0, length, true))
+                .isEmpty()) {
             throw new IOException("it is not JSON or text in UTF-8, or in UTF-16 with a byte order mark;"
                     + " only gzip and zstd are unpacked");
         }

@@ -98,7 +98,8 @@ final class OtlpJsonSplitter {
         if (isRow || !divide(place, at)) {
             LookaheadReader in = window(place.file, at);
             int length = JsonValueScanner.length(in, 0, LookaheadReader.MAX_ROW_BYTES);
-            String problem = length < 0 ? LookaheadReader.TOO_LARGE : convert(place.before + in.take(length) + place.after);
+            String problem =
+                    length < 0 ? LookaheadReader.TOO_LARGE : convert(place.before + in.take(length) + place.after);
             if (!problem.isEmpty()) {
                 target.reject(line, "at byte " + at + " of this request: " + problem);
             }

@@ -51,7 +51,8 @@ final class PipeImportName {
     }
 
     /// @param depth 0 for the request, and 3 for a record
-    private static void addTimes(ProtobufReader wire, long message, int depth, Set<Long> times) throws MalformedRequestException {
+    private static void addTimes(ProtobufReader wire, long message, int depth, Set<Long> times)
+            throws MalformedRequestException {
         for (ProtoFields field = new ProtoFields(wire, message); field.next();) {
             if (depth < 3 && field.tag() == (depth == 0 ? RequestTag.RESOURCE_ENTRIES : EntryTag.CONTENT)) {
                 addTimes(wire, field.value(), depth + 1, times);

@@ -53,7 +53,8 @@ final class TextRows {
 
     /// @param members of each row, in JSON and each with a comma
     /// @param bodyName the member that gets the text
-    TextRows(LinePrefixParser prefixes, String members, String bodyName, boolean isRaw, ImportRequestPacker packer, FileImport.Target target) {
+    TextRows(LinePrefixParser prefixes, String members, String bodyName, boolean isRaw, ImportRequestPacker packer,
+            FileImport.Target target) {
         this.prefixes = prefixes;
         this.members = members;
         this.bodyName = bodyName;

@@ -48,11 +48,12 @@ final class GrpcSender implements Sender {
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
     private static final Metadata.Key<String> TENANT =
             Metadata.Key.of(LoadRequest.TENANT_HEADER, Metadata.ASCII_STRING_MARSHALLER);
-    private static final GrpcMarshalling<ByteBuffer> UNCHANGED = new GrpcMarshalling<>(GrpcSender::streamOf, response -> {
-        try (response) {
-            return ByteBuffer.wrap(response.readAllBytes());
-        }
-    });
+    private static final GrpcMarshalling<ByteBuffer> UNCHANGED =
+            new GrpcMarshalling<>(GrpcSender::streamOf, response -> {
+                try (response) {
+                    return ByteBuffer.wrap(response.readAllBytes());
+                }
+            });
 
     private final ManagedChannel channel;
     private final Metadata metadata = new Metadata();
@@ -64,7 +65,8 @@ final class GrpcSender implements Sender {
         ChannelCredentials credentials = server.usesTls()
                 ? NettySslContextChannelCredentials.create(server.tls().orElseGet(ClientTls::ofJvm).forGrpc())
                 : InsecureChannelCredentials.create();
-        channel = GrpcChannels.to(String.valueOf(HostParser.of(target)), HostParser.portOf(target), credentials, Optional.empty())
+        channel = GrpcChannels
+                .to(String.valueOf(HostParser.of(target)), HostParser.portOf(target), credentials, Optional.empty())
                 .disableRetry()
                 .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
                 .executor(executor)
@@ -122,7 +124,8 @@ final class GrpcSender implements Sender {
             }
             case RESOURCE_EXHAUSTED ->
                 delay >= 0 ? new SendResult.Again(delay, true, why) : new SendResult.Rejected(why);
-            case CANCELLED, DEADLINE_EXCEEDED, ABORTED, OUT_OF_RANGE, DATA_LOSS -> new SendResult.Again(delay, false, why);
+            case CANCELLED, DEADLINE_EXCEEDED, ABORTED, OUT_OF_RANGE, DATA_LOSS ->
+                new SendResult.Again(delay, false, why);
             case OK, UNKNOWN, INVALID_ARGUMENT, NOT_FOUND, ALREADY_EXISTS, PERMISSION_DENIED, FAILED_PRECONDITION,
                     UNIMPLEMENTED, INTERNAL, UNAUTHENTICATED ->
                 new SendResult.Rejected(why);

@@ -51,7 +51,8 @@ final class KafkaSender implements Sender {
             return SendResult.Again.unanswered(topic + ": no answer within " + timeoutNanos / 1_000_000 + " ms");
         } catch (ExecutionException e) {
             String why = topic + ": " + FailureText.of(e);
-            return e.getCause() instanceof RetriableException ? SendResult.Again.unanswered(why) : new SendResult.Rejected(why);
+            return e.getCause() instanceof RetriableException ? SendResult.Again.unanswered(why)
+                    : new SendResult.Rejected(why);
         }
     }
 

@@ -355,7 +355,8 @@ public final class LoadRun implements AutoCloseable {
         }
 
         /// Sends a request until it has a final answer, or the run ends.
-        private SendResult sendUntilAnswered(LoadRequest export, SignalResultCounter tally) throws InterruptedException {
+        private SendResult sendUntilAnswered(LoadRequest export, SignalResultCounter tally)
+                throws InterruptedException {
             for (int failures = 0;; failures++) {
                 long timeout =
                         Math.clamp(giveUpNanos - clocks.monotonicNanos(), 1, options.requestTimeout.toNanos());

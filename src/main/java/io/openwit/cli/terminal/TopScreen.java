@@ -158,7 +158,8 @@ public final class TopScreen {
         lines.add("");
         add(STAGE.formatted("", "stage", "rows/s", "busy", "blocked", ""));
         for (FlowView.SourceStage source : flow.doors()) {
-            stage("source " + source.name(), null, source.rowsPerSecond(), bytes(source.bytesPerSecond()) + "/s" + lag(source));
+            stage("source " + source.name(), null, source.rowsPerSecond(),
+                    bytes(source.bytesPerSecond()) + "/s" + lag(source));
         }
         if (flow.gateway() instanceof FlowView.GatewayStage gateway) {
             stage("gateway", gateway.load(), flow.rates() == null ? 0 : flow.rates().received(),

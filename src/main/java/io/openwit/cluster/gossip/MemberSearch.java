@@ -69,7 +69,8 @@ final class MemberSearch {
     /// @param alive the address of each other member that is alive, by the name of its start; changed by the caller
     /// @param send takes an address and a message
     MemberSearch(
-            Member self, SeedAddresses seeds, Map<String, String> alive, BiConsumer<String, Message> send, Clocks clocks) {
+            Member self, SeedAddresses seeds, Map<String, String> alive, BiConsumer<String, Message> send,
+            Clocks clocks) {
         this.self = self;
         this.seeds = seeds;
         this.alive = alive;

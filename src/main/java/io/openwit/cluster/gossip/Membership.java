@@ -109,7 +109,8 @@ public final class Membership {
         PacketAuthenticator check = new PacketAuthenticator(secret, clocks, telemetry);
         transport = new GossipTransport(listen, advertised, run, secret, check, hosts, clocks, this::inspect);
         String address = transport.address();
-        seeds = new SeedAddresses(seedNames.stream().filter(seed -> !seed.equals(address)).toList(), hosts, this::hurry);
+        seeds = new SeedAddresses(seedNames.stream().filter(seed -> !seed.equals(address)).toList(), hosts,
+                this::hurry);
         search = new MemberSearch(
                 new io.scalecube.cluster.Member(start, null, address, NAMESPACE), seeds, addresses,
                 (to, message) -> transport.send(to, message).subscribe(), clocks);

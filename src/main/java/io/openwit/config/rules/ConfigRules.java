@@ -93,7 +93,8 @@ public final class ConfigRules {
     }
 
     /// Reads and checks the configuration of a node. The parameters are those of [ConfigReader#read].
-    public static Config read(Optional<Path> file, ConfigOverrides overrides, Function<String, @Nullable String> environment)
+    public static Config read(Optional<Path> file, ConfigOverrides overrides,
+            Function<String, @Nullable String> environment)
             throws ConfigException {
         return ConfigReader.read(file, overrides, environment, ConfigRules::mistakes)
                 .withStoredNodeId(StoredNodeId::read);

@@ -29,7 +29,8 @@ public final class ReloadedHeaders {
             Config config, String output, OtlpEndpoint started, Clocks clocks, Telemetry telemetry)
             throws InvalidFileException {
         OutputEntry entry =
-                OutputConfigs.entries(config).stream().filter(each -> each.name().equals(output)).findFirst().orElseThrow();
+                OutputConfigs.entries(config).stream().filter(each -> each.name().equals(output)).findFirst()
+                        .orElseThrow();
         // A pipe gives its content only once.
         Optional<Path> file = entry.get(OTLP_HEADERS_FILE).filter(Files::isRegularFile);
         if (file.isEmpty()) {

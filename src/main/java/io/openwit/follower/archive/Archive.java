@@ -512,7 +512,8 @@ public final class Archive implements Stepper, AutoCloseable {
     private void note(@Nullable LocalDate date, long catalogueBytes) throws IOException {
         PositionFile file = state;
         if (file != null) {
-            file.write(archivedBytes, new ArchiveCheckpoint(sureLast, date, catalogueBytes, gaps.surelyListedTo()).encoded());
+            file.write(archivedBytes,
+                    new ArchiveCheckpoint(sureLast, date, catalogueBytes, gaps.surelyListedTo()).encoded());
         }
     }
 

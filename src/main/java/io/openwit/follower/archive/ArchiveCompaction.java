@@ -213,7 +213,8 @@ final class ArchiveCompaction {
             for (String name : disk.list(folder)) {
                 ArchiveFileName stream = ArchiveFileName.parse(name);
                 boolean unknown = stream != null && stream.merged() && !catalogue.knows(dir, folder.resolve(name));
-                if (unknown && !DamagedStreamRecord.isNoted(disk, folder.resolve(name)) || name.endsWith(Disk.DRAFT_SUFFIX)) {
+                if (unknown && !DamagedStreamRecord.isNoted(disk, folder.resolve(name))
+                        || name.endsWith(Disk.DRAFT_SUFFIX)) {
                     remove(folder.resolve(name));
                 }
             }

@@ -127,12 +127,14 @@ public record ArchiveRestore(ArchiveReader reader, ArchiveSelection selection, S
     /// Checks an archived batch, and sends it.
     ///
     /// @throws MalformedBatchException the data differs from what was written; nothing was sent
-    public static void send(Resend resend, ResendTarget to, TenantId tenant, Signal signal, JoinedBatchSplitter.Single single)
+    public static void send(Resend resend, ResendTarget to, TenantId tenant, Signal signal,
+            JoinedBatchSplitter.Single single)
             throws IOException, MalformedBatchException, InterruptedException {
         Archived batch = single.entry();
         ByteBuffer messages = ArchivedStream.messages(batch, single.noted());
         ArchivedBatchOrigin split = ArchivedBatchOrigin.split(messages);
-        BatchToResend kept = new BatchToResend(batch.id(), split.origin(), tenant, signal, batch.rows(), split.sealed());
+        BatchToResend kept =
+                new BatchToResend(batch.id(), split.origin(), tenant, signal, batch.rows(), split.sealed());
         resend.send(to, kept, messages.remaining());
     }
 

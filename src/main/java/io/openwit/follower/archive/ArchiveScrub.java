@@ -145,12 +145,14 @@ public final class ArchiveScrub implements PacedScrub.Check {
                 }
             } catch (IOException e) {
                 if (disk.exists(dayState.dir())) {
-                    damaged(dayState.catalogue(), catalogueAt, FailureText.of(e), "repair the disk and restart the node");
+                    damaged(dayState.catalogue(), catalogueAt, FailureText.of(e),
+                            "repair the disk and restart the node");
                 }
             }
             for (Path stream : reader.unlisted(dayState)) {
-                damaged(stream, 0, DamagedStreamRecord.damageOf(stream).what(), "replace the file by its copy from a backup"
-                        + " or move it away, then delete " + dayState.catalogue() + " and restart the node");
+                damaged(stream, 0, DamagedStreamRecord.damageOf(stream).what(),
+                        "replace the file by its copy from a backup"
+                                + " or move it away, then delete " + dayState.catalogue() + " and restart the node");
             }
             catalogue.files().forEach(file -> streams.add(
                     new ArchiveFileVerifier(disk, file.path(dayState.dir()), file.key.signal(), 0, file.length)));

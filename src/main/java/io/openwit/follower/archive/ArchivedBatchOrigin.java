@@ -20,7 +20,8 @@ record ArchivedBatchOrigin(Optional<BatchOrigin> origin, ByteBuffer sealed) {
 
     /// The encoded note; empty if the batch has no origin.
     static ByteBuffer message(Signal signal, Optional<BatchOrigin> origin) {
-        return ByteBuffer.wrap(origin.map(name -> BatchMetadataMessage.of(signal, KEY, name.toString())).orElse(new byte[0]));
+        return ByteBuffer
+                .wrap(origin.map(name -> BatchMetadataMessage.of(signal, KEY, name.toString())).orElse(new byte[0]));
     }
 
     /// Separates the origin from the sealed messages.

@@ -69,7 +69,8 @@ public record ArchivedTenant(Disk disk, Path dir, TenantId tenant) {
             PositionFile.Value value = state.read().orElseThrow(() -> new IOException(dir + " has lost its state"));
             ArchiveCheckpoint note = ArchiveCheckpoint.decode(value.note());
             try (ArchiveDay recovered = ArchiveDay.open(
-                    ArchiveConfig.at(dir, 1), disk, new StreamAppender(), date, note.catalogueBytes(), note.last(), false,
+                    ArchiveConfig.at(dir, 1), disk, new StreamAppender(), date, note.catalogueBytes(), note.last(),
+                    false,
                     damage)) {
                 recovered.force();
             }

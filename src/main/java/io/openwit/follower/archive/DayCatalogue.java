@@ -280,7 +280,8 @@ final class DayCatalogue {
         }
         return file == null || !files.containsKey(file.file)
                 ? Optional.empty()
-                : Optional.of(new CatalogueTailReader.Located(file.key.tenant(), file.key.signal(), batch, file.path(dir), offset));
+                : Optional.of(new CatalogueTailReader.Located(file.key.tenant(), file.key.signal(), batch,
+                        file.path(dir), offset));
     }
 
     List<Listed> filesOf(TenantId tenant) {
@@ -310,7 +311,8 @@ final class DayCatalogue {
             for (Path path : DayFiles.streams(disk, dir)) {
                 Listed listed = unseen.remove(path);
                 ArchiveFileName name = ArchiveFileName.parse(String.valueOf(path.getFileName()));
-                if (name == null || !hasKey(path) || obsolete.contains(path) || DamagedStreamRecord.isNoted(disk, path)) {
+                if (name == null || !hasKey(path) || obsolete.contains(path)
+                        || DamagedStreamRecord.isNoted(disk, path)) {
                     continue;
                 }
                 if (listed == null && name.merged()) {

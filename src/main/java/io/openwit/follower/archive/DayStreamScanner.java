@@ -143,7 +143,8 @@ final class DayStreamScanner {
         while (at < end) {
             ArchivedBatchHeader.Found found;
             try {
-                found = ArchivedBatchHeader.at(stream.bytes(at, (int) Math.min(BatchMetadataMessage.MAX_BYTES, end - at)));
+                found = ArchivedBatchHeader
+                        .at(stream.bytes(at, (int) Math.min(BatchMetadataMessage.MAX_BYTES, end - at)));
                 long length = (long) found.noteBytes() + found.note().bytes();
                 if (length > Math.min(end - at, ArchivedStream.MAX_BATCH_BYTES)) {
                     throw new MalformedBatchException("batch " + found.note().id() + " of " + length
@@ -163,7 +164,8 @@ final class DayStreamScanner {
             List<Archived> batches = List.of(found.entry(file, at));
             try {
                 Optional<JoinedBatchHeader> joined = JoinedBatchHeader.read(
-                        stream.bytes(at + found.noteBytes(), Math.min(note.bytes(), BatchMetadataMessage.MAX_LIST_BYTES)))
+                        stream.bytes(at + found.noteBytes(),
+                                Math.min(note.bytes(), BatchMetadataMessage.MAX_LIST_BYTES)))
                         .filter(list -> list.total(note.bytes()).equals(note));
                 batches = joined.isPresent() ? joined.get().entries(file, at, length) : batches;
                 found.check(stream, at, piece);

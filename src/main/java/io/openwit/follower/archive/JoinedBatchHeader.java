@@ -32,7 +32,8 @@ record JoinedBatchHeader(List<Member> members) {
             String[] fields = line.split(" ", ArchivedBatchHeader.FIELDS);
             String origin = fields[ArchivedBatchHeader.FIELDS - 1];
             return new Member(
-                    ArchivedBatchHeader.parse(fields), origin.isEmpty() ? Optional.empty() : Optional.of(BatchOrigin.parse(origin)));
+                    ArchivedBatchHeader.parse(fields),
+                    origin.isEmpty() ? Optional.empty() : Optional.of(BatchOrigin.parse(origin)));
         }
     }
 
@@ -48,7 +49,8 @@ record JoinedBatchHeader(List<Member> members) {
         }
         messages.position(messages.position() + found.bytes());
         try {
-            return Optional.of(new JoinedBatchHeader(Arrays.stream(found.text().split("\n")).map(Member::parse).toList()));
+            return Optional
+                    .of(new JoinedBatchHeader(Arrays.stream(found.text().split("\n")).map(Member::parse).toList()));
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
             throw new MalformedBatchException("the list of joined batches cannot be read", e);
         }

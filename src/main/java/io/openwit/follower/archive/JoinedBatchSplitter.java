@@ -88,7 +88,8 @@ public final class JoinedBatchSplitter {
 
     private void cut(Signal signal, Archived carrier, JoinedBatchHeader joined, ByteBuffer sealed)
             throws MalformedBatchException {
-        SealedRows rows = new RowOpener(2L * JoinedBatchHeader.MAX_MEMBERS * SmallBatchJoiner.MAX_OPENED_BYTES).open(signal, sealed);
+        SealedRows rows = new RowOpener(2L * JoinedBatchHeader.MAX_MEMBERS * SmallBatchJoiner.MAX_OPENED_BYTES)
+                .open(signal, sealed);
         Iterator<Archived> entries =
                 joined.entries(carrier.file(), carrier.offset(), (int) carrier.length()).iterator();
         int from = 0;

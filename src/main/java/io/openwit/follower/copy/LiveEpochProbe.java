@@ -79,7 +79,8 @@ public final class LiveEpochProbe {
     /// @param earlier the starts of its WAL
     /// @param isReplaced whether storage, Postgres or the cluster has told it of a successor
     /// @param file keeps the names of the foreign starts
-    public record Self(WalCopyDirectory place, List<WalCopyDirectory> earlier, BooleanSupplier isReplaced, Disk disk, Path file) {}
+    public record Self(WalCopyDirectory place, List<WalCopyDirectory> earlier, BooleanSupplier isReplaced, Disk disk,
+            Path file) {}
 
     public LiveEpochProbe(ObjectStore store, Self self, Alarms alarms) throws IOException {
         this.store = store;

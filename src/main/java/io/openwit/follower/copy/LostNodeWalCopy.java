@@ -55,7 +55,8 @@ public final class LostNodeWalCopy {
     public SortedMap<String, Boolean> outputs() {
         SortedMap<String, Boolean> undelivered = new TreeMap<>();
         heads().forEach(head -> head.outputs()
-                .forEach(output -> undelivered.merge(output.name(), output.position() < head.end(), Boolean::logicalOr)));
+                .forEach(output -> undelivered.merge(output.name(), output.position() < head.end(),
+                        Boolean::logicalOr)));
         return undelivered;
     }
 
@@ -70,7 +71,8 @@ public final class LostNodeWalCopy {
     }
 
     public BatchSource toOutput(String name, ResendTarget to) {
-        return owed((undeliveredBatches, _) -> Optional.of(to).filter(_ -> undeliveredBatches.endpoint().isEmpty() && undeliveredBatches.name().equals(name)));
+        return owed((undeliveredBatches, _) -> Optional.of(to)
+                .filter(_ -> undeliveredBatches.endpoint().isEmpty() && undeliveredBatches.name().equals(name)));
     }
 
     /// The batches of all starts, the oldest first. If one recipient fails, the others still get theirs.
@@ -82,13 +84,16 @@ public final class LostNodeWalCopy {
                 } catch (IOException e) {
                     resend.failed(String.valueOf(e.getMessage()));
                 }
-                for (UndeliveredBatches undeliveredBatches : reader.head().map(UndeliveredBatches::all).orElse(List.of())) {
+                for (UndeliveredBatches undeliveredBatches : reader.head().map(UndeliveredBatches::all)
+                        .orElse(List.of())) {
                     Optional<ResendTarget> target = ways.apply(undeliveredBatches, reader.head().orElseThrow());
                     if (target.isPresent()) {
-                        WalCopyReplay.Part part = new WalCopyReplay.Part(undeliveredBatches.firstObject(), Long.MAX_VALUE, undeliveredBatches::includes);
+                        WalCopyReplay.Part part = new WalCopyReplay.Part(undeliveredBatches.firstObject(),
+                                Long.MAX_VALUE, undeliveredBatches::includes);
                         WalCopyReplay replay = new WalCopyReplay(reader, part, target.get(), _ -> {});
                         resend.attempt(replay.to(), replay,
-                                why -> "the batches in " + reader.start().place().url() + " for " + undeliveredBatches + ": " + why);
+                                why -> "the batches in " + reader.start().place().url() + " for " + undeliveredBatches
+                                        + ": " + why);
                     }
                 }
             }

@@ -64,7 +64,8 @@ final class RecoveryTargets implements WalCopyRecovery.Node, Closeable {
         this.outputs = outputs;
         directory = wiring.directory().resolve(DIRECTORY);
         erased = wal.erased();
-        ends = EarlierStartPositions.update(disk, keptStarts(wiring), wal.ends(), Math.min(passed, wal.oldest().bytes()));
+        ends = EarlierStartPositions.update(disk, keptStarts(wiring), wal.ends(),
+                Math.min(passed, wal.oldest().bytes()));
     }
 
     static Path keptStarts(Wiring wiring) {
@@ -73,7 +74,8 @@ final class RecoveryTargets implements WalCopyRecovery.Node, Closeable {
 
     /// The starts of the WAL, as places below the node's URL.
     List<WalCopyDirectory> starts(ObjectUrl node) {
-        return ends.keySet().stream().map(start -> new WalCopyDirectory(node, start.epoch(), start.incarnation())).toList();
+        return ends.keySet().stream().map(start -> new WalCopyDirectory(node, start.epoch(), start.incarnation()))
+                .toList();
     }
 
     @Override

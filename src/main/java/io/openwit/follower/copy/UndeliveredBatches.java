@@ -17,7 +17,8 @@ record UndeliveredBatches(String name, Optional<Destination> endpoint, long firs
         List<UndeliveredBatches> found = new ArrayList<>();
         head.endpoints().forEach(to -> found.add(new UndeliveredBatches(to.name(), Optional.of(to), 1, 0)));
         head.outputs()
-                .forEach(to -> found.add(new UndeliveredBatches(to.name(), Optional.empty(), to.firstObject(), to.position())));
+                .forEach(to -> found
+                        .add(new UndeliveredBatches(to.name(), Optional.empty(), to.firstObject(), to.position())));
         return found;
     }
 

@@ -25,7 +25,8 @@ public record WalCopyDirectory(ObjectUrl node, long epoch, int incarnation) {
         Matcher parts = NAME.matcher(name);
         return parts.matches()
                 ? Optional.of(
-                        new WalCopyDirectory(node, Long.parseLong(parts.group(1)), HexFormat.fromHexDigits(parts.group(2))))
+                        new WalCopyDirectory(node, Long.parseLong(parts.group(1)),
+                                HexFormat.fromHexDigits(parts.group(2))))
                 : Optional.empty();
     }
 

@@ -127,7 +127,8 @@ final class WalCopyFormat {
     ///
     /// @param withBatches whether to read more than the head
     /// @throws IOException the store has failed, or a later release has written the object
-    static Content read(InputStream object, WalCopyDirectory place, long number, boolean withBatches) throws IOException {
+    static Content read(InputStream object, WalCopyDirectory place, long number, boolean withBatches)
+            throws IOException {
         DataInputStream in = new DataInputStream(new BufferedInputStream(object));
         List<CopiedBatch> batches = new ArrayList<>();
         List<String> damages = new ArrayList<>();
@@ -184,7 +185,8 @@ final class WalCopyFormat {
     private static Optional<CopiedBatch> batch(DataInputStream in, Consumer<String> damages) throws IOException {
         DataInputStream fields = section(in);
         BatchId id = BatchId.parse(fields.readUTF());
-        Optional<BatchOrigin> origin = Optional.of(fields.readUTF()).filter(text -> !text.isEmpty()).map(BatchOrigin::parse);
+        Optional<BatchOrigin> origin =
+                Optional.of(fields.readUTF()).filter(text -> !text.isEmpty()).map(BatchOrigin::parse);
         TenantId tenant = new TenantId(fields.readUTF());
         Signal signal = Signal.ofLabel(fields.readUTF());
         String endpoint = fields.readUTF();

@@ -246,7 +246,8 @@ public final class WalCopyRecovery implements Stepper {
                     replay(reader, undeliveredBatches, first, isLost);
                 } catch (IOException e) {
                     fail(whyNot,
-                            "acknowledged rows in " + place.url() + " do not reach " + undeliveredBatches + ": " + e.getMessage());
+                            "acknowledged rows in " + place.url() + " do not reach " + undeliveredBatches + ": "
+                                    + e.getMessage());
                 }
             }
         }
@@ -255,16 +256,19 @@ public final class WalCopyRecovery implements Stepper {
         }
     }
 
-    private void replay(WalCopyReader reader, UndeliveredBatches undeliveredBatches, long first, Predicate<CopiedBatch> isLost)
+    private void replay(WalCopyReader reader, UndeliveredBatches undeliveredBatches, long first,
+            Predicate<CopiedBatch> isLost)
             throws IOException, InterruptedException {
         WalCopyDirectory place = reader.start().place();
         Map<String, Long> numbers = reached.computeIfAbsent(place, _ -> new HashMap<>());
-        long from = Math.max(Math.max(first, undeliveredBatches.firstObject()), numbers.getOrDefault(undeliveredBatches.toString(), 0L));
+        long from = Math.max(Math.max(first, undeliveredBatches.firstObject()),
+                numbers.getOrDefault(undeliveredBatches.toString(), 0L));
         if (from >= reader.start().end()) {
             return;
         }
         WalCopyReplayTarget target =
-                undeliveredBatches.endpoint().isPresent() ? node.endpoint(undeliveredBatches.endpoint().get()) : node.output(undeliveredBatches.name());
+                undeliveredBatches.endpoint().isPresent() ? node.endpoint(undeliveredBatches.endpoint().get())
+                        : node.output(undeliveredBatches.name());
         Part part = new Part(from, Long.MAX_VALUE, isLost.and(undeliveredBatches::includes));
         LOG.info("recovery from the copy of the WAL begins: from=" + place.object(from) + " to=" + undeliveredBatches);
         Sending sending = new Sending(reader, target, undeliveredBatches.toString(), line -> noteDamage(place, line));

@@ -72,7 +72,8 @@ public final class WalCopyRepair {
     ///
     /// @param earlier the ended starts, whose batches behind the end of their WAL files were sent already
     /// @param whyNot takes a line for each failure
-    void run(WalCopyRecovery recovery, List<WalCopyListing> earlier, Consumer<String> whyNot) throws InterruptedException {
+    void run(WalCopyRecovery recovery, List<WalCopyListing> earlier, Consumer<String> whyNot)
+            throws InterruptedException {
         for (Skipper skipper : skippers) {
             for (OutputGap record : skipper.skipped().all()) {
                 try {

@@ -132,7 +132,8 @@ public final class WalCopyService implements FollowerService {
                         .toList(),
                 outputs.doneBytes());
         boolean wasOn = disk.exists(wal.followers().path(WalCopyWriter.NAME));
-        wal.followers().begin(WalCopyWriter.NAME, new WalPosition(Math.min(recipients.passed(), wal.durable().bytes())));
+        wal.followers().begin(WalCopyWriter.NAME,
+                new WalPosition(Math.min(recipients.passed(), wal.durable().bytes())));
         follower = wal.follower(WalCopyWriter.NAME, true);
         SkippedRanges ofCopy = new SkippedRanges(disk, directory.resolve(SKIPPED), follower, wal.start());
         copy = new WalCopyWriter(
@@ -157,9 +158,11 @@ public final class WalCopyService implements FollowerService {
                 place, recovering.starts(place.node()), node.fencing()::hasEnded, disk, directory.resolve("foreign"));
         liveEpochs = new LiveEpochProbe(around.store, self, alarms);
         DeletionGracePeriod grace =
-                new DeletionGracePeriod(Duration.ofSeconds(wiring.get(IngestSettings.WAL_COPY_KEEP_SECONDS)), around.oldestStaging);
+                new DeletionGracePeriod(Duration.ofSeconds(wiring.get(IngestSettings.WAL_COPY_KEEP_SECONDS)),
+                        around.oldestStaging);
         sweeper = new WalCopySweeper(
-                around.store, copy, recovery, liveEpochs, wal.durable(), grace, wiring.virtualThreads(), wiring.clocks(),
+                around.store, copy, recovery, liveEpochs, wal.durable(), grace, wiring.virtualThreads(),
+                wiring.clocks(),
                 wiring.telemetry());
         outputs.repairedBy(this::isRepairing);
     }

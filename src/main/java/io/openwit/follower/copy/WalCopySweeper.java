@@ -224,7 +224,8 @@ public final class WalCopySweeper implements Stepper {
         Map<WalCopyDirectory, Long> present = new HashMap<>();
         others.forEach(start -> present.put(start.place(), start.objects()));
         present.forEach((place, objects) -> undeliveredObjects.merge(place, objects, Math::max));
-        undeliveredObjects.keySet().removeIf(place -> follower.isPassed(new WalPosition(recovery.node().keptOf(place))));
+        undeliveredObjects.keySet()
+                .removeIf(place -> follower.isPassed(new WalPosition(recovery.node().keptOf(place))));
         for (Map.Entry<WalCopyDirectory, Long> undelivered : undeliveredObjects.entrySet()) {
             missing += undelivered.getValue() - present.getOrDefault(undelivered.getKey(), 0L);
         }

@@ -64,7 +64,8 @@ public final class DeadLetterResender implements Resend.Listener {
         }
         BatchToResend batch;
         try {
-            batch = new BatchToResend(id, deadLetter.origin(), deadLetter.tenant(), deadLetter.signal(), deadLetter.rows(), rows(deadLetter));
+            batch = new BatchToResend(id, deadLetter.origin(), deadLetter.tenant(), deadLetter.signal(),
+                    deadLetter.rows(), rows(deadLetter));
         } catch (IOException | MalformedBatchException e) {
             resend.damaged("batch " + id + " is not sent: " + e.getMessage());
             return;
@@ -122,7 +123,8 @@ public final class DeadLetterResender implements Resend.Listener {
         try {
             BatchToResend rest = batch.without(taken);
             deadLetters.shrink(
-                    requireNonNull(sent.get(batch.id())), rest.rows(), DeadLetterCodec.of(rest.signal(), rest.sealed()));
+                    requireNonNull(sent.get(batch.id())), rest.rows(),
+                    DeadLetterCodec.of(rest.signal(), rest.sealed()));
         } catch (IOException e) {
             throw new IOException("the dead letter of batch " + batch.id() + " may still hold " + taken.cardinality()
                     + " rows that were taken, and another redrive would duplicate them: " + e.getMessage(), e);

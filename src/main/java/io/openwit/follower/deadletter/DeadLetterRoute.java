@@ -15,7 +15,8 @@ public sealed interface DeadLetterRoute {
     /// @param giveUpAfter how long after its first rejection [TimedRedrive] sends a dead letter; 0 sends nothing
     /// @param onTaken is told of each dead letter that an endpoint has taken
     record Flight(
-            Function<BatchDeadLetter, HandoffConfig> connectionOf, Duration giveUpAfter, Consumer<BatchDeadLetter> onTaken)
+            Function<BatchDeadLetter, HandoffConfig> connectionOf, Duration giveUpAfter,
+            Consumer<BatchDeadLetter> onTaken)
             implements
                 DeadLetterRoute {}
 

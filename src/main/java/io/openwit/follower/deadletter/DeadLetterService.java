@@ -57,7 +57,8 @@ public final class DeadLetterService implements FollowerService {
     }
 
     public RecipientDeadLetters openForStorage(DeadLetterRoute route) throws IOException {
-        BatchDeadLetterStore deadLetters = new BatchDeadLetterStore(disk, wiring.deadLetters(), maxBytes, wiring.telemetry());
+        BatchDeadLetterStore deadLetters =
+                new BatchDeadLetterStore(disk, wiring.deadLetters(), maxBytes, wiring.telemetry());
         kinds.addFirst(new RecipientDeadLetters(Optional.empty(), deadLetters, route, wiring.clocks()));
         return kinds.getFirst();
     }
@@ -71,7 +72,8 @@ public final class DeadLetterService implements FollowerService {
 
     public RecipientDeadLetters open(String output, FollowerCursor cursor, Path directory, DeadLetterRoute route)
             throws IOException {
-        BatchDeadLetterStore deadLetters = new BatchDeadLetterStore(disk, directory, maxBytes, cursor.name(), wiring.telemetry());
+        BatchDeadLetterStore deadLetters =
+                new BatchDeadLetterStore(disk, directory, maxBytes, cursor.name(), wiring.telemetry());
         kinds.add(new RecipientDeadLetters(Optional.of(output), deadLetters, route, wiring.clocks()));
         return kinds.getLast();
     }

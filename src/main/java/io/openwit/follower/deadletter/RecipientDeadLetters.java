@@ -49,7 +49,8 @@ public final class RecipientDeadLetters {
     private volatile @Nullable OtlpResender running;
     private volatile boolean isStopped;
 
-    public RecipientDeadLetters(Optional<String> output, BatchDeadLetterStore deadLetters, DeadLetterRoute route, Clocks clocks) {
+    public RecipientDeadLetters(Optional<String> output, BatchDeadLetterStore deadLetters, DeadLetterRoute route,
+            Clocks clocks) {
         this.deadLetters = deadLetters;
         this.route = route;
         this.clocks = clocks;
@@ -94,14 +95,16 @@ public final class RecipientDeadLetters {
     /// @param output empty for storage
     public static List<FailedBatch> failed(List<BatchDeadLetter> deadLetters, Optional<String> output) {
         return deadLetters.stream()
-                .map(deadLetter -> new FailedBatch(deadLetter.batch(), output, deadLetter.stage(), deadLetter.reason(), deadLetter.at()))
+                .map(deadLetter -> new FailedBatch(deadLetter.batch(), output, deadLetter.stage(), deadLetter.reason(),
+                        deadLetter.at()))
                 .toList();
     }
 
     /// Begins to check the files, and to send dead letters again without an operator if their route allows that.
     void start(StepperThreads.Group threads, Metrics metrics) {
         threads.start(
-                "dead-letter-scrub" + suffix(), new PacedScrub(deadLetters, clocks, metrics.deadLetterBytesScrubbed::inc));
+                "dead-letter-scrub" + suffix(),
+                new PacedScrub(deadLetters, clocks, metrics.deadLetterBytesScrubbed::inc));
         timed.ifPresent(redrive -> threads.start("dead-letter-sender" + suffix(), redrive));
     }
 

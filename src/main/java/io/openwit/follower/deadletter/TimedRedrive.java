@@ -61,7 +61,8 @@ public final class TimedRedrive implements IdleStepper {
     private volatile @Nullable FlightResender current;
 
     /// @param sending one permit, held while dead letters are sent, also by an operator's redrive
-    public TimedRedrive(BatchDeadLetterStore deadLetters, DeadLetterRoute.Flight route, Semaphore sending, Clocks clocks) {
+    public TimedRedrive(BatchDeadLetterStore deadLetters, DeadLetterRoute.Flight route, Semaphore sending,
+            Clocks clocks) {
         this.deadLetters = deadLetters;
         this.route = route;
         this.sending = sending;
@@ -159,7 +160,8 @@ public final class TimedRedrive implements IdleStepper {
         long first = deadLetter.at().getEpochSecond() * 1_000_000_000L + deadLetter.at().getNano();
         long due = first + nextAgeMinutes(Math.max(0, wallNanos - first) / MINUTE_NANOS) * MINUTE_NANOS;
         long giveUpAfterNanos = route.giveUpAfter().toNanos();
-        return deadLetter.stage().equals(BatchDeadLetter.TRANSFER) && due - first <= giveUpAfterNanos ? due : Long.MAX_VALUE;
+        return deadLetter.stage().equals(BatchDeadLetter.TRANSFER) && due - first <= giveUpAfterNanos ? due
+                : Long.MAX_VALUE;
     }
 
     /// The next age at which a dead letter is sent.

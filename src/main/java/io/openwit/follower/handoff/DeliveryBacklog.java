@@ -37,7 +37,8 @@ public final class DeliveryBacklog<D extends Delivery> {
     /// @param maxBatches the size of the window
     /// @param deadLetterThreads write the dead letters, which waits for the disk several times
     public DeliveryBacklog(
-            FollowerCursor follower, Recipient recipient, int maxBatches, BatchDeadLetterStore deadLetters, Executor deadLetterThreads,
+            FollowerCursor follower, Recipient recipient, int maxBatches, BatchDeadLetterStore deadLetters,
+            Executor deadLetterThreads,
             Clocks clocks, RandomGenerator random, Telemetry telemetry) {
         this.follower = follower;
         this.recipient = recipient;
@@ -82,7 +83,8 @@ public final class DeliveryBacklog<D extends Delivery> {
     /// @param stage as in [BatchDeadLetter]
     /// @param ageNanos the time since the first rejection
     public void writeDeadLetter(
-            Frame frame, SelectedRows rows, String stage, String why, long ageNanos, DeadLetterWriter.Listener listener) {
+            Frame frame, SelectedRows rows, String stage, String why, long ageNanos,
+            DeadLetterWriter.Listener listener) {
         BatchDeadLetter deadLetter = new BatchDeadLetter(
                 frame.id(), frame.origin(), frame.header().tenant(), frame.header().signal(), rows.count(),
                 Instant.ofEpochSecond(0, clocks.wallNanos() - ageNanos), stage, recipient.endpoint(), why, 0, 0);

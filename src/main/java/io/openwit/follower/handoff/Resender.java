@@ -25,7 +25,8 @@ public interface Resender extends AutoCloseable {
         /// The recipient does not take the rows that are not in `taken`.
         ///
         /// @param isRejection whether it has said so only in a `partial_success` for all rows of a request
-        record Refused(BatchToResend batch, String endpoint, String why, boolean isRejection, BitSet taken, BitSet undelivered)
+        record Refused(BatchToResend batch, String endpoint, String why, boolean isRejection, BitSet taken,
+                BitSet undelivered)
                 implements
                     Answer {}
 

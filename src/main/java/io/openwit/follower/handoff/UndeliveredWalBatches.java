@@ -29,7 +29,8 @@ public final class UndeliveredWalBatches {
     ///
     /// @param endpoints where the batches are to go, used if the WAL does not say which endpoints the node had
     /// @throws IOException the files cannot be read, or the list of endpoints is damaged and there are several
-    public static UndeliveredWalBatches read(Disk disk, WalVerifier wal, List<Destination> endpoints) throws IOException {
+    public static UndeliveredWalBatches read(Disk disk, WalVerifier wal, List<Destination> endpoints)
+            throws IOException {
         WalPosition oldest = wal.oldest().orElse(WalPosition.BEGINNING);
         Map<String, WalPosition> followers = new TreeMap<>();
         wal.followers().forEach((name, position) -> {

@@ -33,7 +33,8 @@ record LossAlarmTexts(WatchedNode node, Optional<String> lostArchive, boolean is
 
     private String neverStored(LostBatchCounter counter) {
         String options = destinations().stream().map(this::option).collect(Collectors.joining(" ")) + access();
-        return (counter.isCertain() ? "" : "up to ") + counter.rows() + " acknowledged rows never reached storage, because"
+        return (counter.isCertain() ? "" : "up to ") + counter.rows()
+                + " acknowledged rows never reached storage, because"
                 + " this node started with an empty or older disk (" + counter.details() + ")"
                 + (counter.isCertain() ? "" : "; storage has not confirmed the number")
                 + "; if the earlier disk can still be read, send them with `openwit wal replay OLD_DATA_DIR " + options

@@ -69,7 +69,8 @@ final class LossScan {
     private Optional<Cursor> cursor;
     private boolean hasReadAll;
 
-    LossScan(boolean isSearch, Logs logs, WatchedNode node, Map<String, EndpointSnapshot> snapshots, LossWatchState watchState) {
+    LossScan(boolean isSearch, Logs logs, WatchedNode node, Map<String, EndpointSnapshot> snapshots,
+            LossWatchState watchState) {
         this.isSearch = isSearch;
         this.logs = logs;
         epoch = node.start().epoch();
@@ -166,7 +167,8 @@ final class LossScan {
     private static List<BatchId> askFor(Map<Listed, String> subjects, EndpointSnapshot snapshot) throws IOException {
         WatchedEndpoint endpoint = snapshot.endpoint();
         List<Wanted> wanted = subjects.entrySet().stream()
-                .filter(each -> each.getValue().equals(LostBatchRange.WAL) || each.getValue().equals(endpoint.follower()))
+                .filter(each -> each.getValue().equals(LostBatchRange.WAL)
+                        || each.getValue().equals(endpoint.follower()))
                 .map(each -> new Wanted(each.getKey().id(), each.getKey().day(), each.getKey().tenant()))
                 .toList();
         if (wanted.isEmpty()) {

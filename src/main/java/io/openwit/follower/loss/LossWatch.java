@@ -68,7 +68,8 @@ public final class LossWatch extends PagedBatchScan {
         watchState.noteEndpoints(node.endpoints().stream().map(WatchedEndpoint::to).toList());
         watchState.checkpoints.keySet().retainAll(node.endpoints().stream().map(WatchedEndpoint::follower).toList());
         for (WatchedEndpoint endpoint : node.endpoints()) {
-            AcknowledgedCheckpoint first = new AcknowledgedCheckpoint(node.start().epoch(), endpoint.acknowledged().getAsLong(), Instant.EPOCH);
+            AcknowledgedCheckpoint first = new AcknowledgedCheckpoint(node.start().epoch(),
+                    endpoint.acknowledged().getAsLong(), Instant.EPOCH);
             watchState.checkpoints.putIfAbsent(endpoint.follower(), first);
         }
         node.start().lostArchive().ifPresent(held -> {
@@ -154,7 +155,8 @@ public final class LossWatch extends PagedBatchScan {
             isSearch |= snapshot.answers() && !isCovered;
             if (probe.isForeign() || isCovered && snapshot.isConclusive()) {
                 watchState.checkpoints.computeIfPresent(follower,
-                        (_, last) -> new AcknowledgedCheckpoint(node.start().epoch(), snapshot.acknowledged(), last.noneBefore()));
+                        (_, last) -> new AcknowledgedCheckpoint(node.start().epoch(), snapshot.acknowledged(),
+                                last.noneBefore()));
             }
         }
         boolean isRecount = !watchState.open.isEmpty() && now - nextRecountNanos >= 0;
@@ -205,7 +207,8 @@ public final class LossWatch extends PagedBatchScan {
         if (done.isSearch()) {
             watchState.searchedLog = done.currentLog();
             watchState.checkpoints.replaceAll(
-                    (follower, last) -> new AcknowledgedCheckpoint(last.epoch(), last.position(), done.noneBefore(follower)));
+                    (follower, last) -> new AcknowledgedCheckpoint(last.epoch(), last.position(),
+                            done.noneBefore(follower)));
             searched = done.snapshots();
         }
         watchState.save();

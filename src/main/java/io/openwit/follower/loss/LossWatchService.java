@@ -55,7 +55,8 @@ public final class LossWatchService implements FollowerService {
     /// @param index of the archive; empty if Postgres is new
     /// @param senderOptions for the commands that an alarm suggests
     public void watchStorage(
-            StorageHandoffService handoff, FollowerCursor metastore, Optional<ArchiveTables> index, List<String> senderOptions)
+            StorageHandoffService handoff, FollowerCursor metastore, Optional<ArchiveTables> index,
+            List<String> senderOptions)
             throws IOException {
         List<WatchedEndpoint> endpoints = new ArrayList<>();
         for (StorageHandoffService.Sender sender : handoff.senders()) {

@@ -98,7 +98,8 @@ final class LossWatchState {
             case "address" -> addresses.put(words[1], FlightEndpoint.parse(words[2]));
             case "checkpoint" -> checkpoints.put(
                     words[1],
-                    new AcknowledgedCheckpoint(Long.parseLong(words[2]), Long.parseLong(words[3]), Instant.parse(words[4])));
+                    new AcknowledgedCheckpoint(Long.parseLong(words[2]), Long.parseLong(words[3]),
+                            Instant.parse(words[4])));
             case "open" -> open.put(words[1], LostBatchRange.parse(rest));
             case "accepted" -> accepted.add(LostBatchRange.parse(rest));
             case "refused" -> refused.add(BatchId.parse(rest));

@@ -12,7 +12,8 @@ import java.time.Instant;
 /// @param isPartial whether Postgres has forgotten batches of this loss, whose return cannot be seen
 /// @param hasBeginning whether Postgres has listed an earlier batch of the endpoint. Otherwise batches from before its
 ///     retention may be missing too
-record LostBatchRange(String subject, Instant from, Instant to, BatchId oldest, boolean isPartial, boolean hasBeginning) {
+record LostBatchRange(String subject, Instant from, Instant to, BatchId oldest, boolean isPartial,
+        boolean hasBeginning) {
     /// The subject of the batches that never reached storage.
     static final String WAL = "wal";
 
@@ -32,7 +33,8 @@ record LostBatchRange(String subject, Instant from, Instant to, BatchId oldest, 
     LostBatchRange joinedWith(LostBatchRange other) {
         LostBatchRange first = from.isAfter(other.from) ? other : this;
         Instant last = to.isAfter(other.to) ? to : other.to;
-        return new LostBatchRange(subject, first.from, last, first.oldest, isPartial || other.isPartial, first.hasBeginning);
+        return new LostBatchRange(subject, first.from, last, first.oldest, isPartial || other.isPartial,
+                first.hasBeginning);
     }
 
     /// The text that [#parse] reads.

@@ -47,8 +47,9 @@ public final class NodeBatches implements BatchHistory {
             order by arrival desc, id desc""";
 
     /// Storage never gets the batches that arrived while the handoff was switched off.
-    private static final String FOR_STORAGE = PAGE.formatted(PAGE_BATCHES, "follower <> '" + ReportedPosition.ALL_OUTPUTS
-            + "' and (select true from openwit_batch_failures f where f.id = b.id) is null");
+    private static final String FOR_STORAGE =
+            PAGE.formatted(PAGE_BATCHES, "follower <> '" + ReportedPosition.ALL_OUTPUTS
+                    + "' and (select true from openwit_batch_failures f where f.id = b.id) is null");
 
     private static final String ALL = PAGE.formatted(PAGE_BATCHES, "true");
 

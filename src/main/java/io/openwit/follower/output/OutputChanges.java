@@ -206,7 +206,8 @@ public final class OutputChanges {
             for (OutputDirectory output : outputs) {
                 for (OutputGap gap : OutputGap.list(output)) {
                     if (!ofLostWal.contains(gap)) {
-                        gaps.add(new Gap(output.name(), gap.span().first(), gap.span().end(), () -> bounds(output, gap)));
+                        gaps.add(new Gap(output.name(), gap.span().first(), gap.span().end(),
+                                () -> bounds(output, gap)));
                     }
                 }
             }

@@ -76,7 +76,8 @@ public record OutputGap(WalRange span, Path file) {
     /// The skipped ranges, in WAL order. If the file is damaged, this is the whole span, which its name still tells.
     public List<WalRange> ranges(Disk disk) throws IOException {
         try {
-            return ChecksummedText.read(disk, file, KIND, lines -> lines.stream().skip(1).map(OutputGap::range).toList())
+            return ChecksummedText
+                    .read(disk, file, KIND, lines -> lines.stream().skip(1).map(OutputGap::range).toList())
                     .orElse(List.of());
         } catch (DamagedFileException _) {
             return List.of(span);

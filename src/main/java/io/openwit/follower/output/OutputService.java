@@ -78,7 +78,8 @@ public final class OutputService extends HandoffService {
 
     /// @param replay the way for the batches of a lost WAL
     private record Running(
-            OutputConfig config, OutputDirectory directory, FollowerCursor follower, Handoff handoff, WalCopyReplayTarget replay) {}
+            OutputConfig config, OutputDirectory directory, FollowerCursor follower, Handoff handoff,
+            WalCopyReplayTarget replay) {}
 
     /// Opens the followers. Nothing is sent before [#takeOver].
     ///
@@ -144,7 +145,8 @@ public final class OutputService extends HandoffService {
                 refused = deadLetters.open(config.name(), follower, directory.letters(), route(flight, recipient));
                 connector = () -> new FlightResender(flight, wiring.clocks());
                 DeliveryBacklog<FlightDelivery> backlog = backlog(follower, recipient, refused);
-                yield new Handoff(backlog, new FlightHandoff(flight, backlog, new SenderEpoch(node.node(), node.epoch())));
+                yield new Handoff(backlog,
+                        new FlightHandoff(flight, backlog, new SenderEpoch(node.node(), node.epoch())));
             }
         };
         recordGaps(config, directory, handoff);
@@ -172,7 +174,8 @@ public final class OutputService extends HandoffService {
                 deadLetter -> recipient.count(deadLetter.signal(), Recipient.Result.SENT, deadLetter.rows()));
     }
 
-    private <D extends Delivery> DeliveryBacklog<D> backlog(FollowerCursor follower, Recipient recipient, RecipientDeadLetters refused) {
+    private <D extends Delivery> DeliveryBacklog<D> backlog(FollowerCursor follower, Recipient recipient,
+            RecipientDeadLetters refused) {
         return new DeliveryBacklog<>(
                 follower, recipient, Handoff.MAX_WINDOW / configs.size(), refused.letters(), deadLetters.writer(),
                 wiring.clocks(), wiring.randomOfOneThread(), wiring.telemetry());

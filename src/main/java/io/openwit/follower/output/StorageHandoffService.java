@@ -96,7 +96,8 @@ public final class StorageHandoffService extends HandoffService {
             writeHistory(disk, archive);
         }
         deadLetters = dead.openForStorage(new DeadLetterRoute.Flight(
-                deadLetter -> config(endpointOf(deadLetter)), wiring.get(HandoffSettings.FLIGHT_GIVE_UP_AFTER), _ -> {}));
+                deadLetter -> config(endpointOf(deadLetter)), wiring.get(HandoffSettings.FLIGHT_GIVE_UP_AFTER),
+                _ -> {}));
         for (Destination to : destinations.endpoints()) {
             if (!destinations.isPresent(to)) {
                 if (wiring.config().isIsolated()) {
@@ -190,7 +191,8 @@ public final class StorageHandoffService extends HandoffService {
                 Alarm.STALE_SENDER, Alarm.HANDOFF_CANNOT_READ, Alarm.STORAGE_UNREACHABLE, Alarm.STORAGE_SLOW,
                 Alarm.BATCH_REFUSED);
         String receiver = follower.equals(Destination.ONLY) ? "Storage" : "Storage at " + address;
-        return new FollowerDescription(follower, FollowerDescription.HANDOFF, receiver, address, true, failures, address);
+        return new FollowerDescription(follower, FollowerDescription.HANDOFF, receiver, address, true, failures,
+                address);
     }
 
     @Override
@@ -213,7 +215,8 @@ public final class StorageHandoffService extends HandoffService {
     /// The way to an endpoint of a lost start. As in the WAL, batches keep an endpoint that has left the configuration.
     public WalCopyReplayTarget replayTo(Destination earlier) {
         Destination to = earlier.among(endpoints()).orElse(earlier);
-        return WalCopyReplayTarget.of(Selection.ALL, () -> new FlightResender(config(to), wiring.clocks()), deadLetters.letters());
+        return WalCopyReplayTarget.of(Selection.ALL, () -> new FlightResender(config(to), wiring.clocks()),
+                deadLetters.letters());
     }
 
     public EndpointHistory history() {

@@ -14,12 +14,15 @@ import java.util.Optional;
 ///
 /// @param answered the batches that it has taken in earlier replays, for a recipient that would store them again
 public record WalCopyReplayTarget(ResendTarget way, Optional<AnsweredBatches> answered, RejectedRows rejections) {
-    static WalCopyReplayTarget of(Selection selection, ResendTarget.Connector connector, BatchDeadLetterStore deadLetters) {
-        return new WalCopyReplayTarget(new ResendTarget(selection, connector), Optional.empty(), (deadLetter, sealed) -> {
-            if (!deadLetters.keep(deadLetter, DeadLetterCodec.of(deadLetter.signal(), sealed))) {
-                throw new IOException(deadLetter.reason() + "; the dead letters are full: see deadletter.max_bytes");
-            }
-        });
+    static WalCopyReplayTarget of(Selection selection, ResendTarget.Connector connector,
+            BatchDeadLetterStore deadLetters) {
+        return new WalCopyReplayTarget(new ResendTarget(selection, connector), Optional.empty(),
+                (deadLetter, sealed) -> {
+                    if (!deadLetters.keep(deadLetter, DeadLetterCodec.of(deadLetter.signal(), sealed))) {
+                        throw new IOException(
+                                deadLetter.reason() + "; the dead letters are full: see deadletter.max_bytes");
+                    }
+                });
     }
 
     /// As [ResendTarget#closed].

@@ -69,7 +69,8 @@ public final class WalReplay implements BatchSource {
     /// The rows behind an output's position, except what its [ProgressFile] shows as taken or done.
     ///
     /// @param progress empty for a Flight endpoint, which drops the batches that it has
-    public static WalReplay toOutput(WalVerifier wal, WalPosition first, Optional<ProgressFile> progress, ResendTarget to) {
+    public static WalReplay toOutput(WalVerifier wal, WalPosition first, Optional<ProgressFile> progress,
+            ResendTarget to) {
         return new WalReplay(wal, first, List.of(to), (batch, resend) -> {
             if (!to.selection().takes(batch.header().tenant(), batch.header().signal())) {
                 return Optional.empty();

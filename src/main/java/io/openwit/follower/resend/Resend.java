@@ -81,7 +81,8 @@ public final class Resend {
     }
 
     private ResendProgress counts() {
-        return new ResendProgress(batches, answered, answeredBefore, refused, sent, damages.size(), failures, rows, bytes);
+        return new ResendProgress(batches, answered, answeredBefore, refused, sent, damages.size(), failures, rows,
+                bytes);
     }
 
     /// What has become of the selected rows so far. Also valid after a failure.

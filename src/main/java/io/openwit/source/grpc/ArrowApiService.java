@@ -46,7 +46,8 @@ final class ArrowApiService implements ServerCallHandler<InputStream, byte[]> {
     ServerServiceDefinition definition() {
         // A request is gRPC's own stream over its buffers, which is open only while `onMessage` runs.
         MethodDescriptor<InputStream, byte[]> append = MethodDescriptor
-                .newBuilder(BorrowedMessage.MARSHALLER, GrpcMarshalling.<byte[]>sending(all -> new BorrowedMessage(all, 0, all.length)))
+                .newBuilder(BorrowedMessage.MARSHALLER,
+                        GrpcMarshalling.<byte[]>sending(all -> new BorrowedMessage(all, 0, all.length)))
                 .setFullMethodName(GrpcMethod.APPEND_ROWS.fullName())
                 .setType(MethodType.BIDI_STREAMING)
                 .build();
@@ -88,7 +89,8 @@ final class ArrowApiService implements ServerCallHandler<InputStream, byte[]> {
 
     private ArrowClientStream open(ServerCall<InputStream, byte[]> call, Peer peer, Caller caller) {
         ArrowClientStream stream =
-                new ArrowClientStream(call, gateway, peer, caller, MessageSizeLimiter.current(), rejections, streams::remove);
+                new ArrowClientStream(call, gateway, peer, caller, MessageSizeLimiter.current(), rejections,
+                        streams::remove);
         streams.add(stream);
         stream.begin();
         if (stopping) {

@@ -87,7 +87,8 @@ final class ExportCall {
     ///
     /// @param patienceNanos a message that has been arriving for this long is throttled if other requests need room
     record Source(
-            Gateway gateway, BodyReader bodies, SourceRejections rejections, Executor virtualThreads, long patienceNanos) {}
+            Gateway gateway, BodyReader bodies, SourceRejections rejections, Executor virtualThreads,
+            long patienceNanos) {}
 
     ExportCall(Source source, ExportAnswers answers, CallTimer timer, int stream, ExportCallHeaders head) {
         this.source = source;

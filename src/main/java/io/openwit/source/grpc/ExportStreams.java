@@ -42,7 +42,8 @@ final class ExportStreams extends Http2FrameListenerDecorator {
             CallTimer timer) {}
 
     private ExportStreams(
-            Http2ConnectionHandler http2, ExportCall.Source source, CountedConnection counted, GrpcConnectionLimit.Slot slot) {
+            Http2ConnectionHandler http2, ExportCall.Source source, CountedConnection counted,
+            GrpcConnectionLimit.Slot slot) {
         super(http2.decoder().frameListener());
         this.http2 = http2;
         this.source = source;
@@ -51,7 +52,8 @@ final class ExportStreams extends Http2FrameListenerDecorator {
     }
 
     static void addTo(
-            Http2ConnectionHandler http2, ExportCall.Source source, CountedConnection counted, GrpcConnectionLimit.Slot slot) {
+            Http2ConnectionHandler http2, ExportCall.Source source, CountedConnection counted,
+            GrpcConnectionLimit.Slot slot) {
         ExportStreams streams = new ExportStreams(http2, source, counted, slot);
         http2.decoder().frameListener(streams);
         http2.connection().addListener(new Http2ConnectionAdapter() {

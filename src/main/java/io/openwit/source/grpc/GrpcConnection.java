@@ -24,7 +24,8 @@ final class GrpcConnection extends ChannelInboundHandlerAdapter {
     private final CountedConnection counted = new CountedConnection();
 
     GrpcConnection(
-            GrpcHttp2ConnectionHandler http2, ChannelHandler negotiation, ExportCall.Source source, GrpcConnectionLimit open,
+            GrpcHttp2ConnectionHandler http2, ChannelHandler negotiation, ExportCall.Source source,
+            GrpcConnectionLimit open,
             boolean hasTls) {
         this.http2 = http2;
         this.negotiation = negotiation;

@@ -31,7 +31,8 @@ final class DeclaredCharset {
     private DeclaredCharset() {}
 
     /// Replaces the content of `body`, within the limits of `bodies`. Blocks like [BodyReader#rewrite].
-    static void toUtf8(Charset declared, RequestBody body, BodyReader bodies) throws IOException, BodyRejectedException {
+    static void toUtf8(Charset declared, RequestBody body, BodyReader bodies)
+            throws IOException, BodyRejectedException {
         Charset meant = meant(declared, body.array(), body.length());
         if (meant.equals(UTF_8)) {
             return;

@@ -114,7 +114,8 @@ final class ElasticsearchProtocol extends HttpProtocol {
     @Override
     Plan plan(RequestHead head, String path, Packing declared) {
         if (!BULK.matcher(path).matches()) {
-            ElasticsearchTranscoder single = ElasticsearchTranscoder.ofDocument(part(DOCUMENT, path, "$1"), part(DOCUMENT, path, "$2"));
+            ElasticsearchTranscoder single =
+                    ElasticsearchTranscoder.ofDocument(part(DOCUMENT, path, "$1"), part(DOCUMENT, path, "$2"));
             return new Plan(Encoding.FOREIGN, single, declared, true, _ -> ElasticsearchAnswers.document(single));
         }
         // Fluent Bit sends stored documents again after `"errors":true`, and after an answer beyond 512,000 bytes.
@@ -125,7 +126,8 @@ final class ElasticsearchProtocol extends HttpProtocol {
         boolean retriesOnlyItems = JAVASCRIPT_HELPER.matcher(head.headers().get("x-elastic-client-meta", "")).find();
         return new Plan(
                 Encoding.FOREIGN, bulk, declared, true,
-                accepted -> isFluentBit ? ElasticsearchAnswers.NO_ITEMS : ElasticsearchAnswers.items(bulk, accepted.rejected() > 0),
+                accepted -> isFluentBit ? ElasticsearchAnswers.NO_ITEMS
+                        : ElasticsearchAnswers.items(bulk, accepted.rejected() > 0),
                 retriesOnlyItems ? ElasticsearchProtocol::eachThrottled : _ -> Optional.empty());
     }
 
@@ -135,7 +137,8 @@ final class ElasticsearchProtocol extends HttpProtocol {
 
     private static Optional<HttpAnswer> eachThrottled(RequestBody body) {
         try {
-            return Optional.of(ElasticsearchAnswers.eachThrottled(ElasticsearchTranscoder.actionNames(body.array(), body.length())));
+            return Optional.of(ElasticsearchAnswers
+                    .eachThrottled(ElasticsearchTranscoder.actionNames(body.array(), body.length())));
         } catch (MalformedRequestException _) {
             return Optional.empty(); // The client learns the cause when its retry is read.
         }

@@ -120,8 +120,10 @@ public final class OtlpHttpServer implements OtlpSource {
     private ChannelHandler connections(MultiThreadIoEventLoopGroup group) {
         Map<EventExecutor, ConnectionLoop> byLoop = new HashMap<>();
         for (EventExecutor executor : group) {
-            PartialFrameLimit partialFrames = new PartialFrameLimit(PartialFrameLimit.SOURCE_BYTES / group.executorCount());
-            ConnectionLoop loop = new ConnectionLoop(config, idleTimeout, exports, clocks, limit::isReached, partialFrames);
+            PartialFrameLimit partialFrames =
+                    new PartialFrameLimit(PartialFrameLimit.SOURCE_BYTES / group.executorCount());
+            ConnectionLoop loop =
+                    new ConnectionLoop(config, idleTimeout, exports, clocks, limit::isReached, partialFrames);
             loop.checkOn(executor);
             byLoop.put(executor, loop);
         }

@@ -83,7 +83,8 @@ final class LibrdkafkaClient implements KafkaClient {
             client = open(properties, arena);
             int error = (int) library.pollConsumer.call(client);
             check(error, "rd_kafka_poll_set_consumer");
-            try (LibrdkafkaPartitionList list = list(List.of(new Partition(subscription, -1)), Librdkafka.OFFSET_INVALID)) {
+            try (LibrdkafkaPartitionList list =
+                    list(List.of(new Partition(subscription, -1)), Librdkafka.OFFSET_INVALID)) {
                 check((int) library.subscribe.call(client, list.handle), "subscribe to " + subscription);
             }
         } catch (KafkaFailure | RuntimeException | Error e) {
@@ -148,7 +149,8 @@ final class LibrdkafkaClient implements KafkaClient {
     private void rebalance(MemorySegment handle, int what, MemorySegment partitions, MemorySegment opaque) {
         rebalanced = true;
         try {
-            List<Partition> theirs = LibrdkafkaPartitionList.elements(partitions).stream().map(Element::partition).toList();
+            List<Partition> theirs =
+                    LibrdkafkaPartitionList.elements(partitions).stream().map(Element::partition).toList();
             Receiver to = receiver;
             if (what == Librdkafka.ASSIGN_PARTITIONS) {
                 refusal = "";

@@ -35,7 +35,8 @@ final class LibrdkafkaPartitionList implements AutoCloseable {
         this(library, partitions, _ -> new CommittedProgress(offset, ""));
     }
 
-    LibrdkafkaPartitionList(Librdkafka library, Collection<Partition> partitions, Function<Partition, CommittedProgress> progress) {
+    LibrdkafkaPartitionList(Librdkafka library, Collection<Partition> partitions,
+            Function<Partition, CommittedProgress> progress) {
         this.library = library;
         handle = (MemorySegment) library.newList.call(partitions.size());
         partitions.forEach(partition -> add(partition, progress.apply(partition)));

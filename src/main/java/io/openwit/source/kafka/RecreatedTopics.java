@@ -52,7 +52,8 @@ final class RecreatedTopics {
     private record Known(TopicId now, @Nullable TopicId before) {}
 
     RecreatedTopics(
-            KafkaClient client, AssignedPartitions partitions, StartOffsetChooser startOffsets, KnownTopics knownTopics, LostRecords lost,
+            KafkaClient client, AssignedPartitions partitions, StartOffsetChooser startOffsets, KnownTopics knownTopics,
+            LostRecords lost,
             long now) {
         this.client = client;
         this.partitions = partitions;

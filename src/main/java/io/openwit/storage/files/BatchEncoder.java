@@ -60,7 +60,8 @@ public final class BatchEncoder {
     /// @param batches of the schema's signal
     /// @return empty if no batch can be written; then there is no file
     /// @throws IOException the staging file cannot be read, or the new file cannot be written
-    public Optional<Encoded> write(Target target, ParquetSchema schema, StagedRowReader staged, List<StagedBatch> batches,
+    public Optional<Encoded> write(Target target, ParquetSchema schema, StagedRowReader staged,
+            List<StagedBatch> batches,
             RejectedBatches rejected)
             throws IOException {
         try {

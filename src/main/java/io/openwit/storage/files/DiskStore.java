@@ -34,7 +34,8 @@ public final class DiskStore implements Closeable {
     /// Opens the data directory, and repairs what an earlier run left unfinished.
     ///
     /// @throws IOException the directory cannot be read or written, has an unknown format, or is in use
-    public static DiskStore open(Disk disk, StorageConfig config, Clocks clocks, Telemetry telemetry) throws IOException {
+    public static DiskStore open(Disk disk, StorageConfig config, Clocks clocks, Telemetry telemetry)
+            throws IOException {
         StorageLayout layout = new StorageLayout(disk, config.dir().toAbsolutePath().normalize());
         disk.createDirectories(layout.root());
         Closeable lock = disk.lock(layout.root().resolve("lock")).orElseThrow(() -> new IOException(
@@ -71,7 +72,8 @@ public final class DiskStore implements Closeable {
         filter = new ConvertedBatchFilter(layout, telemetry);
         known = new StoredBatchIndex(layout, catalogue, parquet, filter, quarantine);
         retention = Retention.open(layout, quarantine, config.retention(), clocks);
-        crashLoopGuard = new CrashLoopGuard(CrashCounter.open(layout.disk(), layout.root().resolve("attempts"), clocks), telemetry);
+        crashLoopGuard = new CrashLoopGuard(CrashCounter.open(layout.disk(), layout.root().resolve("attempts"), clocks),
+                telemetry);
     }
 
     /// Closes the gaps in these partitions whose rows are back, were dropped, or were given up by the operator.

@@ -109,7 +109,8 @@ public final class ParquetFiles {
     /// [StorageCatalogue] is told that it is finished.
     public Path reserve(DayPartition partition) throws IOException {
         allPaths(partition);
-        Path path = layout.directory(partition).resolve(StagingFileSnapshot.stem(catalogue.nextNumber()) + ParquetFile.SUFFIX);
+        Path path = layout.directory(partition)
+                .resolve(StagingFileSnapshot.stem(catalogue.nextNumber()) + ParquetFile.SUFFIX);
         catalogue.reserve(path, partition);
         return path;
     }

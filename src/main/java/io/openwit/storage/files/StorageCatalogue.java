@@ -167,7 +167,8 @@ public final class StorageCatalogue {
     }
 
     private StagingFileSnapshot withOpenBatches(StagingFileSnapshot open, boolean closed) {
-        return new StagingFileSnapshot(open.number(), open.file(), List.copyOf(openBatches), open.openedNanos(), closed, false);
+        return new StagingFileSnapshot(open.number(), open.file(), List.copyOf(openBatches), open.openedNanos(), closed,
+                false);
     }
 
     /// The oldest closed staging file. Files are converted in this order because a batch can be in two of them after a
@@ -185,7 +186,8 @@ public final class StorageCatalogue {
     /// @return the file without them
     public synchronized StagingFileSnapshot lose(StagingFileSnapshot staging, Set<StagedBatch> damaged) {
         List<StagedBatch> rest = staging.batches().stream().filter(batch -> !damaged.contains(batch)).toList();
-        StagingFileSnapshot left = new StagingFileSnapshot(staging.number(), staging.file(), rest, staging.openedNanos(), true, true);
+        StagingFileSnapshot left =
+                new StagingFileSnapshot(staging.number(), staging.file(), rest, staging.openedNanos(), true, true);
         pending.put(staging.number(), left);
         uncountPending(damaged);
         return left;

@@ -86,7 +86,8 @@ public final class StorageQuarantine {
         disk.createDirectories(layout.quarantine());
         Path file = fileOf(batch.id());
         ByteBuffer end = ByteBuffer.allocate(8).putInt(0xffffffff).putInt(0).flip();
-        disk.replace(noteOf(StorageLayout.nameOf(file)), ChecksummedText.encode(NOTE_KIND, List.of(batch.partition().toString())));
+        disk.replace(noteOf(StorageLayout.nameOf(file)),
+                ChecksummedText.encode(NOTE_KIND, List.of(batch.partition().toString())));
         disk.replace(file, ByteBuffer.wrap(Schemas.schemaMessage(batch.signal())), sealed, end);
         batches.put(StorageLayout.nameOf(file), Optional.of(batch.partition()));
         raise(file + ": " + OneLine.of(reason) + "; its " + batch.rows() + " rows are missing from SQL");

@@ -81,7 +81,8 @@ final class StorageRecovery {
             }
         }
         String finding = file + (exists ? " is damaged: it has lost all its batches" : " has disappeared");
-        store.gaps.open(StorageLayout.nameOf(file), MissingRows.of(Alarm.STORAGE_LANDING_DAMAGED, finding, List.of(), true));
+        store.gaps.open(StorageLayout.nameOf(file),
+                MissingRows.of(Alarm.STORAGE_LANDING_DAMAGED, finding, List.of(), true));
         layout.expected().remove(List.of(file));
         if (exists) {
             store.quarantine.keep(file, StorageLayout.nameOf(file));

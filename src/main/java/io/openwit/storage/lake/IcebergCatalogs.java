@@ -42,7 +42,8 @@ final class IcebergCatalogs {
 
     static LakeTables.OpenCatalog open(
             LakeConfig config, ObjectStore objects, MetadataDatabase database, Clocks clocks) {
-        FileIO files = new IcebergFileIo(objects, json -> FutureTimestampRepair.corrected(json, clocks.wallNanos() / 1_000_000));
+        FileIO files = new IcebergFileIo(objects,
+                json -> FutureTimestampRepair.corrected(json, clocks.wallNanos() / 1_000_000));
         Map<String, String> properties = new HashMap<>();
         properties.put(CatalogProperties.METRICS_REPORTER_IMPL, SilentMetricsReporter.class.getName());
         if (config.catalog().isPresent()) {
@@ -114,7 +115,8 @@ final class IcebergCatalogs {
         /// Less than Iceberg's minute, so that a time that stays cannot block a commit.
         private static final Duration MAX_SKEW = Duration.ofSeconds(50);
 
-        private static final Pattern TIME = Pattern.compile("(\"(?:timestamp|last-updated)-ms\"\\s*:\\s*)([0-9]{1,18})");
+        private static final Pattern TIME =
+                Pattern.compile("(\"(?:timestamp|last-updated)-ms\"\\s*:\\s*)([0-9]{1,18})");
 
         private FutureTimestampRepair() {}
 

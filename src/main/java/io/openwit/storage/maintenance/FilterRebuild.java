@@ -47,7 +47,8 @@ final class FilterRebuild {
         if (current.converting.filter(store.catalogue::isPending).isPresent()) {
             return false;
         }
-        PartitionIterator partitions = current.partitions != null ? current.partitions : PartitionIterator.oldestFirst(store.layout, day -> true);
+        PartitionIterator partitions = current.partitions != null ? current.partitions
+                : PartitionIterator.oldestFirst(store.layout, day -> true);
         current.partitions = partitions;
         Optional<DayPartition> partition = partitions.current();
         if (partition.isEmpty()) {

@@ -125,7 +125,8 @@ public final class ParquetScrubber implements IdleStepper {
     private void begin() throws IOException {
         Optional<DayPartition> from =
                 progress.read(lines -> DayPartition.parse(lines.get(0)), "the scrub begins again");
-        PartitionIterator next = PartitionIterator.oldestFirst(store.layout, day -> from.isEmpty() || !day.isBefore(from.get().day()));
+        PartitionIterator next =
+                PartitionIterator.oldestFirst(store.layout, day -> from.isEmpty() || !day.isBefore(from.get().day()));
         while (from.isPresent()
                 && next.current().filter(partition -> partition.compareTo(from.get()) < 0).isPresent()) {
             next.advance();

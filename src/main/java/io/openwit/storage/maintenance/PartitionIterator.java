@@ -24,7 +24,8 @@ final class PartitionIterator {
 
     private record Series(TenantId tenant, Signal signal, LocalDate first, LocalDate last) {}
 
-    private PartitionIterator(StorageLayout layout, Predicate<LocalDate> wanted, boolean isNewestFirst) throws IOException {
+    private PartitionIterator(StorageLayout layout, Predicate<LocalDate> wanted, boolean isNewestFirst)
+            throws IOException {
         this.layout = layout;
         this.isNewestFirst = isNewestFirst;
         for (TenantId tenant : layout.tenants()) {

@@ -85,9 +85,10 @@ final class SizeLimits {
             alarms.clear(Alarm.STORAGE_OVER_LIMIT, OF_ALL);
             return;
         }
-        alarms.raise(Alarm.STORAGE_OVER_LIMIT, OF_ALL, "storage holds " + TenantByteTotals.size(TenantByteTotals.sum(bytes)) + " "
-                + TenantByteTotals.largest(bytes) + ", but storage_node.retention.max_bytes is "
-                + TenantByteTotals.size(config.maxBytes()) + outlook());
+        alarms.raise(Alarm.STORAGE_OVER_LIMIT, OF_ALL,
+                "storage holds " + TenantByteTotals.size(TenantByteTotals.sum(bytes)) + " "
+                        + TenantByteTotals.largest(bytes) + ", but storage_node.retention.max_bytes is "
+                        + TenantByteTotals.size(config.maxBytes()) + outlook());
     }
 
     private void reportTenants(Map<TenantId, Long> bytes) {
@@ -98,7 +99,8 @@ final class SizeLimits {
             return;
         }
         alarms.raise(Alarm.STORAGE_OVER_LIMIT, OF_TENANTS,
-                "tenants hold more than their max_bytes in storage_node.retention.tenants " + TenantByteTotals.largest(over)
+                "tenants hold more than their max_bytes in storage_node.retention.tenants "
+                        + TenantByteTotals.largest(over)
                         + outlook());
     }
 

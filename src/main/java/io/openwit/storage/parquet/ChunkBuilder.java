@@ -458,7 +458,8 @@ final class ChunkBuilder {
         }
         int lengthAt = page.size();
         page.putInt(0);
-        RleBitPackedWriter.writeLevels(levels, from, from + count, Integer.SIZE - Integer.numberOfLeadingZeros(max), page);
+        RleBitPackedWriter.writeLevels(levels, from, from + count, Integer.SIZE - Integer.numberOfLeadingZeros(max),
+                page);
         LittleEndian.putInt(page.array(), lengthAt, page.size() - lengthAt - Integer.BYTES);
     }
 

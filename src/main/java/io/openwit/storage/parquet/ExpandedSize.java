@@ -61,7 +61,8 @@ public final class ExpandedSize {
                 }
             }
             long inReader = bytes + values * VALUE_BYTES;
-            boolean mayBeWide = inReader > Math.min((long) rows.rows() * WIDE_ROW_BYTES, RowGroupPlanner.MAX_WIDE_BYTES);
+            boolean mayBeWide =
+                    inReader > Math.min((long) rows.rows() * WIDE_ROW_BYTES, RowGroupPlanner.MAX_WIDE_BYTES);
             long[] rowBytes = new long[mayBeWide ? rows.rows() : 0];
             if (mayBeWide) {
                 schema.leaves().stream()

@@ -50,7 +50,8 @@ public final class LakeFileWriter implements AutoCloseable {
     /// @param maxColumnBytes a source with more in one column of a row group, after decompression, is rejected
     /// @param guard asked between columns
     public LakeFileWriter(
-            Disk disk, Path target, ParquetSchema ofLake, LocalDate day, long maxColumnBytes, RowGroupPlanner.Guard guard)
+            Disk disk, Path target, ParquetSchema ofLake, LocalDate day, long maxColumnBytes,
+            RowGroupPlanner.Guard guard)
             throws IOException {
         this.disk = disk;
         this.day = day;
@@ -139,7 +140,8 @@ public final class LakeFileWriter implements AutoCloseable {
         int rows = chosen.cardinality();
         // Earlier releases did not measure it. Their row groups count as too wide to be merged with others.
         RowGroupExpansion expansion = RowGroupExpansion.of(group)
-                .orElseGet(() -> new RowGroupExpansion(group.getTotal_byte_size(), RowGroupPlanner.MAX_WIDE_BYTES + 1, true));
+                .orElseGet(() -> new RowGroupExpansion(group.getTotal_byte_size(), RowGroupPlanner.MAX_WIDE_BYTES + 1,
+                        true));
         Predicate<LeafColumn> hasDictionary =
                 leaf -> leaf.isText() && LocalColumns.column(group, leaf).isSetDictionary_page_offset();
         return new RowSource(rows, expansion, hasDictionary, (leaf, sink) -> {
@@ -154,7 +156,8 @@ public final class LakeFileWriter implements AutoCloseable {
         });
     }
 
-    private static void readChosen(LocalColumns columns, RowGroup group, BitSet chosen, LeafColumn leaf, LeafValues into)
+    private static void readChosen(LocalColumns columns, RowGroup group, BitSet chosen, LeafColumn leaf,
+            LeafValues into)
             throws IOException {
         var _ = ofServer(() -> {
             columns.read(group, leaf, into);

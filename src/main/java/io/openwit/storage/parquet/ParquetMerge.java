@@ -180,13 +180,14 @@ public final class ParquetMerge implements AutoCloseable {
         if (small.size() == 1) {
             copy(small.getFirst());
         } else if (!small.isEmpty()) {
-            out.writeGroup(new RowSource((int) smallSize.rows, smallSize.expansion, LeafColumn::isText, (leaf, sink) -> {
-                checkStopping();
-                for (Part part : small) {
-                    reader.read(part.in, part.file, part.group, leaf, values);
-                    sink.take(values);
-                }
-            }));
+            out.writeGroup(
+                    new RowSource((int) smallSize.rows, smallSize.expansion, LeafColumn::isText, (leaf, sink) -> {
+                        checkStopping();
+                        for (Part part : small) {
+                            reader.read(part.in, part.file, part.group, leaf, values);
+                            sink.take(values);
+                        }
+                    }));
         }
         small.clear();
         smallSize = Size.NONE;

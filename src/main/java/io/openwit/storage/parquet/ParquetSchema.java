@@ -202,7 +202,8 @@ public final class ParquetSchema {
     private static LeafColumn.Kind kindOf(Field field) {
         return switch (field.getType()) {
             case ArrowType.Bool _ -> LeafColumn.Kind.BOOLEAN;
-            case ArrowType.Int number -> number.getBitWidth() == Long.SIZE ? LeafColumn.Kind.INT64 : LeafColumn.Kind.INT32;
+            case ArrowType.Int number ->
+                number.getBitWidth() == Long.SIZE ? LeafColumn.Kind.INT64 : LeafColumn.Kind.INT32;
             case ArrowType.Date _ -> LeafColumn.Kind.INT32;
             case ArrowType.Timestamp _ -> LeafColumn.Kind.INT64;
             case ArrowType.FloatingPoint _ -> LeafColumn.Kind.DOUBLE;

@@ -104,7 +104,8 @@ public final class ParquetWriter implements Closeable {
     ///
     /// @param slices with at least one row
     void writeGroup(List<Slice> slices) throws IOException {
-        RowGroupExpansion expansion = slices.stream().map(Slice::expansion).reduce(RowGroupExpansion.NONE, RowGroupExpansion::plus);
+        RowGroupExpansion expansion =
+                slices.stream().map(Slice::expansion).reduce(RowGroupExpansion.NONE, RowGroupExpansion::plus);
         int allRows = slices.stream().mapToInt(Slice::rows).sum();
         writeGroup(new RowSource(allRows, expansion, LeafColumn::hasSealedDictionary, (leaf, sink) -> {
             LeafValues values = memory.values;

@@ -74,9 +74,11 @@ public final class LakeSnapshot implements QuerySources {
         } catch (IOException e) {
             LOG.log(Level.WARNING, "a query cannot read the lake: {0}", e.getMessage());
             // The reason can name hosts, and files of other tenants.
-            throw new QueryFailedException(FAILED, "the lake cannot be read: " + (scope.visible() instanceof VisibleTenants.All
-                    ? OneLine.of(e)
-                    : "Postgres, the catalog or the warehouse fails; the log of the node says why"), e);
+            throw new QueryFailedException(FAILED,
+                    "the lake cannot be read: " + (scope.visible() instanceof VisibleTenants.All
+                            ? OneLine.of(e)
+                            : "Postgres, the catalog or the warehouse fails; the log of the node says why"),
+                    e);
         } finally {
             if (!isFilled) {
                 close();

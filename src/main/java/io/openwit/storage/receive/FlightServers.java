@@ -52,12 +52,14 @@ public final class FlightServers {
 
     /// @param tokens accepts the valid bearer tokens of other processes; if empty, they need none
     public FlightServers(
-            DiskStore store, Optional<Predicate<String>> tokens, BatchCheck check, StagingWriter stagingWriter, SharedSenderEndpoints shared) {
+            DiskStore store, Optional<Predicate<String>> tokens, BatchCheck check, StagingWriter stagingWriter,
+            SharedSenderEndpoints shared) {
         config = store.config;
         Telemetry telemetry = store.telemetry;
         lookup = new BatchLookupService(store.known, store.retention);
         service = new FlightService(config, tokens, AHEAD, check, stagingWriter, shared, telemetry);
-        serviceInside = new FlightService(config, Optional.empty(), AHEAD_INSIDE, check, stagingWriter, shared, telemetry);
+        serviceInside =
+                new FlightService(config, Optional.empty(), AHEAD_INSIDE, check, stagingWriter, shared, telemetry);
     }
 
     /// Starts the server for other processes.

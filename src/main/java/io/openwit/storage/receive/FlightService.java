@@ -120,7 +120,8 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
                     }
                     reply(call, Long.toString(epoch).getBytes(StandardCharsets.US_ASCII));
                 }
-                case StagingWriter.NotNow(String why) -> call.close(Status.UNAVAILABLE.withDescription(why), new Metadata());
+                case StagingWriter.NotNow(String why) ->
+                    call.close(Status.UNAVAILABLE.withDescription(why), new Metadata());
             }
         });
     }

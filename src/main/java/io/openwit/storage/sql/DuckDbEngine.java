@@ -76,7 +76,8 @@ final class DuckDbEngine implements AutoCloseable {
             Sql.execute(root,
                     "set allowed_directories = [" + text(parquet + "/") + ", " + text(temporary + "/") + "]");
             Sql.execute(root, "set enable_external_access = false");
-            Sql.execute(root, "set allowed_configs = " + StreamedResult.SETTINGS.stream().map(DuckDbEngine::text).toList());
+            Sql.execute(root,
+                    "set allowed_configs = " + StreamedResult.SETTINGS.stream().map(DuckDbEngine::text).toList());
             Sql.execute(root, "set lock_configuration = true");
             Sql.execute(root, SqlFunctions.MACROS);
             Sql.execute(root, "create schema " + SCHEMA);
@@ -115,7 +116,8 @@ final class DuckDbEngine implements AutoCloseable {
     private static DuckDBConnection newDatabase(Properties settings) throws SQLException {
         // The driver tries only once to unpack its library, so it must not try while that would fail.
         Optional<String> problem =
-                isLibraryLoaded ? Optional.empty() : NativeLibraryDirectory.existing(libraryDirectory()).problem(LIBRARY_BYTES);
+                isLibraryLoaded ? Optional.empty()
+                        : NativeLibraryDirectory.existing(libraryDirectory()).problem(LIBRARY_BYTES);
         if (problem.isPresent()) {
             throw new SQLException("the SQL engine's library cannot be unpacked: " + problem.get());
         }

@@ -104,7 +104,8 @@ public final class ParquetViewQueries {
     /// One text, because the engine plans a long list of literals slowly.
     public static String batchCondition(Set<BatchId> batches) {
         String ids = batches.stream().map(BatchId::toString).collect(Collectors.joining(" "));
-        return " and " + ParquetSchema.BATCH_ID + " in (select unnest(string_split(" + DuckDbEngine.text(ids) + ", ' ')))";
+        return " and " + ParquetSchema.BATCH_ID + " in (select unnest(string_split(" + DuckDbEngine.text(ids)
+                + ", ' ')))";
     }
 
     /// Whether a file with these times may have needed rows.

@@ -73,12 +73,14 @@ public final class QuerySnapshot implements QuerySources {
     }
 
     /// @throws QueryFailedException needed rows are missing or cannot be read, or there are too many files
-    public static QuerySnapshot take(DiskStore store, StagedRowCopies copies, QueryScope scope) throws QueryFailedException {
+    public static QuerySnapshot take(DiskStore store, StagedRowCopies copies, QueryScope scope)
+            throws QueryFailedException {
         return take(() -> new QuerySnapshot(store, copies, scope, true));
     }
 
     /// As [#take], with the staged rows alone, for a node with a lake.
-    public static QuerySnapshot takeStaged(DiskStore store, StagedRowCopies copies, QueryScope scope) throws QueryFailedException {
+    public static QuerySnapshot takeStaged(DiskStore store, StagedRowCopies copies, QueryScope scope)
+            throws QueryFailedException {
         return take(() -> new QuerySnapshot(store, copies, scope, false));
     }
 

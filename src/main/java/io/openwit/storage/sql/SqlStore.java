@@ -176,7 +176,8 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     }
 
     /// @param hasFailed whether the statement runs again, only to find out why it has failed
-    private void run(DuckDbEngine current, String sql, VisibleTenants visible, long deadline, RowSink sink, boolean hasFailed)
+    private void run(DuckDbEngine current, String sql, VisibleTenants visible, long deadline, RowSink sink,
+            boolean hasFailed)
             throws QueryFailedException, IOException {
         try {
             SqlStatement statement = read(current, sql);
@@ -185,7 +186,8 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
                 connection.setAutoCommit(false);
                 Map<Signal, QueryTimeRange> needed = new EnumMap<>(Signal.class);
                 Map<Signal, QueryTimeRange> limited = statement.needed(connection);
-                statement.views().forEach(signal -> needed.put(signal, limited.getOrDefault(signal, QueryTimeRange.ALL)));
+                statement.views()
+                        .forEach(signal -> needed.put(signal, limited.getOrDefault(signal, QueryTimeRange.ALL)));
                 try (QuerySources snapshot = sourcesOf(statement, new QueryScope(needed, visible, deadline))) {
                     try {
                         for (Map.Entry<Signal, QueryTimeRange> view : needed.entrySet()) {

@@ -183,7 +183,8 @@ public final class StagedRowCopies implements AutoCloseable {
         }
         List<StagedBatch> fresh = batches.subList(first, batches.size());
         failIfDamaged(staging, staged, fresh);
-        Path file = temporary.resolve(StagingFileSnapshot.stem(staging.number()) + ".landed-" + number++ + ParquetFile.SUFFIX);
+        Path file = temporary
+                .resolve(StagingFileSnapshot.stem(staging.number()) + ".landed-" + number++ + ParquetFile.SUFFIX);
         Optional<Encoded> written = writeCarefully(staging, staged, fresh, file);
         Optional<ParquetFooter> footer = written.map(Encoded::footer);
         FileTimes times = footer.isPresent() ? FileTimes.of(file, footer.get()) : new FileTimes(true, Map.of());

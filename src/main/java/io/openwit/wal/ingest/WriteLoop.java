@@ -169,7 +169,8 @@ final class WriteLoop implements Stepper {
 
     private void answer(BatchHeader header, Consumer<Optional<RowMask>> answer) {
         // The WAL of a replaced process may never reach storage.
-        Optional<RowMask> known = fencing.whyNot() == null ? Optional.of(deduplicator.recognise(header)) : Optional.empty();
+        Optional<RowMask> known =
+                fencing.whyNot() == null ? Optional.of(deduplicator.recognise(header)) : Optional.empty();
         if (copy == null || known.map(RowMask::isEmpty).orElse(true)) {
             answer.accept(known);
         } else if (copy.whyNoMore() != null) {

@@ -28,7 +28,8 @@ final class BulkMethod {
             response -> new ByteArrayInputStream(AppendResponse.encode(response)), BulkMethod::readResponse);
 
     /// An ingest node takes a message's bytes as they are. Another thread decodes them.
-    private static final Marshaller<byte[]> BYTES = new GrpcMarshalling<>(ByteArrayInputStream::new, BulkMethod::readAll);
+    private static final Marshaller<byte[]> BYTES =
+            new GrpcMarshalling<>(ByteArrayInputStream::new, BulkMethod::readAll);
 
     static final MethodDescriptor<Batch, AppendResponse> CLIENT =
             method(GrpcMethod.APPEND_BATCHES, GrpcMarshalling.sending(AppendRequest::encode));

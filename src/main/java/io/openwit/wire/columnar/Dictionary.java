@@ -175,7 +175,8 @@ public final class Dictionary {
     /// the stack.
     ///
     /// @return index of the first string that was not found, or `end`
-    private int indexKnown(byte[] bytes, long[] slices, int from, int first, int end, DictionaryKeys keys, int[] numbers) {
+    private int indexKnown(byte[] bytes, long[] slices, int from, int first, int end, DictionaryKeys keys,
+            int[] numbers) {
         int[] hashesOf = keys.hashes;
         long[] wordsOf = keys.words;
         long[] table = slots;

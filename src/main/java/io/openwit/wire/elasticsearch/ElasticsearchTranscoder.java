@@ -139,7 +139,8 @@ public final class ElasticsearchTranscoder implements Transcoder {
         reasons = result.rowReasons();
         if (result.rejected() > RejectedPositions.MAX) {
             throw new LargeRequestException(
-                    "more than " + RejectedPositions.MAX + " documents of the request are rejected: " + result.firstReason());
+                    "more than " + RejectedPositions.MAX + " documents of the request are rejected: "
+                            + result.firstReason());
         }
         RejectedPositions rows = result.rejectedRows();
         for (int i = 0; i < rows.count(); i++) {

@@ -155,6 +155,7 @@ public final class LineDefaults {
     /// Whether the place is an element of an array with the name of those in [LogEnvelopes].
     private static boolean isEvent(JsonStreamContext place) {
         return place.getNestingDepth() == 3 && place.getParent().inArray()
-                && !LogNames.marksOfEvents(LinePrefixParser.plain(place.getParent().getParent().getCurrentName())).isEmpty();
+                && !LogNames.marksOfEvents(LinePrefixParser.plain(place.getParent().getParent().getCurrentName()))
+                        .isEmpty();
     }
 }

@@ -91,7 +91,8 @@ final class LineTimes {
 
     /// Reads a text that is only a time. If its zone is in doubt, it is read in the local zone.
     static Head ofValue(String written, ZoneId local) {
-        String text = written.length() > LinePrefixParser.MAX_VALUE_CHARS ? "" : LogTimes.bare(withPlainSpaces(written));
+        String text =
+                written.length() > LinePrefixParser.MAX_VALUE_CHARS ? "" : LogTimes.bare(withPlainSpaces(written));
         LogTimes.Written date = LogTimes.ofUsual(text) == LogTimes.NONE ? LogTimes.findDate(text) : null;
         if (date == null) {
             return new Head(LogTimes.ofText(text), "");

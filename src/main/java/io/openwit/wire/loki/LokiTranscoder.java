@@ -42,14 +42,16 @@ public final class LokiTranscoder implements Transcoder {
         if (length > 0 && protobuf.first(STREAMS, request) == 0) {
             throw protobuf.malformed("it has no streams", 0);
         }
-        for (long stream = protobuf.first(STREAMS, request); stream != 0; stream = protobuf.after(stream, STREAMS, request)) {
+        for (long stream = protobuf.first(STREAMS, request); stream != 0;
+                stream = protobuf.after(stream, STREAMS, request)) {
             streams.beginStream();
             long text = protobuf.first(LABELS, stream);
             if (!labels.read(text, streams)) {
                 streams.unreadLabels(body, text);
             }
             streams.beginEntries();
-            for (long entry = protobuf.first(ENTRIES, stream); entry != 0; entry = protobuf.after(entry, ENTRIES, stream)) {
+            for (long entry = protobuf.first(ENTRIES, stream); entry != 0;
+                    entry = protobuf.after(entry, ENTRIES, stream)) {
                 entry(protobuf, entry, streams, out);
             }
             streams.endStream();

@@ -95,7 +95,8 @@ final class AttributeKeyList {
     /// Copies the keys of `source`, which is sorted.
     ///
     /// @param kept whether the list will be looked up again and so needs its [#prefix]
-    AttributeKeyList(KeyOrder source, byte[] protobuf, Fingerprint fingerprint, KeyRules rules, KeyNames names, boolean kept) {
+    AttributeKeyList(KeyOrder source, byte[] protobuf, Fingerprint fingerprint, KeyRules rules, KeyNames names,
+            boolean kept) {
         this.rules = rules;
         this.names = names;
         int count = source.count();
@@ -163,7 +164,8 @@ final class AttributeKeyList {
         int[] found = namesOfPair;
         if (found == null) {
             boolean hasValue = IntStream.range(0, keys.length).anyMatch(i -> NameValuePairs.isValueKey(text(i)));
-            found = IntStream.range(0, hasValue ? keys.length : 0).filter(i -> NameValuePairs.isNameKey(text(i))).toArray();
+            found = IntStream.range(0, hasValue ? keys.length : 0).filter(i -> NameValuePairs.isNameKey(text(i)))
+                    .toArray();
             namesOfPair = found;
         }
         return found;
@@ -294,6 +296,7 @@ final class AttributeKeyList {
     }
 
     static AttributeKeyList ofNoKeys(Fingerprint fingerprint) {
-        return new AttributeKeyList(new KeyOrder(0), new byte[Bytes.SLACK], fingerprint, KeyRules.NONE, KeyNames.NONE, true);
+        return new AttributeKeyList(new KeyOrder(0), new byte[Bytes.SLACK], fingerprint, KeyRules.NONE, KeyNames.NONE,
+                true);
     }
 }

@@ -49,7 +49,8 @@ final class AttributeListReader {
 
     /// @param maxEntries most attributes that are stored of a list
     AttributeListReader(
-            RowState row, AttributeEntries entries, AttributeValues table, KeyListCache known, int maxEntries, boolean areOfRows) {
+            RowState row, AttributeEntries entries, AttributeValues table, KeyListCache known, int maxEntries,
+            boolean areOfRows) {
         this.row = row;
         this.entries = entries;
         this.table = table;
@@ -188,7 +189,8 @@ final class AttributeListReader {
     /// Reads the `i`th value of a list, of any type. It begins `head` bytes after the start of its KeyValue.
     ///
     /// @return whether the value ends its KeyValue and can be read here
-    private boolean readOther(int list, int i, int head, int at, AttributeKeyList keys) throws MalformedRequestException {
+    private boolean readOther(int list, int i, int head, int at, AttributeKeyList keys)
+            throws MalformedRequestException {
         int end = Slice.end(table.contents[at]);
         long value = protobuf.slice(Slice.at(table.contents[at]) + head, end);
         if (Slice.end(value) != end) {
@@ -253,7 +255,8 @@ final class AttributeListReader {
             keyBytes += Slice.length(key);
             if (AnyValues.isNested(letter)) {
                 SecretKeyRules secrets = rules.secrets();
-                Verdict owner = secrets.reachesIntoValues() ? secrets.inside(KeyNames.text(protobuf.bytes(), key)) : null;
+                Verdict owner =
+                        secrets.reachesIntoValues() ? secrets.inside(KeyNames.text(protobuf.bytes(), key)) : null;
                 if (owner != null && row.secretMasker.isValueKey(key)) {
                     ofNames = ofNames == null ? hintOfNames(first, count) : ofNames;
                     owner = owner.or(ofNames);

@@ -217,7 +217,8 @@ final class PointReader extends RowReader {
         metadata.clear();
         int metadataBytes = 0;
         int tag = MetricTag.METADATA;
-        for (long entry = protobuf.first(tag, metadataFields); entry != 0; entry = protobuf.after(entry, tag, metadataFields)) {
+        for (long entry = protobuf.first(tag, metadataFields); entry != 0;
+                entry = protobuf.after(entry, tag, metadataFields)) {
             metadata.entries.add(entry);
             metadataBytes += Slice.length(entry);
         }

@@ -114,7 +114,8 @@ final class SchemaValidator {
         keyCounter.isNoted = true;
     }
 
-    private void validate(KeyChecks keyChecks, SameKeyAttributeLists group, int[] members, byte[] letters, long[] contents) {
+    private void validate(KeyChecks keyChecks, SameKeyAttributeLists group, int[] members, byte[] letters,
+            long[] contents) {
         RejectReason fault = keyChecks.fault();
         if (fault != null) {
             for (int a = 0; a < group.size; a++) {

@@ -67,7 +67,8 @@ final class SecretValueMasker {
     /// @param previous the element before it, if that is a string; otherwise 0
     /// @param isPair whether the array has only these two elements
     Verdict ofElement(Verdict ofArray, long previous, boolean isPair) {
-        return previous != 0 && row.redactor.isOn() ? ofArray.or(NameValuePairs.hintOfElement(text(previous), isPair)) : ofArray;
+        return previous != 0 && row.redactor.isOn() ? ofArray.or(NameValuePairs.hintOfElement(text(previous), isPair))
+                : ofArray;
     }
 
     private SearchedText text(long slice) {

@@ -51,7 +51,8 @@ final class SeriesPointWriter {
     private long exemplarValue;
     private long exemplarMillis;
 
-    SeriesPointWriter(ProtobufReader protobuf, SeriesReader series, SeriesMetricWriter metric, WrittenSampleCounter written, ByteSink out) {
+    SeriesPointWriter(ProtobufReader protobuf, SeriesReader series, SeriesMetricWriter metric,
+            WrittenSampleCounter written, ByteSink out) {
         this.protobuf = protobuf;
         this.series = series;
         this.metric = metric;

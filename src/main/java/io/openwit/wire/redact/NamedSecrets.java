@@ -159,6 +159,7 @@ final class NamedSecrets {
         }
         int end = text.next(tagEnd, '<', '<');
         boolean isClosed = text.has(end, "</" + text.string(name, tagEnd + 1));
-        return isClosed && hint.fits(text, tagEnd + 1, end) ? text.mark(tagEnd + 1, end, SensitiveKind.SECRET) : NOT_FOUND;
+        return isClosed && hint.fits(text, tagEnd + 1, end) ? text.mark(tagEnd + 1, end, SensitiveKind.SECRET)
+                : NOT_FOUND;
     }
 }

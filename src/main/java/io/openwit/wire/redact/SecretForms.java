@@ -114,7 +114,8 @@ final class SecretForms {
             int key = from + prefix.length();
             if (prefix.charAt(0) == first && text.has(from, prefix) && isKeyAfter(prefix, text, key)) {
                 boolean hasDots = prefix.endsWith(".");
-                return text.mark(from, text.afterWord(key, hasDots ? BASE64_URL + "." : BASE64_URL), SensitiveKind.SECRET);
+                return text.mark(from, text.afterWord(key, hasDots ? BASE64_URL + "." : BASE64_URL),
+                        SensitiveKind.SECRET);
             }
         }
         return NOT_FOUND;

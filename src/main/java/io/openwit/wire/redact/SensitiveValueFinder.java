@@ -21,10 +21,12 @@ public final class SensitiveValueFinder {
     private final List<String> names;
 
     public SensitiveValueFinder(Set<SensitiveKind> kinds, SortedMap<String, UserPattern> patterns) {
-        clues = Stream.of(SearchTrigger.values()).filter(trigger -> trigger.isFor(kinds)).mapToLong(SearchTrigger::end).sum();
+        clues = Stream.of(SearchTrigger.values()).filter(trigger -> trigger.isFor(kinds)).mapToLong(SearchTrigger::end)
+                .sum();
         findsSecrets = kinds.contains(SensitiveKind.SECRET);
         this.patterns = List.copyOf(patterns.values());
-        names = Stream.concat(Stream.of(SensitiveKind.values()).map(SensitiveKind::toString), patterns.keySet().stream())
+        names = Stream
+                .concat(Stream.of(SensitiveKind.values()).map(SensitiveKind::toString), patterns.keySet().stream())
                 .toList();
     }
 

@@ -95,7 +95,8 @@ public final class Redactor {
     /// Whether a text may have something to replace.
     public boolean finds(byte[] bytes, long slice, KeyHint hint) {
         return finder != null && (Slice.length(slice) > MAX_TEXT_BYTES
-                || finder.search(new SearchedText(bytes, Slice.at(slice), Slice.length(slice)), hint, Set.of()) != null);
+                || finder.search(new SearchedText(bytes, Slice.at(slice), Slice.length(slice)), hint, Set.of())
+                        != null);
     }
 
     /// Returns the replacement for the text of a number or of bytes; null unless the value's key makes it a secret.

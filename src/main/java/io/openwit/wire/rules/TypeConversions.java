@@ -42,7 +42,8 @@ public final class TypeConversions {
         }
         return switch (to) {
             case 's' -> from == 'i' || from == 'd' || from == 'b';
-            case 'i' -> from == 's' && isInt(protobuf, content) || from == 'd' && isWhole(Double.longBitsToDouble(content));
+            case 'i' ->
+                from == 's' && isInt(protobuf, content) || from == 'd' && isWhole(Double.longBitsToDouble(content));
             case 'd' -> from == 's' && isDouble(text(protobuf, content)) || from == 'i' && isWhole((double) content)
                     && (long) (double) content == content;
             case 'b' -> from == 's' && isBool(text(protobuf, content));

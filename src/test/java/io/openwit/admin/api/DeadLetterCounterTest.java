@@ -37,7 +37,8 @@ class DeadLetterCounterTest {
     @BeforeEach
     void open() throws IOException {
         Telemetry telemetry = new Telemetry(new SystemClocks(), OpenTelemetry.noop());
-        letters = new InputDeadLetterStore(new FileDisk(), directory, InputDeadLetterStore.Kind.ROWS, 1 << 30, telemetry);
+        letters =
+                new InputDeadLetterStore(new FileDisk(), directory, InputDeadLetterStore.Kind.ROWS, 1 << 30, telemetry);
         census = new DeadLetterCounter(letters);
     }
 

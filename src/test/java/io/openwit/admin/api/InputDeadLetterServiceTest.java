@@ -106,7 +106,8 @@ class InputDeadLetterServiceTest {
                 new FileDisk(), own, InputDeadLetterStore.Kind.ROWS, 64 << 20,
                 new Telemetry(new ManualClocks(), OpenTelemetry.noop()));
         letters.keep(
-                new InputDeadLetter(Instant.EPOCH, "http", TenantId.DEFAULT, Signal.LOGS, "too long", 1, null, payload));
+                new InputDeadLetter(Instant.EPOCH, "http", TenantId.DEFAULT, Signal.LOGS, "too long", 1, null,
+                        payload));
         ByteArrayOutputStream shown = new ByteArrayOutputStream();
 
         new InputDeadLetterService(letters, new InputRedrive(List.of())).show("rows-1-0", shown);

@@ -137,7 +137,8 @@ class BackupTest {
     @Test
     void aNodeRefusesABackupThatIsIncompleteOrMixedWithOtherFiles() throws Exception {
         assertThatThrownBy(() -> run(failingFrom(0))).isInstanceOf(IOException.class);
-        assertRefused(() -> BackupRestore.prepare(disk, backup), "incomplete backup: `openwit backup` has not finished");
+        assertRefused(() -> BackupRestore.prepare(disk, backup),
+                "incomplete backup: `openwit backup` has not finished");
 
         run(disk);
         Path stranger = Files.createFile(backup.resolve("wal/000009.wal"));

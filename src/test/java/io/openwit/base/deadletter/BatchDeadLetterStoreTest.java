@@ -202,7 +202,8 @@ class BatchDeadLetterStoreTest {
         }
     }
 
-    private void assertIntactOrAlarmed(BatchDeadLetterStore letters, BatchDeadLetter kept, Path file) throws IOException {
+    private void assertIntactOrAlarmed(BatchDeadLetterStore letters, BatchDeadLetter kept, Path file)
+            throws IOException {
         String alarm = telemetry.alarms().standing().get("dead-letters-damaged");
         if (alarm == null) {
             assertThat(letters.all()).containsExactly(kept);
@@ -231,7 +232,8 @@ class BatchDeadLetterStoreTest {
     void aLongReasonDoesNotMakeTheNoteUnreadable() throws IOException {
         open().keep(letter(1, "🚀 refused ".repeat(10_000)), rows(10));
 
-        assertThat(open().all()).singleElement().extracting(BatchDeadLetter::reason).asString().startsWith("🚀 refused");
+        assertThat(open().all()).singleElement().extracting(BatchDeadLetter::reason).asString()
+                .startsWith("🚀 refused");
     }
 
     @Test

@@ -39,7 +39,8 @@ class DeadLetterQueueTest {
 
     private static InputDeadLetter letter() {
         Payload payload = new Payload("protobuf", null, List.of(), new byte[ROWS_BYTES]);
-        return new InputDeadLetter(Instant.EPOCH, "http", new TenantId("acme"), Signal.LOGS, "too old", 1, null, payload);
+        return new InputDeadLetter(Instant.EPOCH, "http", new TenantId("acme"), Signal.LOGS, "too old", 1, null,
+                payload);
     }
 
     private double dropped() {

@@ -30,7 +30,8 @@ class StepperThreadsTest {
 
     private final Telemetry telemetry = new Telemetry(new SystemClocks(), OpenTelemetry.noop());
     private final List<String> fatal = new CopyOnWriteArrayList<>();
-    private final StepperThreads.Group loops = new StepperThreads(telemetry, Duration.ofMillis(1), fatal::add).group(() -> SECOND);
+    private final StepperThreads.Group loops =
+            new StepperThreads(telemetry, Duration.ofMillis(1), fatal::add).group(() -> SECOND);
 
     /// Counts its steps, and throws on request.
     private static class Counting implements Stepper {

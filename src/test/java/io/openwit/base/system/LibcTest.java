@@ -34,7 +34,8 @@ class LibcTest {
 
     @Test
     void memoryIsMappedAndCanBeAFile() throws IOException {
-        try (OffHeapMemory memory = new OffHeapMemory(4 << 20); MemoryFile file = MemoryFile.create(dir.resolve("link"))) {
+        try (OffHeapMemory memory = new OffHeapMemory(4 << 20);
+                MemoryFile file = MemoryFile.create(dir.resolve("link"))) {
             Files.writeString(dir.resolve("link"), "abc");
 
             assertThat(memory.address() % (2 << 20)).isZero();

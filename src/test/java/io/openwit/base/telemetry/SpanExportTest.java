@@ -24,13 +24,14 @@ class SpanExportTest {
 
     @Test
     void spansFollowTheAddressOfTheirHostThroughTheClientOfTheJdk() throws IOException {
-        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", call -> {
-            try (call) {
-                call.getRequestBody().readAllBytes();
-                requests.add(call.getRequestURI() + " " + call.getRequestHeaders().getFirst("Upgrade"));
-                call.sendResponseHeaders(200, -1);
-            }
-        });
+        HttpServer server =
+                HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", call -> {
+                    try (call) {
+                        call.getRequestBody().readAllBytes();
+                        requests.add(call.getRequestURI() + " " + call.getRequestHeaders().getFirst("Upgrade"));
+                        call.sendResponseHeaders(200, -1);
+                    }
+                });
         server.start();
         URI first = URI.create("http://127.0.0.1:" + server.getAddress().getPort() + "/first");
         var backend = new SpanExport.Backend("unused", Optional.empty(), Optional.empty());

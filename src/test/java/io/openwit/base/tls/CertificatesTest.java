@@ -110,7 +110,8 @@ class CertificatesTest {
     @Test
     void aSourceWithoutAuthoritiesAsksForNoCertificate() throws Exception {
         Signed listener = authority.sign("door");
-        TlsFiles files = new TlsFiles(Optional.of(listener.certificate()), Optional.of(listener.key()), Optional.empty());
+        TlsFiles files =
+                new TlsFiles(Optional.of(listener.certificate()), Optional.of(listener.key()), Optional.empty());
         open(certificates.server(files, ClientCertificates.DEMANDED));
 
         assertThat(shown(trusting(authority))).isNotNull();
@@ -146,7 +147,8 @@ class CertificatesTest {
     @Test
     void aNewCertificateForSixDaysRaisesNoAlarm() throws Exception {
         Instant now = Instant.ofEpochSecond(0, clocks.wallNanos());
-        X509Bundle listener = authority.sign(Authority.leaf("door").notBefore(now).notAfter(now.plus(Duration.ofDays(6))));
+        X509Bundle listener =
+                authority.sign(Authority.leaf("door").notBefore(now).notAfter(now.plus(Duration.ofDays(6))));
         certificates.server(authority.write("door", listener).trusting(authority), ClientCertificates.ASKED);
 
         clocks.passSeconds(Duration.ofDays(4).toSeconds());

@@ -86,7 +86,8 @@ class WithdrawnCertificatesTest {
                 directory.resolve("clients.pem"), Files.readString(kept.file()) + Files.readString(removed.file()));
         Signed listener = kept.sign("door");
         ServerTls tls = certificates.server(
-                new TlsFiles(Optional.of(listener.certificate()), Optional.of(listener.key()), Optional.of(authorities)),
+                new TlsFiles(Optional.of(listener.certificate()), Optional.of(listener.key()),
+                        Optional.of(authorities)),
                 ClientCertificates.ASKED);
         InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         grpc = NettyServerBuilder.forAddress(any, tls.forGrpc("grpc", telemetry.audit()))
@@ -121,9 +122,11 @@ class WithdrawnCertificatesTest {
             readFiles();
 
             open.awaitEnd();
-            assertThat(dismissals()).singleElement().asString().contains("\"door\":\"" + way.listener + "\",\"client\":\""
-                    + open.address() + "\",\"reason\":\"the client's certificate is not signed by a trusted CA; its"
-                    + " connection was closed");
+            assertThat(dismissals()).singleElement().asString()
+                    .contains("\"door\":\"" + way.listener + "\",\"client\":\""
+                            + open.address()
+                            + "\",\"reason\":\"the client's certificate is not signed by a trusted CA; its"
+                            + " connection was closed");
             assertThat(isServed(client, way)).isFalse();
         }
     }

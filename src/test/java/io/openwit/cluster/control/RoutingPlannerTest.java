@@ -31,7 +31,8 @@ class RoutingPlannerTest {
 
     private static SeenMember member(String name, boolean alive, MemberState state, int capacity, RoutingPlan plan) {
         Member member = new Member(
-                node(name), 1, Set.of(MemberRole.INGEST), Map.of(RoutingPlanner.PORT_NAME, "127.0.0.1:1"), state, capacity, 0, plan,
+                node(name), 1, Set.of(MemberRole.INGEST), Map.of(RoutingPlanner.PORT_NAME, "127.0.0.1:1"), state,
+                capacity, 0, plan,
                 1,
                 "test");
         return new SeenMember(member, alive, 0);

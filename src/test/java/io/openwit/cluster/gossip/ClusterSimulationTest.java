@@ -36,7 +36,8 @@ class ClusterSimulationTest {
                 cluster.calm();
                 assertThat(Set.copyOf(cluster.tables())).as("different tables").hasSize(1);
                 if (!cluster.free().isEmpty()) {
-                    assertThat(cluster.tables().getFirst()).containsExactlyInAnyOrderElementsOf(cluster.expectedTable());
+                    assertThat(cluster.tables().getFirst())
+                            .containsExactlyInAnyOrderElementsOf(cluster.expectedTable());
                 }
             }
         } catch (AssertionError e) {

@@ -75,7 +75,8 @@ class LeaveMessageFilterTest {
     }
 
     private void send(DatagramSocket peer, TestMember to, Message message) throws IOException {
-        byte[] content = GossipMessageFormat.encode(Message.with(message).sender("127.0.0.1:" + peer.getLocalPort()).build());
+        byte[] content =
+                GossipMessageFormat.encode(Message.with(message).sender("127.0.0.1:" + peer.getLocalPort()).build());
         byte[] bytes = new GossipPacket(1, packets++, new SystemClocks().wallNanos(), "127.0.0.1:" + to.port(), content)
                 .sign(TestMember.SECRET, 0);
         peer.send(new DatagramPacket(bytes, bytes.length, InetAddress.getLoopbackAddress(), to.port()));

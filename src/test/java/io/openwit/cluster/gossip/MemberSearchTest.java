@@ -32,7 +32,8 @@ class MemberSearchTest {
     private final List<String> asked = new ArrayList<>();
     private final Map<String, Message> questions = new HashMap<>();
     private final SeedAddresses seeds =
-            new SeedAddresses(List.of("all.test:7946"), new HostAddresses(this::resolve, Runnable::run, clocks), () -> {});
+            new SeedAddresses(List.of("all.test:7946"), new HostAddresses(this::resolve, Runnable::run, clocks),
+                    () -> {});
     private final MemberSearch search = new MemberSearch(SELF, seeds, alive, this::send, clocks);
     private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
     private final PacketAuthenticator check = new PacketAuthenticator(() -> TestMember.SECRET, clocks, telemetry);

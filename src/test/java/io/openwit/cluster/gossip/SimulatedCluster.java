@@ -232,7 +232,8 @@ final class SimulatedCluster {
             }
             ClusterView view = members.view("gateway");
             check(view);
-            Map<NodeId, RoutingPlanner.Fitness> fitness = RoutingPlanner.fitness(view, RoutingPlanner.plan(view), Set.of());
+            Map<NodeId, RoutingPlanner.Fitness> fitness =
+                    RoutingPlanner.fitness(view, RoutingPlanner.plan(view), Set.of());
             RoutingPlanner.table(fitness).ifPresent(this::replace);
         }
 

@@ -292,7 +292,8 @@ class SecretsTest {
 
         for (String member : List.of("'msg':'a'", "'msg':'b'", "'a':'x {\\'pin\\':1} y'", "'a':'x {\\'pin\\':2} y'")) {
             String lines =
-                    "{'time':" + (SourceFixture.TIME + 7) + "}{'time':" + (SourceFixture.TIME + 1_001) + "," + member + "}";
+                    "{'time':" + (SourceFixture.TIME + 7) + "}{'time':" + (SourceFixture.TIME + 1_001) + "," + member
+                            + "}";
             store(Encoding.NDJSON, lines);
             store(Encoding.NDJSON, lines);
         }

@@ -527,7 +527,8 @@ class ArchiveFilesTest {
                 Duration.ofSeconds(3),
                 Handoff.MAX_WINDOW, HandoffConfig.Compression.LZ4);
         BatchSource source =
-                new ArchiveRestore(reader(), selection, RestoreFilter.all(), ResendTarget.storage(config, new RealClocks()));
+                new ArchiveRestore(reader(), selection, RestoreFilter.all(),
+                        ResendTarget.storage(config, new RealClocks()));
         return ArchiveRestore.toStorage(source, config.endpoint(), new FileDisk(), state(), answered -> {
             resumed = answered.size();
             return new Resend(Optional.of(answered), new HeardLines(unsent, refusals));

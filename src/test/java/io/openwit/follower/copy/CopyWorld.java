@@ -168,7 +168,8 @@ final class CopyWorld implements AutoCloseable {
         stagedSinceNanos = OptionalLong.empty();
         noteStaged();
         sweeper = new WalCopySweeper(
-                bucket, copy, recovery, call, wal.durable(), new DeletionGracePeriod(KEEP, () -> stagedSinceNanos), Runnable::run,
+                bucket, copy, recovery, call, wal.durable(), new DeletionGracePeriod(KEEP, () -> stagedSinceNanos),
+                Runnable::run,
                 clocks, telemetry);
     }
 

@@ -201,7 +201,8 @@ class BacklogSkipperTest {
                 ROW.matcher(StandardCharsets.ISO_8859_1.decode(request)).results()
                         .forEach(row -> taken.add(row.group()));
             }
-            onReply.accept(isAlive ? new BackendReply.Taken(0, "") : new BackendReply.Failed("away", Optional.empty(), false));
+            onReply.accept(
+                    isAlive ? new BackendReply.Taken(0, "") : new BackendReply.Failed("away", Optional.empty(), false));
         }
 
         @Override

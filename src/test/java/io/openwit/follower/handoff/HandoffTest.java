@@ -456,7 +456,8 @@ class HandoffTest {
 
         awaitStored();
         BatchDeadLetter letter =
-                new BatchDeadLetterStore(new FileDisk(), dir.resolve("deadletter"), 1 << 20, telemetry).all().getFirst();
+                new BatchDeadLetterStore(new FileDisk(), dir.resolve("deadletter"), 1 << 20, telemetry).all()
+                        .getFirst();
         assertThat(letter.batch()).isEqualTo(bad);
         assertThat(letter.rows()).as("one repeats the batch before").isEqualTo(1);
         assertThat(letter.reason()).contains("INVALID_ARGUMENT", "no such column");
@@ -591,7 +592,8 @@ class HandoffTest {
         // More batches than the handoff looks at in one step.
         int batches = Effort.of(300, 1_000);
         int lettersWithRoom = lettersFill ? 100 : batches;
-        letters = new BatchDeadLetterStore(new FileDisk(), dir.resolve("deadletter"), (long) lettersWithRoom << 16, telemetry);
+        letters = new BatchDeadLetterStore(new FileDisk(), dir.resolve("deadletter"), (long) lettersWithRoom << 16,
+                telemetry);
         Set<String> bad = ConcurrentHashMap.newKeySet();
         Set<String> good = ConcurrentHashMap.newKeySet();
         storage.react((id, answers) -> {

@@ -109,7 +109,8 @@ class RepeatedResourceTest {
             run("wal", "replay", data.toString(), "--endpoint", endpoint);
             run("wal", "dump", data.toString(), "--limit", DUMPED_ROWS);
 
-            BatchDeadLetterStore letters = new BatchDeadLetterStore(new FileDisk(), data.resolve("deadletter"), 1 << 30, telemetry);
+            BatchDeadLetterStore letters =
+                    new BatchDeadLetterStore(new FileDisk(), data.resolve("deadletter"), 1 << 30, telemetry);
             letters.keep(
                     new BatchDeadLetter(
                             id, Optional.empty(), first.header().tenant(), Signal.LOGS, ROWS, Instant.EPOCH,

@@ -439,7 +439,8 @@ class LossWatchTest {
         List<WatchedEndpoint> endpoints = List.of(
                 new WatchedEndpoint(a.to, () -> a.acknowledged, a::ask),
                 new WatchedEndpoint(b.to, () -> b.acknowledged, b::ask));
-        LocalArchive archive = new LocalArchive(new ArchiveReader(new FileDisk(), disk.resolve("archive")), true, shipped);
+        LocalArchive archive =
+                new LocalArchive(new ArchiveReader(new FileDisk(), disk.resolve("archive")), true, shipped);
         WatchedNode node = new WatchedNode(
                 disk, WatchedNode.Start.withWal(++epoch, walEnd), endpoints, history, List.of(), () -> walEnd,
                 () -> walEnd, () -> letters, archive, ErasedTenants.NOTHING);

@@ -237,7 +237,8 @@ class ResendTest {
     }
 
     private static Function<List<String>, BackendReply> refusing(String... bad) {
-        return rows -> Stream.of(bad).anyMatch(rows::contains) ? new BackendReply.Invalid("HTTP 400", "bad row") : TAKEN;
+        return rows -> Stream.of(bad).anyMatch(rows::contains) ? new BackendReply.Invalid("HTTP 400", "bad row")
+                : TAKEN;
     }
 
     // --- the sources
@@ -342,7 +343,8 @@ class ResendTest {
 
     // --- the wires
 
-    private boolean isCompleteAfterRun(Kind kind, Wire wire, Function<List<String>, BackendReply> judge) throws IOException {
+    private boolean isCompleteAfterRun(Kind kind, Wire wire, Function<List<String>, BackendReply> judge)
+            throws IOException {
         Function<List<String>, BackendReply> backend = rows -> {
             BackendReply reply = judge.apply(rows);
             taken.addAll(reply instanceof BackendReply.Taken ? rows : List.of());

@@ -35,7 +35,8 @@ final class SimulatedGossip {
             Map.Entry<Long, Member> last = history.floorEntry(then);
             if (last != null) {
                 boolean isAlive = then - last.getKey() < LOST_AFTER.toNanos();
-                members.add(new SeenMember(last.getValue(), isAlive, SimulatedProcess.FIRST_WALL_NANOS + last.getKey()));
+                members.add(
+                        new SeenMember(last.getValue(), isAlive, SimulatedProcess.FIRST_WALL_NANOS + last.getKey()));
             }
         });
         return new ClusterView(members);

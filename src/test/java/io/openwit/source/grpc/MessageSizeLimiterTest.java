@@ -29,7 +29,8 @@ class MessageSizeLimiterTest {
         call("b").inboundWireSize(60);
         assertThat(heard).containsExactly("b too much");
 
-        ServerStreamTracer largest = new MessageSizeLimiter.Factory(100, 1000).newServerStreamTracer("m", new Metadata());
+        ServerStreamTracer largest =
+                new MessageSizeLimiter.Factory(100, 1000).newServerStreamTracer("m", new Metadata());
         ((MessageSizeLimiter) largest).onExcess(excess("c"));
         largest.inboundWireSize(50);
         largest.inboundWireSize(51);
@@ -97,7 +98,8 @@ class MessageSizeLimiterTest {
     }
 
     private MessageSizeLimiter call(String name) {
-        MessageSizeLimiter reception = (MessageSizeLimiter) server.newServerStreamTracer("service/method", new Metadata());
+        MessageSizeLimiter reception =
+                (MessageSizeLimiter) server.newServerStreamTracer("service/method", new Metadata());
         reception.onExcess(excess(name));
         return reception;
     }

@@ -142,7 +142,8 @@ class ConnectionLimitTest {
                         Socket _ = new Socket("127.0.0.1", server.port());
                         Socket _ = new Socket("127.0.0.1", server.port())) {
                     await().until(
-                            () -> source.telemetry.alarms().standing().containsKey(Alarm.HTTP_CONNECTIONS_FULL.label()));
+                            () -> source.telemetry.alarms().standing()
+                                    .containsKey(Alarm.HTTP_CONNECTIONS_FULL.label()));
                 }
                 await().until(() -> source.telemetry.alarms().standing().isEmpty());
             } finally {

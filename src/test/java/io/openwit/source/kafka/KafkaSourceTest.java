@@ -170,7 +170,8 @@ abstract class KafkaSourceTest {
     @BeforeEach
     void name() throws IOException {
         topic = "otlp_logs_t" + TOPICS.getAndIncrement();
-        letters = new InputDeadLetterStore(new FileDisk(), directory.resolve(topic), Kind.RECORDS, 1 << 20, server.telemetry);
+        letters = new InputDeadLetterStore(new FileDisk(), directory.resolve(topic), Kind.RECORDS, 1 << 20,
+                server.telemetry);
     }
 
     @AfterEach
@@ -804,7 +805,8 @@ abstract class KafkaSourceTest {
         around = inner -> new TroubledClient(inner) {
             @Override
             public void commit(Map<Partition, CommittedProgress> progress, boolean wait) throws KafkaFailure {
-                super.commit(fails.get() ? Map.of(new Partition("nowhere", 0), new CommittedProgress(1, "")) : progress, wait);
+                super.commit(fails.get() ? Map.of(new Partition("nowhere", 0), new CommittedProgress(1, "")) : progress,
+                        wait);
             }
         };
         time.stop();
@@ -816,7 +818,8 @@ abstract class KafkaSourceTest {
         assertThat(server.telemetry.alarms().standing()).isEmpty();
         letPass(source, Duration.ofSeconds(6));
         await().atMost(LIMIT).until(
-                () -> server.telemetry.alarms().standing().getOrDefault("kafka-commits-fail", "").contains("partition"));
+                () -> server.telemetry.alarms().standing().getOrDefault("kafka-commits-fail", "")
+                        .contains("partition"));
         fails.set(false);
 
         await().atMost(LIMIT).until(() -> {
@@ -956,7 +959,8 @@ abstract class KafkaSourceTest {
         broker.send(topic, 0, Collections.nCopies(3, SourceFixture.request(Signal.LOGS, 1)));
 
         await().atMost(LIMIT).until(() -> committed(0) == 3);
-        assertThat(server.telemetry.alarms().standing().get("kafka-records-lost")).contains("offsets 20 to 23 are lost");
+        assertThat(server.telemetry.alarms().standing().get("kafka-records-lost"))
+                .contains("offsets 20 to 23 are lost");
     }
 
     /// Only the topic's id shows that it is a new topic, because no member reads the partition while it has fewer
@@ -1578,7 +1582,8 @@ abstract class KafkaSourceTest {
         broker.damage(topic, 0, 0);
         time.stop();
         run();
-        await().atMost(LIMIT).until(() -> server.telemetry.alarms().standing().containsKey("kafka-partition-unreadable"));
+        await().atMost(LIMIT)
+                .until(() -> server.telemetry.alarms().standing().containsKey("kafka-partition-unreadable"));
         broker.damage(topic, 0, 0);
         time.goOn();
 
@@ -1867,7 +1872,8 @@ abstract class KafkaSourceTest {
         await().atMost(LIMIT).until(() -> server.rows() == 20);
         first.stop();
         assertThat(committed(0)).isEqualTo(0);
-        letters = new InputDeadLetterStore(new FileDisk(), directory.resolve(topic), Kind.RECORDS, 1 << 20, server.telemetry);
+        letters = new InputDeadLetterStore(new FileDisk(), directory.resolve(topic), Kind.RECORDS, 1 << 20,
+                server.telemetry);
         broker.send(topic, 0, List.of(SourceFixture.request(Signal.LOGS, 1)));
         run();
 
@@ -1889,7 +1895,8 @@ abstract class KafkaSourceTest {
             public void commit(Map<Partition, CommittedProgress> progress, boolean wait) throws KafkaFailure {
                 Map<Partition, CommittedProgress> told = new HashMap<>(progress);
                 told.replaceAll(
-                        (_, sent) -> sent.behind().isEmpty() ? sent : new CommittedProgress(sent.next(), "x".repeat(5_000)));
+                        (_, sent) -> sent.behind().isEmpty() ? sent
+                                : new CommittedProgress(sent.next(), "x".repeat(5_000)));
                 tooLong.addAndGet(told.equals(progress) ? 0 : 1);
                 super.commit(told, wait);
             }

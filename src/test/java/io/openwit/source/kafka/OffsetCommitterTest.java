@@ -15,7 +15,8 @@ class OffsetCommitterTest {
 
     private final SourceFixture source = new SourceFixture();
     private final PlayedClient client = new PlayedClient();
-    private final OffsetCommitter commits = new OffsetCommitter(client, Duration.ofSeconds(1), source.clocks, source.telemetry);
+    private final OffsetCommitter commits =
+            new OffsetCommitter(client, Duration.ofSeconds(1), source.clocks, source.telemetry);
 
     @AfterEach
     void close() {
@@ -24,7 +25,8 @@ class OffsetCommitterTest {
 
     /// A partition whose first record is waiting, while the later ones are done.
     private static PartitionReader heldUp(int number, int settled) {
-        PartitionReader reader = new PartitionReader(new Partition("otlp_logs", number), RULE, 0, new CommittedProgress(0, ""), true);
+        PartitionReader reader =
+                new PartitionReader(new Partition("otlp_logs", number), RULE, 0, new CommittedProgress(0, ""), true);
         reader.came(0);
         reader.waits(0);
         for (int offset = 1; offset <= settled; offset++) {

@@ -237,6 +237,7 @@ class PartitionWatchTest {
     }
 
     private List<Double> lags() {
-        return source.telemetry.metrics().kafkaLag.collect().getDataPoints().stream().map(its -> its.getValue()).toList();
+        return source.telemetry.metrics().kafkaLag.collect().getDataPoints().stream().map(its -> its.getValue())
+                .toList();
     }
 }

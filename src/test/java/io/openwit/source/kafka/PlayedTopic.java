@@ -47,9 +47,11 @@ public final class PlayedTopic extends PlayedClient {
     /// @param directory for dead letters
     /// @return whether the record became a dead letter
     public static boolean refuses(
-            SourceFixture server, Path directory, Signal signal, PayloadFormat format, byte[] value) throws IOException {
+            SourceFixture server, Path directory, Signal signal, PayloadFormat format, byte[] value)
+            throws IOException {
         PlayedTopic topic = new PlayedTopic(signal, value);
-        InputDeadLetterStore letters = new InputDeadLetterStore(new FileDisk(), directory, Kind.RECORDS, 64 << 20, server.telemetry);
+        InputDeadLetterStore letters =
+                new InputDeadLetterStore(new FileDisk(), directory, Kind.RECORDS, 64 << 20, server.telemetry);
         Settings keys = KafkaKeys.of(true, SourceFixture.MAX_REQUEST_BYTES, Duration.ofMillis(1));
         List<TopicRule> rules = List.of(new TopicRule("otlp_{signal}_{tenant}", format, null, null, false, false));
         try (KafkaSource source = new KafkaSource(

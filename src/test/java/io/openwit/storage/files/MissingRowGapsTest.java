@@ -88,7 +88,8 @@ class MissingRowGapsTest {
         for (int batch = 0; batch < MergeChoice.ENOUGH; batch++) {
             store(new Rows(batch, "acme", SealedLogs.MIDNIGHT, 1));
         }
-        new ParquetCompaction(process.store).mergeSome(DayPartition.parse("tenant=acme/signal=logs/day=2026-01-01"), false);
+        new ParquetCompaction(process.store).mergeSome(DayPartition.parse("tenant=acme/signal=logs/day=2026-01-01"),
+                false);
         restart();
         assertThat(parquetFiles()).hasSize(MergeChoice.ENOUGH + 1);
         disk.flip(parquetFiles().getLast(), 40, 1);

@@ -130,8 +130,9 @@ public class StorageCrashTest {
     void theTornEndOfAStagingFileIsCutAtEveryLength() throws Exception {
         Path home = dir.resolve("0");
         byte[] whole = Files.readAllBytes(stageTwo(home));
-        long first = StagingFileScanner.of(new FileDisk(), RunningStorage.files(home, ".land").getFirst()).batches().get(1)
-                .offset();
+        long first =
+                StagingFileScanner.of(new FileDisk(), RunningStorage.files(home, ".land").getFirst()).batches().get(1)
+                        .offset();
         // The header is that of a process which has forced the first batch, and ended while it wrote the second.
         long nonce = ByteBuffer.wrap(whole).order(ByteOrder.LITTLE_ENDIAN).getLong(8);
         ByteBuffer.wrap(whole).put(StagingFile.header(nonce, first));
@@ -296,7 +297,8 @@ public class StorageCrashTest {
         assertThatThrownBy(() -> storage.json(COUNTS))
                 .isInstanceOf(QueryFailedException.class)
                 .hasMessageContaining("the answer would lack rows");
-        assertThat(storage.number("select count(*) from logs", VisibleTenants.only(new TenantId("other")))).isEqualTo(3);
+        assertThat(storage.number("select count(*) from logs", VisibleTenants.only(new TenantId("other"))))
+                .isEqualTo(3);
     }
 
     @Test

@@ -37,7 +37,8 @@ class LakeTablesTest {
                         throw new IOException("the bucket is away");
                     });
             LakeTables tables = new LakeTables(
-                    lake.config, () -> IcebergCatalogs.open(lake.config, away, lake.database, RunningStorage.CLOCKS), away,
+                    lake.config, () -> IcebergCatalogs.open(lake.config, away, lake.database, RunningStorage.CLOCKS),
+                    away,
                     RunningStorage.CLOCKS);
 
             assertThatThrownBy(() -> tables.load(Signal.LOGS))

@@ -70,7 +70,8 @@ class LostAnswerTest {
     @Test
     void commitToTheCatalogLeavesTheTableReadableAndIsNotRepeated() throws Exception {
         SteppedPublisher publisher = new SteppedPublisher(lake.lake);
-        LakeCommitter committer = new LakeCommitter(node, RunningStorage.CLOCKS, new Random(), publisher.process.telemetry);
+        LakeCommitter committer =
+                new LakeCommitter(node, RunningStorage.CLOCKS, new Random(), publisher.process.telemetry);
         publisher.publish(new SteppedStore.Rows(1, "acme", SealedLogs.MIDNIGHT, ROWS).from("n1"));
 
         Future<Boolean> commit = loseAnswer("iceberg_tables", () -> committer.commit(Signal.LOGS));

@@ -142,7 +142,8 @@ class SetAsideTest {
     void aQueryIsWarnedOfABatchThatCannotBeConvertedWhileItIsStillStaged() throws Exception {
         Arrival good = POISON.from("n1");
         ByteBuffer tooFewRows = SealedLogs.of("acme", POISON.count() - 1, "1");
-        process.stagingWriter.offer(new Arrival(good.metadata(), good.json(), tooFewRows, POISON.time()), verdict -> {});
+        process.stagingWriter.offer(new Arrival(good.metadata(), good.json(), tooFewRows, POISON.time()),
+                verdict -> {});
         process.stage(OTHER);
 
         assertOnlyQueriesThatNeedThePoisonAreWarned();

@@ -103,7 +103,8 @@ class PeersTest {
     @Test
     void goneNodeIsForgottenOnlyAfterAMinuteWithoutAStandstill() throws Exception {
         TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
-        DiskStore store = new SteppedStore(new SimulatedDisk(1), RunningStorage.config(SteppedStore.ROOT), clocks, 1).store;
+        DiskStore store =
+                new SteppedStore(new SimulatedDisk(1), RunningStorage.config(SteppedStore.ROOT), clocks, 1).store;
         table.announce(new Peer(new NodeId("s9"), "127.0.0.1", 0, false, "secret"));
         nodes.lake.database.change(
                 connection -> Sql.execute(connection, "update openwit_lake_peers set seen_at = '2000-01-01'"));
@@ -122,7 +123,8 @@ class PeersTest {
     @Test
     void interruptedWaitForOtherNodesDoesNotBlameTheLake() throws Exception {
         TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
-        DiskStore store = new SteppedStore(new SimulatedDisk(1), RunningStorage.config(SteppedStore.ROOT), clocks, 1).store;
+        DiskStore store =
+                new SteppedStore(new SimulatedDisk(1), RunningStorage.config(SteppedStore.ROOT), clocks, 1).store;
         QueryScope scope = PeerMessages.parseTicket("copies", clocks.monotonicNanos() + 10_000_000_000L);
         // The answers stay open, because closing waits for the reader, which never runs.
         PeerAnswers answers = new PeerAnswers(store, new Random(1), scope);
@@ -171,7 +173,8 @@ class PeersTest {
         TlsFiles files = authority.sign("s2").trusting(authority);
         ServerTls listener =
                 new Certificates(RunningStorage.CLOCKS, plain.telemetry).server(files, ClientCertificates.ASKED);
-        RunningStorage distrusting = nodes.start("s2", nodes.config("s2").withTls(Optional.of(listener)), Optional.empty());
+        RunningStorage distrusting =
+                nodes.start("s2", nodes.config("s2").withTls(Optional.of(listener)), Optional.empty());
         PeerConfig trust = new PeerConfig("127.0.0.1", 0, Optional.of(ClientTls.of(files)), Duration.ofMinutes(1));
 
         RunningStorage s1 = nodes.start(

@@ -69,11 +69,12 @@ class StagingWriterTest {
                 Set<Integer> stored = new TreeSet<>();
                 for (Copy copy : copies) {
                     byte[] json = copy.metadata.getBytes(UTF_8);
-                    stagingWriter.offer(new Arrival(BatchMetadata.parse(json), json, sealed, SealedLogs.MIDNIGHT), verdict -> {
-                        if (verdict.equals(new StagingWriter.Stored(StoredBatchIndex.Copy.FIRST))) {
-                            stored.addAll(copy.rows);
-                        }
-                    });
+                    stagingWriter.offer(new Arrival(BatchMetadata.parse(json), json, sealed, SealedLogs.MIDNIGHT),
+                            verdict -> {
+                                if (verdict.equals(new StagingWriter.Stored(StoredBatchIndex.Copy.FIRST))) {
+                                    stored.addAll(copy.rows);
+                                }
+                            });
                     if (random.nextInt(4) == 0) {
                         stagingWriter.step();
                     }

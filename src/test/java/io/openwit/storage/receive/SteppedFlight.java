@@ -16,6 +16,7 @@ public final class SteppedFlight {
         DiskStore store = process.store;
         BatchCheck check = new BatchCheck(new RootAllocator(), store.config.limits().batchBytes());
         SharedSenderEndpoints shared = new SharedSenderEndpoints(store);
-        return new FlightService(store.config, Optional.empty(), 1, check, process.stagingWriter, shared, store.telemetry);
+        return new FlightService(store.config, Optional.empty(), 1, check, process.stagingWriter, shared,
+                store.telemetry);
     }
 }

@@ -41,7 +41,8 @@ class FailedEngineTest {
     void theEngineIsOpenedWithoutAQueryOnlyWhenTheDiskFills(@TempDir Path dir) throws Exception {
         Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
         FaultDisk disk = new FaultDisk();
-        try (DiskStore store = DiskStore.open(disk, RunningStorage.config(dir).read(), RunningStorage.CLOCKS, telemetry);
+        try (DiskStore store =
+                DiskStore.open(disk, RunningStorage.config(dir).read(), RunningStorage.CLOCKS, telemetry);
                 StagedRowCopies copies = new StagedRowCopies(store);
                 RootAllocator allocator = new RootAllocator();
                 SqlStore sql = new SqlStore(store, copies, Optional.empty(), allocator, Thread.ofPlatform())) {

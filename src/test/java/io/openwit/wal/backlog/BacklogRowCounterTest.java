@@ -51,7 +51,8 @@ class BacklogRowCounterTest {
         addAll();
 
         for (long batch = 1; batch < BATCHES; batch += 4_999) {
-            assertThat(runs.rowsFrom(batch * BYTES)).isCloseTo(rowsFrom(batch), within(rowsFrom(0) / BacklogRowCounter.PARTS));
+            assertThat(runs.rowsFrom(batch * BYTES)).isCloseTo(rowsFrom(batch),
+                    within(rowsFrom(0) / BacklogRowCounter.PARTS));
             assertThat(runs.firstArrivalFrom(batch * BYTES).orElseThrow())
                     .isCloseTo(batch * batch, within((long) BATCHES * BATCHES / BacklogRowCounter.PARTS));
         }

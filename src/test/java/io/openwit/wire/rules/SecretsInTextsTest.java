@@ -201,7 +201,8 @@ class SecretsInTextsTest {
 
         assertAll(() -> assertThat(finder.isSecret(SearchedText.of("email"), ofPair)).isFalse(),
                 () -> assertThat(finder.isSecret(SearchedText.of("letmein"), ofPair)).isTrue(),
-                () -> assertThat(NameValuePairs.hintOfName(SearchedText.of("user[password]"))).isEqualTo(KeyHint.PASSWORD),
+                () -> assertThat(NameValuePairs.hintOfName(SearchedText.of("user[password]")))
+                        .isEqualTo(KeyHint.PASSWORD),
                 () -> assertThat(KeyHint.of("secret").ofMember("secretName")).isEqualTo(KeyHint.NONE));
     }
 

@@ -98,7 +98,8 @@ final class BottleneckFinder {
         return furthestBehind(isVital, follower -> follower.failure().isPresent()).map(follower -> {
             FollowerDescription description = follower.description();
             boolean isStorageInside = description.isToStorage() && stands(Alarm.STORAGE_WRITE_FAILED);
-            String cause = isStorageInside ? "Storage cannot write" : failure(description, follower.failure().orElseThrow());
+            String cause =
+                    isStorageInside ? "Storage cannot write" : failure(description, follower.failure().orElseThrow());
             return new FlowVerdict(
                     isVital ? Grade.BAD : Grade.WARN,
                     "failing " + description.name(),
@@ -171,7 +172,8 @@ final class BottleneckFinder {
             return receiver + (follower.rowsPerSecond() == 0 ? " does not answer" : " answers slowly");
         }
         return follower.load().busy() >= SATURATED
-                ? "The WAL reader `" + follower.description().name() + "` is " + percent(follower.load().busy()) + " busy"
+                ? "The WAL reader `" + follower.description().name() + "` is " + percent(follower.load().busy())
+                        + " busy"
                 : receiver + " is " + duration(follower.ageSeconds()) + " behind";
     }
 
@@ -258,7 +260,8 @@ final class BottleneckFinder {
     /// tenants that share a label may be thousands of small ones, so their sum is no flood.
     private Optional<TenantFlow> flooder(boolean isSaturated) {
         Collection<TenantFlow> tenants = flow.tenants().values();
-        ToDoubleFunction<TenantFlow> amount = isThrottling() ? TenantFlow::overload : tenant -> tenant.rates().received();
+        ToDoubleFunction<TenantFlow> amount =
+                isThrottling() ? TenantFlow::overload : tenant -> tenant.rates().received();
         double all = tenants.stream().mapToDouble(amount).sum();
         return tenants.stream()
                 .filter(tenant -> all > 0 && amount.applyAsDouble(tenant) >= FLOOD_SHARE * all)

@@ -53,7 +53,8 @@ final class FlowMeter {
         }
         readings.addLast(CounterReading.of(metrics, nanos));
         CounterWindow window = new CounterWindow(readings.getFirst(), readings.getLast());
-        List<FollowerFlow> followers = stages.followers().stream().map(description -> follower(description, window)).toList();
+        List<FollowerFlow> followers =
+                stages.followers().stream().map(description -> follower(description, window)).toList();
         return new FlowFigures(
                 state,
                 stages.hasGateway() ? Optional.of(gateway(window)) : Optional.empty(),

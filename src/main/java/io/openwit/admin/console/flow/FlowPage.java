@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
 /// `/api/flow`: the latest sample. A tenant's token gets only its own balance, rates and verdict.
 ///
 /// @param hasHttpTls whether the OTLP/HTTP source uses TLS
-public record FlowPage(FlowSampler sampler, Config config, Instant started, boolean hasHttpTls, Supplier<NodeStatus> status)
+public record FlowPage(FlowSampler sampler, Config config, Instant started, boolean hasHttpTls,
+        Supplier<NodeStatus> status)
         implements
             AdminRoute {
     private static final Set<String> ALL_INTERFACES = Set.of("0.0.0.0", "::");
@@ -127,7 +128,8 @@ public record FlowPage(FlowSampler sampler, Config config, Instant started, bool
 
     private static FlowView.FollowerStage follower(FollowerFlow follower, long walEnd) {
         return new FlowView.FollowerStage(
-                follower.description().name(), follower.description().kind(), follower.description().target(), known(follower.load()),
+                follower.description().name(), follower.description().kind(), follower.description().target(),
+                known(follower.load()),
                 follower.failure().isPresent(), walEnd - follower.lagBytes(), follower.lagBytes(), follower.lagRows(),
                 follower.ageSeconds(), follower.rowsPerSecond(), known(follower.secondsToCatchUp()));
     }

@@ -32,7 +32,8 @@ public record HistoryPage(FlowSampler sampler) implements AdminRoute {
                 ? FlowSampler.RATES.stream().map(name -> new SeriesId(tenant.orElse(FlowSampler.NODE), name)).toList()
                 : List.of();
         List<SeriesId> backlogs = tenant.isEmpty()
-                ? sampler.stages.followers().stream().map(part -> new SeriesId(FlowSampler.BACKLOG, part.name())).toList()
+                ? sampler.stages.followers().stream().map(part -> new SeriesId(FlowSampler.BACKLOG, part.name()))
+                        .toList()
                 : List.of();
         Excerpt hour = (tenant.isEmpty() ? sampler.history : sampler.tenantHistory)
                 .read(Stream.concat(rates.stream(), backlogs.stream()).toList());

@@ -25,7 +25,8 @@ final class DryRunPreview implements Consumer<SealedRows> {
     @Override
     public void accept(SealedRows batch) {
         for (int row = 0; row < batch.rows() && rows.size() < DeadLetterContent.SHOWN_ROWS; row++) {
-            rows.add(new ConsoleRow(batch, row, ConsoleRow.Length.SHORT, deadLetter.tenant(), deadLetter.batch(), false).fields());
+            rows.add(new ConsoleRow(batch, row, ConsoleRow.Length.SHORT, deadLetter.tenant(), deadLetter.batch(), false)
+                    .fields());
         }
     }
 

@@ -25,7 +25,8 @@ final class PassFile {
     /// The password of the first line that matches. As in libpq, a missing file has no lines.
     ///
     /// @throws AddressException the file exists and cannot be read
-    static Optional<String> password(Path file, PostgresHost server, String database, String user) throws AddressException {
+    static Optional<String> password(Path file, PostgresHost server, String database, String user)
+            throws AddressException {
         if (!Files.exists(file)) {
             return Optional.empty();
         }

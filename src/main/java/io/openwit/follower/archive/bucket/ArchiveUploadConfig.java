@@ -11,7 +11,8 @@ import java.nio.file.Path;
 /// @param url `archive.url`
 /// @param retentionDays number of days to keep in the bucket, including the current one
 /// @param packBytes size of the batches in one object; a single batch may be larger
-public record ArchiveUploadConfig(Path archive, Path scratch, ObjectUrl url, NodeId node, int retentionDays, long packBytes) {
+public record ArchiveUploadConfig(Path archive, Path scratch, ObjectUrl url, NodeId node, int retentionDays,
+        long packBytes) {
     public static final long DEFAULT_PACK_BYTES = 64L << 20;
 
     /// `URL/NODE`.

@@ -198,7 +198,8 @@ public final class ArchiveUploader implements Stepper {
         boolean wasNotDue = day.isBefore(retention.firstKept(Instant.ofEpochSecond(0, now)))
                 && now - tail.oldestNanos() < LATE.toNanos();
         if (tail.rowsLeft() > 0 && !wasNotDue) {
-            notUploaded.add(day, deleted + "up to " + tail.rowsLeft() + " of its rows never reached " + config.folder());
+            notUploaded.add(day,
+                    deleted + "up to " + tail.rowsLeft() + " of its rows never reached " + config.folder());
         }
     }
 
@@ -271,7 +272,8 @@ public final class ArchiveUploader implements Stepper {
         settled.keySet().retainAll(days);
         marks.keepOnly(days);
         for (LocalDate day : days) {
-            CatalogueTailReader tail = tails.computeIfAbsent(day, _ -> new CatalogueTailReader(archive, day, marks.of(day)));
+            CatalogueTailReader tail =
+                    tails.computeIfAbsent(day, _ -> new CatalogueTailReader(archive, day, marks.of(day)));
             long bytes = tail.catalogueBytes();
             if (!Objects.equals(settled.get(day), bytes)) {
                 settled.remove(day);
@@ -315,7 +317,8 @@ public final class ArchiveUploader implements Stepper {
         }
         ArchiveObjectName name = before.withNumber(before.number() + 1);
         byte[] head = ArchivePack.head(
-                batches.stream().map(batch -> new ArchivePack.Entry(batch.tenant(), batch.signal(), batch.entry())).toList());
+                batches.stream().map(batch -> new ArchivePack.Entry(batch.tenant(), batch.signal(), batch.entry()))
+                        .toList());
         long bytes = head.length + batches.stream().mapToLong(batch -> batch.entry().length()).sum();
         last = null;
         store.put(name.pack(batches.getFirst().entry().arrivalNanos()), new ObjectContent(
@@ -344,7 +347,8 @@ public final class ArchiveUploader implements Stepper {
     }
 
     private void endRound() throws IOException {
-        Optional<CatalogueTailReader> damaged = tails.values().stream().filter(CatalogueTailReader::isDamaged).findFirst();
+        Optional<CatalogueTailReader> damaged =
+                tails.values().stream().filter(CatalogueTailReader::isDamaged).findFirst();
         if (damaged.isPresent()) {
             alarms.raise(Alarm.ARCHIVE_BUCKET_FAILING, CATALOGUE, damaged.get().catalogue()
                     + " is damaged, so its later batches are not shipped; restart the node, which rebuilds it");

@@ -102,9 +102,10 @@ public final class BucketErasure {
     private void advance() throws IOException {
         if (days == null) {
             Set<ObjectUrl> found = new LinkedHashSet<>();
-            store.list(takesAbsentNodes() ? config.url() : config.folder(), object -> ArchiveObjectName.parse(object.url())
-                    .filter(name -> isErasedHere(name.folder()))
-                    .ifPresent(name -> found.add(ArchiveObjectName.dayOf(name.folder(), name.day()))));
+            store.list(takesAbsentNodes() ? config.url() : config.folder(),
+                    object -> ArchiveObjectName.parse(object.url())
+                            .filter(name -> isErasedHere(name.folder()))
+                            .ifPresent(name -> found.add(ArchiveObjectName.dayOf(name.folder(), name.day()))));
             days = new ArrayDeque<>(found);
         } else if (!packs.isEmpty()) {
             try {

@@ -191,7 +191,8 @@ public final class BucketReader {
     }
 
     private void visit(
-            UploadedPack uploaded, ArchiveSelection selection, BatchIds taken, Visitor visitor, Consumer<Damage> damages)
+            UploadedPack uploaded, ArchiveSelection selection, BatchIds taken, Visitor visitor,
+            Consumer<Damage> damages)
             throws IOException, InterruptedException {
         ObjectUrl object = uploaded.object.url();
         try (ArchivePack pack = new ArchivePack(store, uploaded.object)) {

@@ -16,7 +16,8 @@ import java.util.function.Function;
 ///
 /// @param scopes decide for the batches below each directory `URL/NODE`
 public record BucketRestore(
-        BucketReader reader, ArchiveSelection selection, Function<ObjectUrl, ArchiveRestore.Scope> scopes, ResendTarget to)
+        BucketReader reader, ArchiveSelection selection, Function<ObjectUrl, ArchiveRestore.Scope> scopes,
+        ResendTarget to)
         implements
             BatchSource {
     @Override

@@ -34,7 +34,8 @@ final class BucketRetention {
     private final Queue<ObjectUrl> expired = new ArrayDeque<>();
     private boolean isListCut;
 
-    BucketRetention(ArchiveUploadConfig config, ObjectStore store, ArchiveUploader.Followed wal, Clocks clocks, Alarms alarms) {
+    BucketRetention(ArchiveUploadConfig config, ObjectStore store, ArchiveUploader.Followed wal, Clocks clocks,
+            Alarms alarms) {
         this.config = config;
         this.store = store;
         this.wal = wal;

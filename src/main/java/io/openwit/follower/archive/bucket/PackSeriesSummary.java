@@ -34,8 +34,10 @@ record PackSeriesSummary(int packs, EndpointHistory endpoints) {
     /// @throws java.nio.file.NoSuchFileException there is no such object
     static Optional<PackSeriesSummary> read(ObjectStore store, ObjectUrl url) throws IOException {
         try (InputStream in = store.read(url, 0)) {
-            return ChecksummedText.unseal(FORMAT, in).filter(lines -> !lines.isEmpty()).map(lines -> new PackSeriesSummary(
-                    Integer.parseInt(lines.getFirst()), EndpointHistory.ofLines(lines.subList(1, lines.size()))));
+            return ChecksummedText.unseal(FORMAT, in).filter(lines -> !lines.isEmpty())
+                    .map(lines -> new PackSeriesSummary(
+                            Integer.parseInt(lines.getFirst()),
+                            EndpointHistory.ofLines(lines.subList(1, lines.size()))));
         } catch (IllegalArgumentException _) {
             return Optional.empty();
         }

@@ -122,7 +122,8 @@ public final class ArchiveService implements FollowerService {
                 ArchiveUploadConfig.DEFAULT_PACK_BYTES);
         ArchiveUploader own = new ArchiveUploader(
                 config, store, new BadSectorDisk(disk),
-                new ArchiveUploader.Followed(follower::doneBytes, follower::nowNanos, follower::clockSuspect), wiring.clocks(),
+                new ArchiveUploader.Followed(follower::doneBytes, follower::nowNanos, follower::clockSuspect),
+                wiring.clocks(),
                 wiring.random(), wiring.telemetry());
         archive.beforeDeletion(own::beforeDeletion);
         return own;

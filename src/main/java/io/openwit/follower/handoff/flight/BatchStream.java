@@ -16,7 +16,8 @@ final class BatchStream extends PutStream<FlightDelivery> {
 
     /// @param nowNanos the monotonic clock
     BatchStream(
-            FlightConnection connection, Metadata headers, SignalSendQueue sendQueue, Queue<Event<FlightDelivery>> events,
+            FlightConnection connection, Metadata headers, SignalSendQueue sendQueue,
+            Queue<Event<FlightDelivery>> events,
             Runnable news, long nowNanos) {
         super(connection, headers, sendQueue.signal, events, news);
         this.sendQueue = sendQueue;

@@ -97,7 +97,8 @@ public final class FlightHandoff implements HandoffProtocol {
         this.backlog = backlog;
         rejections = new RejectedBatchPolicy(backlog);
         sendQueues = new SignalSendQueues(connection, backlog, rejections, start.sender());
-        chooser = new NextBatchChooser(backlog, new FlightMessageEncoder(connection.config), start, sendQueues, rejections);
+        chooser = new NextBatchChooser(backlog, new FlightMessageEncoder(connection.config), start, sendQueues,
+                rejections);
     }
 
     @Override

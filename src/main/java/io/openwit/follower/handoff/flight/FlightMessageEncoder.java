@@ -32,7 +32,8 @@ final class FlightMessageEncoder {
         ByteBuffer sent = plain == null ? rows : plain.of(rows);
         SealedMessages sealed = SealedMessages.of(sent);
         if (inside.isPresent()) {
-            return new OutgoingBatch.Whole(new LocalBatchMessage(metadata, copyOf(sent), inside.get().isSealedHere(metadata)));
+            return new OutgoingBatch.Whole(
+                    new LocalBatchMessage(metadata, copyOf(sent), inside.get().isSealedHere(metadata)));
         }
         return new OutgoingBatch.Messages(sealed, ByteBuffer.wrap(metadata.json()));
     }

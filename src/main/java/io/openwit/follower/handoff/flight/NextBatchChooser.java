@@ -55,9 +55,11 @@ final class NextBatchChooser {
     private Optional<FlightDelivery> settled = Optional.empty();
 
     /// A batch that is read and ready to be sent.
-    record Prepared(FlightDelivery delivery, SignalSendQueue sendQueue, OutgoingBatch messages, int bytes, long sinceNanos) {}
+    record Prepared(FlightDelivery delivery, SignalSendQueue sendQueue, OutgoingBatch messages, int bytes,
+            long sinceNanos) {}
 
-    NextBatchChooser(DeliveryBacklog<FlightDelivery> backlog, FlightMessageEncoder sentRows, SenderEpoch start, SignalSendQueues sendQueues, RejectedBatchPolicy rejections) {
+    NextBatchChooser(DeliveryBacklog<FlightDelivery> backlog, FlightMessageEncoder sentRows, SenderEpoch start,
+            SignalSendQueues sendQueues, RejectedBatchPolicy rejections) {
         this.backlog = backlog;
         reader = backlog.reader;
         recipient = backlog.recipient;
@@ -120,7 +122,8 @@ final class NextBatchChooser {
     private @Nullable Prepared prepareWaiting(long now) throws IOException {
         for (SignalSendQueue sendQueue : sendQueues.inTurn(now)) {
             FlightDelivery due = sendQueue.firstDue(now);
-            if (due == null || !(due.history.finalRejection == null ? hasStream(sendQueue, now) : backlog.deadLetters.hasRoom())) {
+            if (due == null || !(due.history.finalRejection == null ? hasStream(sendQueue, now)
+                    : backlog.deadLetters.hasRoom())) {
                 continue;
             }
             Frame frame = reader.again(due);
@@ -230,7 +233,8 @@ final class NextBatchChooser {
     /// Reads the rows and makes messages of them.
     ///
     /// @return null if no row is selected, or if the rows cannot be opened and move to the dead letters
-    private @Nullable Prepared prepare(SignalSendQueue sendQueue, FlightDelivery delivery, Frame frame, long now) throws IOException {
+    private @Nullable Prepared prepare(SignalSendQueue sendQueue, FlightDelivery delivery, Frame frame, long now)
+            throws IOException {
         try (Telemetry.Timing _ = backlog.telemetry
                 .begin(Stage.PLAN)
                 .in(backlog.telemetry.spans().batch(delivery.origin, delivery.id, sendQueue.signal))
@@ -249,7 +253,8 @@ final class NextBatchChooser {
                 return null;
             }
             BatchMetadata metadata = new BatchMetadata(
-                    delivery.id, delivery.tenant, sendQueue.signal, rows.count(), Optional.of(start.sender()), start.epoch(),
+                    delivery.id, delivery.tenant, sendQueue.signal, rows.count(), Optional.of(start.sender()),
+                    start.epoch(),
                     settled.map(batch -> batch.id), frame.origin(), settled.flatMap(batch -> batch.origin));
             OutgoingBatch outgoing = sentRows.messages(rows.sealed(), metadata);
             sendQueue.take(delivery, new FlightDelivery.Held());

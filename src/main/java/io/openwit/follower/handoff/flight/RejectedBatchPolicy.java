@@ -222,7 +222,8 @@ final class RejectedBatchPolicy {
 
     /// Lets a batch wait that breaks its stream.
     void postponeBroken(SignalSendQueue sendQueue, FlightDelivery delivery, String why, long now) {
-        sendQueue.awaitUntil(delivery, now + AFTER_BREAKS.randomPauseNanos(delivery.history.breaks - 1, backlog.random));
+        sendQueue.awaitUntil(delivery,
+                now + AFTER_BREAKS.randomPauseNanos(delivery.history.breaks - 1, backlog.random));
         stuck.add(delivery.id);
         raise(recipient + " does not answer batch " + delivery.id + ", but takes others: " + why
                 + "; it stays in the WAL and is sent again; `openwit deadletter set-aside " + delivery.id

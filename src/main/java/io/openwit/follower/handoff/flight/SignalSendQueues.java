@@ -81,7 +81,8 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
 
     /// @param connection to the endpoint; owned by this from now on
     /// @param sender this node
-    SignalSendQueues(FlightConnection connection, DeliveryBacklog<FlightDelivery> backlog, RejectedBatchPolicy rejections, NodeId sender) {
+    SignalSendQueues(FlightConnection connection, DeliveryBacklog<FlightDelivery> backlog,
+            RejectedBatchPolicy rejections, NodeId sender) {
         this.connection = connection;
         this.backlog = backlog;
         this.rejections = rejections;

@@ -28,7 +28,8 @@ final class StreamFailures {
     private final Telemetry telemetry;
 
     /// @param sender this node
-    StreamFailures(HandoffConfig config, DeliveryBacklog<?> backlog, SignalSendQueues sendQueues, RejectedBatchPolicy rejections, NodeId sender) {
+    StreamFailures(HandoffConfig config, DeliveryBacklog<?> backlog, SignalSendQueues sendQueues,
+            RejectedBatchPolicy rejections, NodeId sender) {
         acknowledge = config.acknowledge();
         endpoint = config.endpoint().toString();
         recipient = backlog.recipient;
@@ -53,7 +54,8 @@ final class StreamFailures {
                 || status.getCode() == Status.Code.PERMISSION_DENIED) {
             unanswered.forEach(sendQueue::await);
             unreachable(sendQueue, now, why);
-        } else if (!unanswered.isEmpty() && (RejectedBatchPolicy.isRejection(status) || status.isOk() && sendQueue.isAlone)) {
+        } else if (!unanswered.isEmpty()
+                && (RejectedBatchPolicy.isRejection(status) || status.isOk() && sendQueue.isAlone)) {
             rejected(sendQueue, unanswered, why, now);
         } else {
             broken(sendQueue, unanswered, why, now);
@@ -87,7 +89,8 @@ final class StreamFailures {
         if (!rejectsAll || mayBeAtFault(sendQueue, unanswered.getFirst())) {
             // Most servers read a stream in order, so the rejected batch is the first without an answer, or soon after
             // it.
-            int suspects = acknowledge == Acknowledge.PER_STREAM ? unanswered.size() : SignalSendQueue.MAX_ALONE_STREAMS;
+            int suspects =
+                    acknowledge == Acknowledge.PER_STREAM ? unanswered.size() : SignalSendQueue.MAX_ALONE_STREAMS;
             unanswered.stream().limit(suspects).forEach(sendQueues.alone(sendQueue.signal)::await);
             unanswered.stream().skip(suspects).forEach(sendQueue::await);
         } else {

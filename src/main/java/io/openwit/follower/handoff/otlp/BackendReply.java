@@ -27,7 +27,8 @@ public sealed interface BackendReply {
     /// @param delay the pause that the backend asks for
     /// @param isUnanswered whether the backend may have the rows: the request may have arrived without a clear answer
     /// @param isThrottled whether a smaller request might pass where this one never does
-    record Failed(String why, Optional<Duration> delay, boolean isUnanswered, boolean isThrottled) implements BackendReply {
+    record Failed(String why, Optional<Duration> delay, boolean isUnanswered,
+            boolean isThrottled) implements BackendReply {
         public Failed(String why, Optional<Duration> delay, boolean isUnanswered) {
             this(why, delay, isUnanswered, false);
         }

@@ -39,8 +39,10 @@ final class MisconfigurationCheck {
     BackendReply classify(BackendReply.Invalid rejection, BackendReply toEmptyRequest, long now) {
         if (toEmptyRequest instanceof BackendReply.Invalid other && isSame(rejection, other)) {
             failures = 0;
-            return new BackendReply.Failed(rejection.why() + "; a request without rows is rejected too, so check endpoint,"
-                    + " headers and the backend's settings", Optional.empty(), false);
+            return new BackendReply.Failed(
+                    rejection.why() + "; a request without rows is rejected too, so check endpoint,"
+                            + " headers and the backend's settings",
+                    Optional.empty(), false);
         }
         failures = toEmptyRequest instanceof BackendReply.Failed ? Math.min(failures + 1, MAX_FAILURES) : 0;
         if (toEmptyRequest instanceof BackendReply.Failed failed && failures < MAX_FAILURES) {

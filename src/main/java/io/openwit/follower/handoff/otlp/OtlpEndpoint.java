@@ -70,7 +70,8 @@ public record OtlpEndpoint(
     /// The address without credentials and query, for logs and alarms.
     @Override
     public String toString() {
-        return url.getScheme() + "://" + HostParser.of(url) + (HostParser.portOf(url) < 0 ? "" : ":" + HostParser.portOf(url))
+        return url.getScheme() + "://" + HostParser.of(url)
+                + (HostParser.portOf(url) < 0 ? "" : ":" + HostParser.portOf(url))
                 + url.getRawPath();
     }
 }

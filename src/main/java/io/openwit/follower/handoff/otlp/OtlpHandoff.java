@@ -67,7 +67,8 @@ public final class OtlpHandoff implements HandoffProtocol {
     private record Rejection(OtlpDelivery delivery, String stage, String why) {}
 
     /// @param client to the endpoint; owned by this from now on, like `progress`
-    public OtlpHandoff(OtlpEndpoint endpoint, OtlpClient client, DeliveryBacklog<OtlpDelivery> backlog, ProgressFile progress) {
+    public OtlpHandoff(OtlpEndpoint endpoint, OtlpClient client, DeliveryBacklog<OtlpDelivery> backlog,
+            ProgressFile progress) {
         this.backlog = backlog;
         this.progress = progress;
         clocks = backlog.clocks;
@@ -180,7 +181,8 @@ public final class OtlpHandoff implements HandoffProtocol {
     }
 
     /// The dead letter has all selected rows that the backend has not taken.
-    private void writeDeadLetter(Rejection rejection, Frame frame, CompletableFuture<SetAsideResult> result) throws IOException {
+    private void writeDeadLetter(Rejection rejection, Frame frame, CompletableFuture<SetAsideResult> result)
+            throws IOException {
         OtlpDelivery delivery = rejection.delivery;
         BitSet undelivered = frame.keep();
         progress.removeTaken(delivery, undelivered);
@@ -224,7 +226,8 @@ public final class OtlpHandoff implements HandoffProtocol {
         if (delivery.state instanceof OtlpDelivery.Leaving) {
             result.complete(SetAsideResult.LEAVING);
         } else {
-            writeDeadLetter(new Rejection(delivery, BatchDeadLetter.SET_ASIDE, SetAsideResult.reason(null)), frame, result);
+            writeDeadLetter(new Rejection(delivery, BatchDeadLetter.SET_ASIDE, SetAsideResult.reason(null)), frame,
+                    result);
         }
     }
 

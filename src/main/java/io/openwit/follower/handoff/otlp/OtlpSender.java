@@ -99,7 +99,8 @@ final class OtlpSender implements AutoCloseable {
     record Trouble(RowQueue.Key queue, BatchId batch, String why) {}
 
     private record Request(
-            RowQueue queue, RequestRows rows, int bytes, boolean isProbe, long sentAtNanos, Consumer<BackendReply> observer) {}
+            RowQueue queue, RequestRows rows, int bytes, boolean isProbe, long sentAtNanos,
+            Consumer<BackendReply> observer) {}
 
     /// @param toEmptyRequest the reply in the [MisconfigurationCheck] that `reply` has caused; null before that
     private record Ended(Request request, BackendReply reply, @Nullable BackendReply toEmptyRequest) {}
@@ -330,7 +331,8 @@ final class OtlpSender implements AutoCloseable {
         RowQueue queue = request.queue;
         RequestRows rows = request.rows;
         queue.failed(request.sentAtNanos, rows.rows(), reply, now, random);
-        if (request.isProbe && !reply.isThrottled() && request.bytes > RequestSizeLimit.FAILING_BYTES && rows.rows() > 1) {
+        if (request.isProbe && !reply.isThrottled() && request.bytes > RequestSizeLimit.FAILING_BYTES
+                && rows.rows() > 1) {
             queue.retries.addAll(rows.halves());
         } else {
             queue.putBack(rows);

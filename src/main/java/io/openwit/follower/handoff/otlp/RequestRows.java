@@ -56,7 +56,8 @@ record RequestRows(List<Piece> pieces, List<RequestRows> represented) {
     /// Two groups that divide no batch. The group has at least two pieces.
     List<RequestRows> halvesByBatch() {
         int middle = pieces.size() / 2;
-        return List.of(new RequestRows(pieces.subList(0, middle)), new RequestRows(pieces.subList(middle, pieces.size())));
+        return List.of(new RequestRows(pieces.subList(0, middle)),
+                new RequestRows(pieces.subList(middle, pieces.size())));
     }
 
     /// One row, which represents the others.

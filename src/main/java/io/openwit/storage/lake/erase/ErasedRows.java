@@ -100,7 +100,8 @@ public final class ErasedRows implements RowRemoval.Choice {
     }
 
     /// Call this when the staging writer takes no more batches of the tenant.
-    static ErasedRows open(Cuts order, ErasedTenants erased, DiskStore store, PostgresLedger ledger) throws IOException {
+    static ErasedRows open(Cuts order, ErasedTenants erased, DiskStore store, PostgresLedger ledger)
+            throws IOException {
         StateFile file = new StateFile(store, KIND + "/" + order.tenant.value(), KIND);
         Optional<Limits> saved = file.read(Limits::parse, "the erasure takes all rows of senders without a cut");
         if (saved.isPresent() && saved.get().ordered.equals(order.ordered)) {

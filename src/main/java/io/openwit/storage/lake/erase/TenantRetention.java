@@ -111,7 +111,8 @@ public final class TenantRetention implements Stepper {
         this(rewriter, holdsLease, dropped, LakeErasure.MAX_QUEUED);
     }
 
-    TenantRetention(DataFileRewriter rewriter, BooleanSupplier holdsLease, Supplier<DroppedDays> dropped, int maxQueued) {
+    TenantRetention(DataFileRewriter rewriter, BooleanSupplier holdsLease, Supplier<DroppedDays> dropped,
+            int maxQueued) {
         this.maxQueued = maxQueued;
         this.rewriter = rewriter;
         this.holdsLease = holdsLease;

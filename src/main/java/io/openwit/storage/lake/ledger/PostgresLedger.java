@@ -195,7 +195,8 @@ public final class PostgresLedger implements LakeLedger {
     /// @throws OutdatedLedgerException the ledger is known to have been restored from an older copy
     public int deleteClaimsBefore(LocalDate firstKept, Map<Signal, Long> marks) throws IOException {
         return unlessOutdated(
-                PostgresLedger::lockedWhyOutdated, connection -> new ClaimTable(connection).deleteBefore(firstKept, marks));
+                PostgresLedger::lockedWhyOutdated,
+                connection -> new ClaimTable(connection).deleteBefore(firstKept, marks));
     }
 
     /// Takes the lock under which each publish checks and adds its claims.
@@ -212,7 +213,8 @@ public final class PostgresLedger implements LakeLedger {
             throws IOException {
         Checked<T> checked = transaction(connection -> {
             Optional<String> whyOutdated = check.run(connection);
-            return new Checked<>(whyOutdated, whyOutdated.isEmpty() ? Optional.of(query.run(connection)) : Optional.empty());
+            return new Checked<>(whyOutdated,
+                    whyOutdated.isEmpty() ? Optional.of(query.run(connection)) : Optional.empty());
         });
         return checked.result.orElseThrow(() -> new OutdatedLedgerException(checked.whyOutdated.orElseThrow(), true));
     }

@@ -99,7 +99,8 @@ final class FileMerge implements Closeable {
                 download(url.get(), file.fileSizeInBytes(), copy);
                 source = verify(file, copy);
             }
-            source.ifPresentOrElse(sound -> findings.weigh(file.location(), sound.weight), () -> findings.leaveAlone(file));
+            source.ifPresentOrElse(sound -> findings.weigh(file.location(), sound.weight),
+                    () -> findings.leaveAlone(file));
             return source.filter(sound -> MergeChoice.isSmall(sound.weight));
         } catch (DamagedFileException e) {
             String finding = OneLine.of(String.valueOf(e.getMessage()).replace(copy.toString(), file.location()));

@@ -80,7 +80,8 @@ public final class LakeMaintenance implements Stepper {
     /// @param isExternal whether another program merges, expires and deletes orphans
     /// @param holdsLease thread-safe
     /// @param random for the names of files; no other process draws the same numbers
-    public LakeMaintenance(Lake lake, DiskStore store, boolean isExternal, BooleanSupplier holdsLease, RandomGenerator random) {
+    public LakeMaintenance(Lake lake, DiskStore store, boolean isExternal, BooleanSupplier holdsLease,
+            RandomGenerator random) {
         this.isExternal = isExternal;
         context = new MaintenanceContext(lake, store, random, () -> isStopping || !holdsLease.getAsBoolean());
         alarms = store.telemetry.alarms();

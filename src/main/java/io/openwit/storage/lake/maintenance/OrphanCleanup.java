@@ -33,7 +33,8 @@ record OrphanCleanup(MaintenanceContext context, Signal signal) {
         Instant limit = Collections.min(List.of(context.now(), timeOfStore(table))).minus(MIN_AGE);
         // The filter only keeps the offers few. The sweep decides, by references that it reads after the listing.
         BloomFilter<ObjectUrl> named = context.newFilter();
-        ReferencedObjects.visit(context, signal, location -> ReferencedObjects.urlOf(location).ifPresent(named::put), (_, _) -> {});
+        ReferencedObjects.visit(context, signal, location -> ReferencedObjects.urlOf(location).ifPresent(named::put),
+                (_, _) -> {});
         UnreferencedObjectSweep sweep = new UnreferencedObjectSweep(context, table, "orphans");
         for (ObjectUrl root : sweep.roots()) {
             context.lake().objects().list(root, object -> {

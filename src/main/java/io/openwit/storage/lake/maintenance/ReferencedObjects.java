@@ -36,7 +36,8 @@ final class ReferencedObjects {
     /// Visits what the ledger, the metadata, and any snapshot of any branch or tag name; some of it more than once.
     ///
     /// @throws IOException a file cannot be read or contradicts another, so the visited locations are incomplete
-    static void visit(MaintenanceContext context, Signal signal, Consumer<String> visitor, Check check) throws IOException {
+    static void visit(MaintenanceContext context, Signal signal, Consumer<String> visitor, Check check)
+            throws IOException {
         // Files move from the ledger to the table, so the other order could miss some.
         List<Entry> page = context.lake().ledger().above(signal, 0, PAGE_PUBLISHES).entries();
         while (!page.isEmpty()) {
@@ -61,7 +62,8 @@ final class ReferencedObjects {
             for (ManifestFile manifest : LakeTable.manifestsOf(table, snapshot)) {
                 // The names of the manifests of one commit differ in a single digit.
                 if (!ofSnapshot.add(manifest.path())) {
-                    throw UnreferencedObjectSweep.refusal(snapshot.manifestListLocation() + " names " + manifest.path() + " twice");
+                    throw UnreferencedObjectSweep
+                            .refusal(snapshot.manifestListLocation() + " names " + manifest.path() + " twice");
                 }
                 if (visited.add(manifest.path())) {
                     context.checkGoingOn();

@@ -79,8 +79,9 @@ final class RetentionWarning {
             }
         }
         if (!drops.isEmpty()) {
-            LOG.warning("retention may drop days of the lake ten minutes after the start: " + TenantByteTotals.first(drops)
-                    + "; if that is a mistake, correct storage_node.retention and restart now");
+            LOG.warning(
+                    "retention may drop days of the lake ten minutes after the start: " + TenantByteTotals.first(drops)
+                            + "; if that is a mistake, correct storage_node.retention and restart now");
         }
         return true;
     }

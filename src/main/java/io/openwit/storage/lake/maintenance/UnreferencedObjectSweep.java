@@ -131,7 +131,8 @@ final class UnreferencedObjectSweep {
     private void keep(String location) {
         List<ObjectUrl> namesakes = offers.get(location.substring(location.lastIndexOf('/') + 1));
         if (namesakes != null && !namesakes.isEmpty()) {
-            ReferencedObjects.urlOf(location).filter(directory::contains).ifPresentOrElse(namesakes::remove, namesakes::clear);
+            ReferencedObjects.urlOf(location).filter(directory::contains).ifPresentOrElse(namesakes::remove,
+                    namesakes::clear);
         }
     }
 

@@ -87,7 +87,8 @@ public final class LakeImport implements Stepper {
 
     /// The local files, as far as the housekeeper has counted them. May be called by any thread.
     public TenantDiskUsage.Held left() {
-        return store.catalogue.usage().ofTenants().values().stream().reduce(TenantDiskUsage.Held.NOTHING, TenantDiskUsage.Held::plus);
+        return store.catalogue.usage().ofTenants().values().stream().reduce(TenantDiskUsage.Held.NOTHING,
+                TenantDiskUsage.Held::plus);
     }
 
     @Override

@@ -65,7 +65,8 @@ final class LakeImportRound {
     }
 
     /// @param rejected the files to leave out, with the reasons; gets each further file that cannot be copied
-    LakeImportRound(DiskStore store, Lake lake, LakeConversion publisher, ImportLimits limits, Map<Path, String> rejected) {
+    LakeImportRound(DiskStore store, Lake lake, LakeConversion publisher, ImportLimits limits,
+            Map<Path, String> rejected) {
         this.store = store;
         this.lake = lake;
         this.publisher = publisher;

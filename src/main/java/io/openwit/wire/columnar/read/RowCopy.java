@@ -24,7 +24,8 @@ public final class RowCopy {
     ///
     /// @param rowsToKeep indices of the rows in the batch; at least one
     /// @throws MalformedBatchException the batch lacks a chosen row
-    public static ByteBuffer keep(SealedRows rows, BitSet rowsToKeep, BatchSealer sealer) throws MalformedBatchException {
+    public static ByteBuffer keep(SealedRows rows, BitSet rowsToKeep, BatchSealer sealer)
+            throws MalformedBatchException {
         if (rowsToKeep.isEmpty()) {
             throw new IllegalArgumentException("there are no rows to keep");
         }

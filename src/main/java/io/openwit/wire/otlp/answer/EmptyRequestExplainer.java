@@ -128,7 +128,8 @@ public final class EmptyRequestExplainer {
                 // In a metric, these two are the name and the description.
                 case SpanTag.TRACE_ID -> firstText = Slice.length(protobuf.slice(content, end));
                 case SpanTag.SPAN_ID -> secondText = Slice.length(protobuf.slice(content, end));
-                default -> hasPoint |= MetricKind.ofTag(ProtobufReader.tag(head)) != null && hasPoint(protobuf.slice(content, end));
+                default -> hasPoint |=
+                        MetricKind.ofTag(ProtobufReader.tag(head)) != null && hasPoint(protobuf.slice(content, end));
             }
         }
         if (firstText < 0) {

@@ -253,7 +253,8 @@ class TailPageTest {
         look();
         accept(ACME, "secret");
         accept(QUIET, "stays");
-        wal.obey((ErasedTenants) Proxy.newProxyInstance(ErasedTenants.class.getClassLoader(), new Class<?>[] {ErasedTenants.class},
+        wal.obey((ErasedTenants) Proxy.newProxyInstance(ErasedTenants.class.getClassLoader(),
+                new Class<?>[] {ErasedTenants.class},
                 (_, _, arguments) -> arguments[0].equals(ACME) && arguments[1] instanceof BatchId));
 
         assertThat(look()).containsExactly("stays");

@@ -453,8 +453,10 @@ class ArchiveUploaderTest {
                 ArchiveConfig.at(dir, localBytes).withFiles(fileBytes, 128, 1_000), follower, disk, clocks, random,
                 telemetry);
         uploader = new ArchiveUploader(
-                new ArchiveUploadConfig(dir, data.resolve("tmp"), ObjectUrl.of(bucket), node, 7, packBytes), store, disk,
-                new ArchiveUploader.Followed(follower::doneBytes, follower::nowNanos, follower::clockSuspect), clocks, random,
+                new ArchiveUploadConfig(dir, data.resolve("tmp"), ObjectUrl.of(bucket), node, 7, packBytes), store,
+                disk,
+                new ArchiveUploader.Followed(follower::doneBytes, follower::nowNanos, follower::clockSuspect), clocks,
+                random,
                 telemetry);
         archive.beforeDeletion(uploader::beforeDeletion);
     }

@@ -163,7 +163,8 @@ class OtlpHandoffTest {
         output.append("b");
         output.pass(20);
 
-        output.reply(output.open.getFirst(), new BackendReply.Failed("429", Optional.of(Duration.ofSeconds(30)), false));
+        output.reply(output.open.getFirst(),
+                new BackendReply.Failed("429", Optional.of(Duration.ofSeconds(30)), false));
         output.reply(output.open.getFirst(), TAKEN);
         output.pass(1);
         output.append("c");
@@ -264,7 +265,8 @@ class OtlpHandoffTest {
 
     @Test
     void refusalThatAnEmptyRequestGetsTooKeepsTheRows() throws Exception {
-        Supplier<BackendReply> wrongKey = () -> new BackendReply.Invalid("HTTP 400", "HTTP 400: bad key, request a" + output.requests);
+        Supplier<BackendReply> wrongKey =
+                () -> new BackendReply.Invalid("HTTP 400", "HTTP 400: bad key, request a" + output.requests);
         output.toEmptyRequest = () -> output.requests % 5 == 0 ? UNAVAILABLE : wrongKey.get();
         output.start().append(rows("r", 50));
         for (int i = 0; i < 20; i++) {
@@ -298,7 +300,8 @@ class OtlpHandoffTest {
     static Stream<BackendReply> repliesOfHealthyBackendsToAnEmptyRequest() {
         return Stream.of(
                 TAKEN,
-                new BackendReply.Invalid("HTTP 422", "HTTP 422: error at least one valid stream is required for ingestion"),
+                new BackendReply.Invalid("HTTP 422",
+                        "HTTP 422: error at least one valid stream is required for ingestion"),
                 new BackendReply.Invalid("HTTP 400", "HTTP 400: the request is empty"),
                 new BackendReply.Failed("HTTP 500: error when ingesting payload", Optional.empty(), false));
     }
@@ -309,7 +312,8 @@ class OtlpHandoffTest {
         output.toEmptyRequest = () -> toEmptyRequest;
         output.start().append("bad", "good");
 
-        output.drain(call -> call.rows().contains("bad") ? new BackendReply.Invalid("HTTP 400", "HTTP 400: entry too old") : TAKEN);
+        output.drain(call -> call.rows().contains("bad")
+                ? new BackendReply.Invalid("HTTP 400", "HTTP 400: entry too old") : TAKEN);
 
         assertThat(output.refused()).containsExactly("bad");
         assertThat(output.taken).containsExactly("good");

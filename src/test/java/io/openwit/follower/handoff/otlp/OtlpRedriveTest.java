@@ -96,7 +96,8 @@ class OtlpRedriveTest {
 
     @Test
     void aRefusalOfTheSetUpEndsTheRedriveWithTheBackendsWords() throws Exception {
-        assertThatThrownBy(() -> redrive(output.letters.all(), _ -> new BackendReply.Invalid("HTTP 400", "400 bad key")))
+        assertThatThrownBy(
+                () -> redrive(output.letters.all(), _ -> new BackendReply.Invalid("HTTP 400", "400 bad key")))
                 .hasMessageContaining("takes nothing: 400 bad key; a request without rows");
 
         assertThat(output.refused()).hasSize(4);
@@ -154,7 +155,8 @@ class OtlpRedriveTest {
         assertThat(kind.redrive(List.of(), other).reasons()).isEmpty();
     }
 
-    private DeadLetterResender.Result redrive(List<BatchDeadLetter> chosen, Function<List<String>, BackendReply> backend)
+    private DeadLetterResender.Result redrive(List<BatchDeadLetter> chosen,
+            Function<List<String>, BackendReply> backend)
             throws Exception {
         OtlpClient client = new OtlpClient() {
             @Override

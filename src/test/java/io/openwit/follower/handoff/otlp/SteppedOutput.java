@@ -99,11 +99,13 @@ final class SteppedOutput implements AutoCloseable {
                 URI.create("http://127.0.0.1:1"), OtlpEndpoint.Protocol.HTTP, OtlpEndpoint.Encoding.NONE, headers,
                 Optional.empty(), maxRequestBytes, maxInFlightBytes, OtlpEndpoint.DEFAULT_TIMEOUT, Map.of());
         follower = wal.follower("output:" + NAME, true);
-        letters = new BatchDeadLetterStore(new FileDisk(), data.resolve("letters"), maxLetterBytes, follower.name(), telemetry);
+        letters = new BatchDeadLetterStore(new FileDisk(), data.resolve("letters"), maxLetterBytes, follower.name(),
+                telemetry);
         Recipient recipient = new Recipient.Output(NAME, endpoint.toString(), selection, telemetry.metrics());
         DeliveryBacklog<OtlpDelivery> backlog = new DeliveryBacklog<>(
                 follower, recipient, maxBatches, letters, Runnable::run, clocks, new SplittableRandom(1), telemetry);
-        HandoffProtocol wire = new OtlpHandoff(endpoint, new Client(), backlog, new ProgressFile(new FileDisk(), progress));
+        HandoffProtocol wire =
+                new OtlpHandoff(endpoint, new Client(), backlog, new ProgressFile(new FileDisk(), progress));
         handoff = new Handoff(backlog, wire);
         handoff.keepDamageIn(gaps::add);
         maxLagBytes.ifPresent(max -> handoff.skipBeyond(max, gaps::add));
@@ -164,7 +166,8 @@ final class SteppedOutput implements AutoCloseable {
                 BitSet all = new BitSet();
                 all.set(0, letter.rows());
                 writer.begin();
-                writer.append(writer.open(letter.signal(), DeadLetterCodec.messages(letters.rows(letter))), all, 1 << 27);
+                writer.append(writer.open(letter.signal(), DeadLetterCodec.messages(letters.rows(letter))), all,
+                        1 << 27);
                 rows.addAll(rowsOf(writer.request()));
             }
         }

@@ -8,7 +8,8 @@ import org.junit.jupiter.api.Test;
 class RowConditionTest {
     @Test
     void theTextsInTheIdentityOfAnOutputAreThoseOfTheReleases() {
-        assertThat(List.of(new MinSeverityCondition(13), new ServiceNameCondition(List.of("a*")), new TraceSampler(0.1)))
+        assertThat(
+                List.of(new MinSeverityCondition(13), new ServiceNameCondition(List.of("a*")), new TraceSampler(0.1)))
                 .hasToString("[MinSeverity[number=13], ServiceNames[patterns=[a*]], TraceSample[share=0.1]]");
     }
 }

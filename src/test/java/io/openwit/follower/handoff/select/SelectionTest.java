@@ -68,7 +68,8 @@ class SelectionTest {
     void aPatternMatchesWholeNamesOfServices(String pattern, String expected) throws Exception {
         SealedRows rows = ofServices("checkout", "pay", "payments", "gateway", "zähler", "");
 
-        assertThat(kept(rows, new ServiceNameCondition(List.of(pattern))).stream().map(String::valueOf).collect(joining(" ")))
+        assertThat(kept(rows, new ServiceNameCondition(List.of(pattern))).stream().map(String::valueOf)
+                .collect(joining(" ")))
                 .isEqualTo(expected);
     }
 
@@ -76,7 +77,8 @@ class SelectionTest {
     void anyOfThePatternsSufficesAndALongNameIsNoTrap() throws Exception {
         SealedRows rows = ofServices("a".repeat(20_000), "checkout", "cart");
 
-        assertThat(kept(rows, new ServiceNameCondition(List.of("*a*a*a*a*a*b", "cart", "checkout")))).containsExactly(1, 2);
+        assertThat(kept(rows, new ServiceNameCondition(List.of("*a*a*a*a*a*b", "cart", "checkout")))).containsExactly(1,
+                2);
     }
 
     @Test
@@ -202,7 +204,8 @@ class SelectionTest {
                         .addAttributes(entry("path", "/item/" + i)).build())
                 .toArray(LogRecord[]::new));
         Selection selection =
-                selection(WARN, new ServiceNameCondition(List.of("s*")), excluded("path", "/item/7"), new TraceSampler(0.5));
+                selection(WARN, new ServiceNameCondition(List.of("s*")), excluded("path", "/item/7"),
+                        new TraceSampler(0.5));
         BitSet wanted = new BitSet();
         wanted.set(1, count);
         selection.narrow(rows, wanted);

@@ -87,7 +87,8 @@ final class ErasingStorage implements AutoCloseable {
                 RunningStorage.CLOCKS).keep();
         DiskStore store = storage.node.store();
         rewriter = new DataFileRewriter(
-                withHookedCommits(), new LakeCommitter(lake, RunningStorage.CLOCKS, new SecureRandom(), storage.telemetry),
+                withHookedCommits(),
+                new LakeCommitter(lake, RunningStorage.CLOCKS, new SecureRandom(), storage.telemetry),
                 store, new SecureRandom());
         erasures = new ErasureRunner(
                 new FileDisk(), dir.resolve(name + "-erasures"), RunningStorage.CLOCKS, storage.telemetry);

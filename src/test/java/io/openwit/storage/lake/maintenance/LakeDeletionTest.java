@@ -230,7 +230,8 @@ class LakeDeletionTest {
             bucket.lake.objects().put(upload, ObjectContent.of(new byte[1]));
             lake.pass(ORPHANED);
 
-            new OrphanCleanup(new MaintenanceContext(bucket.lake, node.store, new Random(1), () -> false), Signal.LOGS).delete();
+            new OrphanCleanup(new MaintenanceContext(bucket.lake, node.store, new Random(1), () -> false), Signal.LOGS)
+                    .delete();
 
             assertThat(bucket.lake.objects().size(upload)).isPresent();
         }
@@ -250,7 +251,8 @@ class LakeDeletionTest {
     @Test
     void sweepDeletesWhenItHoldsItsLimitOfOffers() throws IOException {
         lake.add(1);
-        UnreferencedObjectSweep sweep = new UnreferencedObjectSweep(node.upkeep, node.upkeep.load(Signal.LOGS), "orphans");
+        UnreferencedObjectSweep sweep =
+                new UnreferencedObjectSweep(node.upkeep, node.upkeep.load(Signal.LOGS), "orphans");
         node.once("before delete .*", () -> {
             throw new IOException("the first deletion");
         });

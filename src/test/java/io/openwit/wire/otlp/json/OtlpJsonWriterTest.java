@@ -53,7 +53,8 @@ class OtlpJsonWriterTest {
 
     @Test
     void theJsonSourceReadsTheSameRequest() {
-        RandomCases.check(seed -> assertReadsTheSame(Signal.values()[Math.floorMod(seed, Signal.values().length)], seed));
+        RandomCases
+                .check(seed -> assertReadsTheSame(Signal.values()[Math.floorMod(seed, Signal.values().length)], seed));
     }
 
     private static void assertReadsTheSame(Signal signal, long seed) throws Exception {

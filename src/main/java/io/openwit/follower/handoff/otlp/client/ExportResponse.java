@@ -55,7 +55,8 @@ final class ExportResponse {
             return isForeign || rejected < 0
                     ? Optional.empty()
                     : Optional.of(
-                            new BackendReply.Taken(rejected, messages.isEmpty() ? "" : messages.getLast().toStringUtf8()));
+                            new BackendReply.Taken(rejected,
+                                    messages.isEmpty() ? "" : messages.getLast().toStringUtf8()));
         } catch (IOException notProtobuf) {
             return Optional.empty();
         }
@@ -96,6 +97,7 @@ final class ExportResponse {
                 default -> foreign++;
             }
         }
-        return foreign > 0 && foreign == members ? Optional.empty() : Optional.of(new BackendReply.Taken(rejected, message));
+        return foreign > 0 && foreign == members ? Optional.empty()
+                : Optional.of(new BackendReply.Taken(rejected, message));
     }
 }

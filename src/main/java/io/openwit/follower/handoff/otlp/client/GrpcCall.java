@@ -73,7 +73,8 @@ final class GrpcCall extends ClientCall.Listener<ByteString> {
                 .build();
         ClientCall<InputStream, ByteString> call =
                 channel.newCall(method, options.withStreamTracerFactory(new Watch()));
-        BorrowedMessage message = new BorrowedMessage(body.array(), body.arrayOffset() + body.position(), body.remaining());
+        BorrowedMessage message =
+                new BorrowedMessage(body.array(), body.arrayOffset() + body.position(), body.remaining());
         call.start(this, headers);
         call.request(1);
         call.sendMessage(message);
@@ -103,7 +104,8 @@ final class GrpcCall extends ClientCall.Listener<ByteString> {
         String words = Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
         Matcher http = HTTP_STATUS.matcher(words);
         if (http.lookingAt()) {
-            Optional<Duration> delay = Optional.ofNullable(received.get(RETRY_AFTER)).flatMap(RetryDelayParser::ofSeconds);
+            Optional<Duration> delay =
+                    Optional.ofNullable(received.get(RETRY_AFTER)).flatMap(RetryDelayParser::ofSeconds);
             int code = Integer.parseInt(http.group(1));
             return code == 403
                     ? replies.ofForbiddingPage("the answer is not gRPC", delay)

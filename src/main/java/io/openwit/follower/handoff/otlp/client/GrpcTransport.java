@@ -80,7 +80,8 @@ final class GrpcTransport implements Transport {
 
     @Override
     public void send(
-            Signal signal, Map<String, String> headers, ByteBuffer body, ReplyClassifier replies, Consumer<BackendReply> onReply) {
+            Signal signal, Map<String, String> headers, ByteBuffer body, ReplyClassifier replies,
+            Consumer<BackendReply> onReply) {
         Connection connection = connection(Objects.requireNonNull(headers.get(ExportHeaders.USER_AGENT)));
         Metadata metadata = new Metadata();
         headers.forEach((name, value) -> metadata.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value));

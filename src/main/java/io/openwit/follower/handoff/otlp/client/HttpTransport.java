@@ -74,7 +74,8 @@ final class HttpTransport implements Transport {
 
     @Override
     public void send(
-            Signal signal, Map<String, String> headers, ByteBuffer body, ReplyClassifier replies, Consumer<BackendReply> onReply) {
+            Signal signal, Map<String, String> headers, ByteBuffer body, ReplyClassifier replies,
+            Consumer<BackendReply> onReply) {
         HttpRequest head = head(signal, headers, body.remaining());
         HttpCall call = new HttpCall(head, copyOf(body), connections, replies, clocks, (ended, reply) -> {
             calls.remove(ended);

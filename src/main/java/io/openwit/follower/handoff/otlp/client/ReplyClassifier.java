@@ -105,7 +105,8 @@ final class ReplyClassifier {
             case UNAUTHENTICATED, PERMISSION_DENIED -> failed(what, ACCESS, delay, false);
             case UNIMPLEMENTED, NOT_FOUND -> failed(
                     what,
-                    errorKind == BackendErrorKind.COMPRESSION ? COMPRESSION : "check that the backend takes all of signals",
+                    errorKind == BackendErrorKind.COMPRESSION ? COMPRESSION
+                            : "check that the backend takes all of signals",
                     delay,
                     false);
             // The backend has stopped waiting for its own work, which may still succeed.

@@ -19,7 +19,8 @@ interface Transport extends AutoCloseable {
     /// @param body in an array, from position to limit; borrowed until this returns
     /// @param replies makes the reply
     /// @param onReply called exactly once, by any thread
-    void send(Signal signal, Map<String, String> headers, ByteBuffer body, ReplyClassifier replies, Consumer<BackendReply> onReply);
+    void send(Signal signal, Map<String, String> headers, ByteBuffer body, ReplyClassifier replies,
+            Consumer<BackendReply> onReply);
 
     /// Ends the requests in flight.
     @Override

@@ -114,7 +114,8 @@ class OtlpClientsTest {
         assertThat(replyTo(Answer.invalid("no name"))).isInstanceOfSatisfying(
                 BackendReply.Invalid.class, invalid -> assertThat(invalid.why()).endsWith(": no name"));
         assertThat(replyTo(Answer.invalid("long ".repeat(15_000)))).isInstanceOfSatisfying(
-                BackendReply.Invalid.class, invalid -> assertThat(invalid.why()).contains(": long").hasSizeLessThan(300));
+                BackendReply.Invalid.class,
+                invalid -> assertThat(invalid.why()).contains(": long").hasSizeLessThan(300));
         assertThat(replyTo(Answer.tooLarge())).isInstanceOf(BackendReply.TooLarge.class);
         assertThat(failed(replyTo(Answer.throttled(Duration.ofSeconds(7)))).delay()).contains(Duration.ofSeconds(7));
         assertThat(failed(replyTo(Answer.throttled(Duration.ofDays(900)))).delay()).contains(Duration.ofHours(1));
@@ -240,7 +241,8 @@ class OtlpClientsTest {
 
         assertThat(failed(replyTo(Answer.refusal(401, Code.UNAUTHENTICATED, echo))).why())
                 .contains(": *** and ***... are not for shop;");
-        assertThat(replyTo(Answer.partial(1, echo))).isEqualTo(new BackendReply.Taken(1, "*** and ***... are not for shop"));
+        assertThat(replyTo(Answer.partial(1, echo)))
+                .isEqualTo(new BackendReply.Taken(1, "*** and ***... are not for shop"));
     }
 
     @Test

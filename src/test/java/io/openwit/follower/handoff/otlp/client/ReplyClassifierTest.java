@@ -92,7 +92,8 @@ class ReplyClassifierTest {
             CANCELLED          | context canceled                                           | unanswered
             """)
     void statusOfGrpcIsReadByCodeAndWords(Status.Code code, String words, String meaning) {
-        BackendReply reply = replies.ofGrpc(code.toStatus().withDescription(words), new AnswerBody("", ByteString.EMPTY));
+        BackendReply reply =
+                replies.ofGrpc(code.toStatus().withDescription(words), new AnswerBody("", ByteString.EMPTY));
 
         assertThat(meaningOf(reply)).contains(meaning);
     }
@@ -197,7 +198,8 @@ class ReplyClassifierTest {
         assertThat(failed(http(260, "", status)).why()).contains("HTTP 260: blocked");
         failed(http(200, "", whole.substring(0, whole.size() - 1)));
         failed(http(200, "", ByteString.copyFromUtf8("\n\2hi")));
-        assertThat(http(200, "", whole.concat(ByteString.copyFromUtf8("hi")))).isEqualTo(new BackendReply.Taken(7, "old"));
+        assertThat(http(200, "", whole.concat(ByteString.copyFromUtf8("hi"))))
+                .isEqualTo(new BackendReply.Taken(7, "old"));
     }
 
     @Test
@@ -213,7 +215,8 @@ class ReplyClassifierTest {
             ExportLogsServiceResponse.Builder response = ExportLogsServiceResponse.newBuilder();
             response.getPartialSuccessBuilder().setRejectedLogRecords(7).setErrorMessage("x".repeat(chars));
 
-            assertThat(http(200, "", response.build().toByteString())).isEqualTo(new BackendReply.Taken(7, "x".repeat(chars)));
+            assertThat(http(200, "", response.build().toByteString()))
+                    .isEqualTo(new BackendReply.Taken(7, "x".repeat(chars)));
         }
     }
 
@@ -238,7 +241,8 @@ class ReplyClassifierTest {
         BackendReply reply = replies.broken("", new RuntimeException(new UnknownHostException("tempo")), false);
 
         assertThat(reply)
-                .isEqualTo(new BackendReply.Failed("unknown host: tempo; check endpoint and DNS", Optional.empty(), false));
+                .isEqualTo(new BackendReply.Failed("unknown host: tempo; check endpoint and DNS", Optional.empty(),
+                        false));
     }
 
     private BackendReply http(int status, String type, ByteString body) {
