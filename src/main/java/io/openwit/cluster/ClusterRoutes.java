@@ -139,19 +139,19 @@ public final class ClusterRoutes implements Stepper {
     /// @return the connections to the nodes that gossip has lost since the last look
     private List<Connection> connect(ClusterView view) {
         List<Connection> lost = new ArrayList<>();
-        for (SeenMember sighting : view.members()) {
-            Member member = sighting.member();
+        for (SeenMember seen : view.members()) {
+            Member member = seen.member();
             Optional<HostPort> address = address(member);
-            if (address.isEmpty() || hasLeft(sighting)) {
+            if (address.isEmpty() || hasLeft(seen)) {
                 continue;
             }
             Link known = links.get(member.node());
             if (known != null && known.address().equals(address.get())) {
-                if (known.alive() && !sighting.alive()) {
+                if (known.alive() && !seen.alive()) {
                     lost.add(known.connection());
                 }
                 links.put(member.node(),
-                        new Link(known.address(), known.connection(), known.route(), sighting.alive()));
+                        new Link(known.address(), known.connection(), known.route(), seen.alive()));
                 continue;
             }
             if (known != null) {
@@ -159,7 +159,7 @@ public final class ClusterRoutes implements Stepper {
             }
             Connection connection = connector.open(address.get(), member.node());
             Route route = new Route(member.node().value(), formerOwners.around(connection), connection::isFailing);
-            links.put(member.node(), new Link(address.get(), connection, route, sighting.alive()));
+            links.put(member.node(), new Link(address.get(), connection, route, seen.alive()));
         }
         return lost;
     }
@@ -179,10 +179,10 @@ public final class ClusterRoutes implements Stepper {
     }
 
     /// A stopping node has left when its port has closed, although gossip hears it until it has emptied its WAL.
-    private boolean hasLeft(SeenMember sighting) {
-        Link link = links.get(sighting.member().node());
-        return sighting.member().state() == MemberState.LEAVING
-                && (!sighting.alive() || link == null || link.connection().isFailing());
+    private boolean hasLeft(SeenMember seen) {
+        Link link = links.get(seen.member().node());
+        return seen.member().state() == MemberState.LEAVING
+                && (!seen.alive() || link == null || link.connection().isFailing());
     }
 
     /// Closes the connections to nodes that have left or are forgotten. Those in the present table stay, because it
@@ -190,8 +190,8 @@ public final class ClusterRoutes implements Stepper {
     private void disconnect(ClusterView view) {
         Set<NodeId> kept = new HashSet<>();
         view.members().stream()
-                .filter(sighting -> !hasLeft(sighting))
-                .forEach(sighting -> kept.add(sighting.member().node()));
+                .filter(seen -> !hasLeft(seen))
+                .forEach(seen -> kept.add(seen.member().node()));
         Routes present = routes;
         List<Route> used = present == null ? List.of() : present.nodes();
         links.values().removeIf(link -> {

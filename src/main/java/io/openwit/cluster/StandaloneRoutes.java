@@ -96,17 +96,17 @@ public final class StandaloneRoutes implements Stepper {
         peers.values().removeIf(PeerConnection::isClosed);
         List<SeenMember> members = new ArrayList<>();
         Map<Member, Reach> working = new HashMap<>();
-        for (SeenMember sighting : view.members()) {
-            if (!sighting.member().node().equals(own.node())) {
-                Reach reach = reach(sighting.member());
-                members.add(reach == Reach.REACHED ? sighting : closed(sighting));
-                if (isWorking(sighting)) {
-                    working.put(sighting.member(), reach);
+        for (SeenMember seen : view.members()) {
+            if (!seen.member().node().equals(own.node())) {
+                Reach reach = reach(seen.member());
+                members.add(reach == Reach.REACHED ? seen : closed(seen));
+                if (isWorking(seen)) {
+                    working.put(seen.member(), reach);
                 }
             }
         }
         members.add(self(view, members));
-        members.sort(Comparator.comparing(sighting -> sighting.member().node()));
+        members.sort(Comparator.comparing(seen -> seen.member().node()));
         corrected = new ClusterView(members);
         routes.step();
         unreached.report(working);
@@ -128,19 +128,19 @@ public final class StandaloneRoutes implements Stepper {
         return peer.reach();
     }
 
-    private static boolean isWorking(SeenMember sighting) {
-        Member member = sighting.member();
-        return sighting.alive()
+    private static boolean isWorking(SeenMember seen) {
+        Member member = seen.member();
+        return seen.alive()
                 && member.roles().contains(MemberRole.INGEST)
                 && (member.state() == MemberState.READY || member.state() == MemberState.DRAINING);
     }
 
     /// Shows a member as one that still starts: it is connected to, but gets no rows.
-    private static SeenMember closed(SeenMember sighting) {
-        Member member = sighting.member();
+    private static SeenMember closed(SeenMember seen) {
+        Member member = seen.member();
         return member.state() == MemberState.LEAVING
-                ? sighting
-                : new SeenMember(with(member, member.ports(), MemberState.JOINING), sighting.alive(), 0);
+                ? seen
+                : new SeenMember(with(member, member.ports(), MemberState.JOINING), seen.alive(), 0);
     }
 
     /// This node, whatever gossip knows of it so far. It takes its share while it starts, because its ingest node is

@@ -61,7 +61,7 @@ final class IngestConnections implements ClusterRoutes.Connector {
         try {
             var _ = token();
         } catch (UncheckedIOException e) {
-            throw CommandException.usage(e.getMessage(), e).see("docs/security.md#tokens");
+            throw CommandException.usage(String.valueOf(e.getMessage()), e).see("docs/security.md#tokens");
         }
     }
 

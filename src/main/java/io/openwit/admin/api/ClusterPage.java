@@ -72,12 +72,12 @@ public record ClusterPage(
         usable.keySet().removeIf(outOfReach);
         List<String> working = RoutingPlanner.table(usable).map(RoutingTable::nodes).orElse(List.of());
         return new Members(node.value(), leader.orElse(null), plan.term(),
-                seen.members().stream().map(sighting -> shown(sighting, plan, working)).toList());
+                seen.members().stream().map(member -> shown(member, plan, working)).toList());
     }
 
-    private static String state(SeenMember sighting, RoutingPlan plan) {
-        Member member = sighting.member();
-        if (!sighting.alive()) {
+    private static String state(SeenMember seen, RoutingPlan plan) {
+        Member member = seen.member();
+        if (!seen.alive()) {
             return member.state() == MemberState.LEAVING ? "stopped" : "lost";
         }
         if (member.state() == MemberState.DRAINING) {
@@ -92,19 +92,19 @@ public record ClusterPage(
         return plan.overloaded().contains(member.node()) ? "overloaded" : "ready";
     }
 
-    private Shown shown(SeenMember sighting, RoutingPlan plan, List<String> working) {
-        Member member = sighting.member();
+    private Shown shown(SeenMember seen, RoutingPlan plan, List<String> working) {
+        Member member = seen.member();
         double sharePercent = working.contains(member.node().value()) ? 100.0 / working.size() : 0;
         List<String> awaited = member.node().equals(node) ? drain.waitsFor() : List.of();
         return new Shown(
                 member.node().value(),
                 member.roles().stream().sorted().map(MemberRole::label).toList(),
-                state(sighting, plan),
-                sighting.alive(),
+                state(seen, plan),
+                seen.alive(),
                 Member.IDLE - member.capacity(),
                 member.waiting(),
                 Math.round(sharePercent * 10) / 10.0,
-                Instant.ofEpochSecond(0, sighting.heardNanos()).truncatedTo(ChronoUnit.SECONDS).toString(),
+                Instant.ofEpochSecond(0, seen.heardNanos()).truncatedTo(ChronoUnit.SECONDS).toString(),
                 new TreeMap<>(member.ports()),
                 member.epoch(),
                 member.program(),

@@ -136,8 +136,8 @@ public final class ControlPlane {
     private void readOrders() throws IOException {
         Map<NodeId, DrainOrder> stored = store.orders();
         Map<NodeId, DrainOrder> read = new HashMap<>();
-        for (SeenMember sighting : view.get().members()) {
-            NodeId node = sighting.member().node();
+        for (SeenMember seen : view.get().members()) {
+            NodeId node = seen.member().node();
             read.put(node, store.reconcile(node, orders.getOrDefault(node, DrainOrder.NONE), stored));
         }
         read.values().removeIf(DrainOrder.NONE::equals);

@@ -50,22 +50,22 @@ public final class RoutingPlanner {
     /// @param failing nodes that do not answer the requests of this gateway
     public static Map<NodeId, Fitness> fitness(ClusterView view, RoutingPlan plan, Set<NodeId> failing) {
         Map<NodeId, Fitness> nodes = new TreeMap<>();
-        for (SeenMember sighting : view.members()) {
-            Member member = sighting.member();
+        for (SeenMember seen : view.members()) {
+            Member member = seen.member();
             if (member.roles().contains(MemberRole.INGEST) && member.ports().containsKey(PORT_NAME)) {
-                nodes.put(member.node(), fitness(sighting, plan, failing));
+                nodes.put(member.node(), fitness(seen, plan, failing));
             }
         }
         return nodes;
     }
 
-    private static Fitness fitness(SeenMember sighting, RoutingPlan plan, Set<NodeId> failing) {
-        Member member = sighting.member();
+    private static Fitness fitness(SeenMember seen, RoutingPlan plan, Set<NodeId> failing) {
+        Member member = seen.member();
         NodeId node = member.node();
         if (member.state() == MemberState.JOINING || member.state() == MemberState.LEAVING) {
             return Fitness.CLOSED;
         }
-        if (!sighting.alive()) {
+        if (!seen.alive()) {
             return failing.contains(node) ? Fitness.FAILING : Fitness.LOST;
         }
         if (member.state() == MemberState.DRAINING || plan.draining().contains(node)) {

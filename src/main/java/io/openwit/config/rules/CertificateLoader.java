@@ -40,7 +40,7 @@ public final class CertificateLoader {
                     : Optional.empty();
             return new NodeTls(certificates, ports, toIngestNodes, toStorage);
         } catch (InvalidFileException e) {
-            throw CommandException.usage(e.getMessage(), e).see("docs/security.md#tls");
+            throw CommandException.usage(String.valueOf(e.getMessage()), e).see("docs/security.md#tls");
         }
     }
 

@@ -34,8 +34,9 @@ class ClusterSimulationTest {
             for (int round = 0; round < 3; round++) {
                 cluster.storm(STORM_TICKS / 3);
                 cluster.calm();
-                assertThat(Set.copyOf(cluster.tables())).as("different tables").hasSize(1);
-                if (!cluster.free().isEmpty()) {
+                // Without any ready node, each gateway keeps its last table or the nodes that it has lost.
+                if (!cluster.expectedTable().isEmpty()) {
+                    assertThat(Set.copyOf(cluster.tables())).as("different tables").hasSize(1);
                     assertThat(cluster.tables().getFirst())
                             .containsExactlyInAnyOrderElementsOf(cluster.expectedTable());
                 }

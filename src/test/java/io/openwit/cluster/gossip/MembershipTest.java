@@ -57,7 +57,7 @@ class MembershipTest {
         awaitAlive("n1.1", "n2.1", "n3.1");
 
         n2.membership.announce(TestMember.self("n2", 1, MemberState.READY));
-        await().untilAsserted(() -> assertThat(n3.sighting("n2").member())
+        await().untilAsserted(() -> assertThat(n3.seen("n2").member())
                 .isEqualTo(TestMember.self("n2", 1, MemberState.READY)));
 
         n3.kill();
@@ -65,7 +65,7 @@ class MembershipTest {
             assertThat(n1.alive()).containsExactly("n1.1", "n2.1");
             assertThat(n2.alive()).containsExactly("n1.1", "n2.1");
         });
-        assertThat(n1.sighting("n3").alive()).isFalse();
+        assertThat(n1.seen("n3").alive()).isFalse();
     }
 
     /// A process joins without an epoch until it knows that no other one runs as the same node.

@@ -238,8 +238,8 @@ final class SimulatedCluster {
         }
 
         private void check(ClusterView view) {
-            for (ClusterView.SeenMember sighting : view.members()) {
-                Member member = sighting.member();
+            for (ClusterView.SeenMember seen : view.members()) {
+                Member member = seen.member();
                 long before = newest.getOrDefault(member.node(), 0L);
                 require(member.epoch() >= before, "an older start wins: " + member + " after " + before);
                 newest.put(member.node(), member.epoch());

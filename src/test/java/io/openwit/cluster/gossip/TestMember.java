@@ -94,7 +94,7 @@ final class TestMember {
         return membership.view().alive().stream().map(member -> member.node() + "." + member.epoch()).toList();
     }
 
-    SeenMember sighting(String node) {
+    SeenMember seen(String node) {
         return membership.view().find(new NodeId(node)).orElseThrow();
     }
 
