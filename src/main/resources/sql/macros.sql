@@ -1,4 +1,4 @@
--- The functions that OpenWit adds to the engine. SqlComparisons inserts calls of those named `openwit_…`.
+-- The functions that OpenWit adds to the engine. SqlComparisonRewriter inserts calls of those named `openwit_…`.
 -- A macro mentions its parameter once, and passes it to a lambda if it needs the value twice. Otherwise the engine
 -- would copy the argument, and its work would double with each level of nested calls.
 -- In `having`, the engine prefers an alias of the query to a lambda's parameter, so parameters begin with `openwit_`.

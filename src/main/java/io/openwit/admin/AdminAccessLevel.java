@@ -1,6 +1,6 @@
 package io.openwit.admin;
 
-/// The clients that may call an [AdminPath]. [AdminGuard] checks it before the path is served.
+/// The clients that may call an [AdminPath]. [AdminAccessGuard] checks it before the path is served.
 enum AdminAccessLevel {
     ANY("Any client, without a token."),
     SCRAPER("Any client. If `observability.prometheus.token_file` is set, only a client with that token."),

@@ -45,7 +45,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
     /// Meanwhile only metrics, health and the files of the console are served.
     volatile boolean isStarting = true;
 
-    private final AdminGuard guard;
+    private final AdminAccessGuard guard;
     private final Supplier<NodeStatus> status;
     private final Telemetry telemetry;
     private final Executor virtualThreads;
@@ -55,7 +55,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
 
     private record Live(boolean live) {}
 
-    AdminHandler(AdminGuard guard, Supplier<NodeStatus> status, Telemetry telemetry, Executor virtualThreads) {
+    AdminHandler(AdminAccessGuard guard, Supplier<NodeStatus> status, Telemetry telemetry, Executor virtualThreads) {
         this.guard = guard;
         this.status = status;
         this.telemetry = telemetry;
@@ -83,7 +83,7 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
             ConsoleFiles.protect(response);
             guard.refuseForeignPage(request);
             answer(entryOf(path, request, response), request, reply);
-        } catch (RouteException e) {
+        } catch (AdminRouteException e) {
             reply.refuse(e);
         } catch (IOException e) {
             reply.fail(HttpStatus.SERVICE_UNAVAILABLE_503, FailureText.of(e), e);
@@ -98,26 +98,26 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
         }
     }
 
-    private AdminPath entryOf(String path, Request request, Response response) throws RouteException {
+    private AdminPath entryOf(String path, Request request, Response response) throws AdminRouteException {
         Optional<AdminPath> found = AdminPath.of(path);
         String method = found.map(entry -> entry.definition().method()).orElse("GET");
         if (!request.getMethod().equals(method) && !(method.equals("GET") && request.getMethod().equals("HEAD"))) {
             response.getHeaders().put(HttpHeader.ALLOW, method);
-            throw new RouteException(HttpStatus.METHOD_NOT_ALLOWED_405, "only " + method + " is allowed here");
+            throw new AdminRouteException(HttpStatus.METHOD_NOT_ALLOWED_405, "only " + method + " is allowed here");
         }
         if (found.isEmpty() || path.equals(AdminPath.BATCHES.path() + "/")) {
-            throw RouteException.unknown("no such path: "
+            throw AdminRouteException.unknown("no such path: "
                     + Arrays.stream(AdminPath.values()).map(AdminPath::path).collect(Collectors.joining(", ")));
         }
         if (isStarting && path.startsWith("/api/")) {
-            throw new RouteException(
+            throw new AdminRouteException(
                     HttpStatus.SERVICE_UNAVAILABLE_503, "the node is starting: /health/ready shows its alarms");
         }
         return found.get();
     }
 
     private void answer(AdminPath entry, Request request, AdminReply reply)
-            throws IOException, InterruptedException, RouteException {
+            throws IOException, InterruptedException, AdminRouteException {
         Optional<AdminCaller> caller = guard.admit(entry.access(), request);
         String id = entry.idIn(Request.getPathInContext(request));
         switch (entry) {
@@ -134,27 +134,27 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
     }
 
     private Record ask(AdminPath entry, AdminCaller caller, String id, Request request)
-            throws IOException, InterruptedException, RouteException {
+            throws IOException, InterruptedException, AdminRouteException {
         AdminRoute route = Optional.ofNullable(routes.get(entry)).orElseThrow(entry::missing);
         byte[] body;
         try (InputStream in = Content.Source.asInputStream(request)) {
             body = in.readNBytes(MAX_BODY_BYTES + 1);
         }
         if (body.length > MAX_BODY_BYTES) {
-            throw new RouteException(HttpStatus.PAYLOAD_TOO_LARGE_413, entry.whyTooLarge());
+            throw new AdminRouteException(HttpStatus.PAYLOAD_TOO_LARGE_413, entry.whyTooLarge());
         }
         try {
             return route.answer(new AdminRequest(
                     caller, id, Request.extractQueryParameters(request).toMultiMap(), new String(body, UTF_8),
-                    Request.getServerName(request), AdminGuard.addressOf(request)));
+                    Request.getServerName(request), AdminAccessGuard.addressOf(request)));
         } catch (IllegalArgumentException e) {
-            throw new RouteException(HttpStatus.BAD_REQUEST_400, String.valueOf(e.getMessage()));
+            throw new AdminRouteException(HttpStatus.BAD_REQUEST_400, String.valueOf(e.getMessage()));
         }
     }
 
-    private void metrics(Request request, AdminReply reply) throws IOException, RouteException {
+    private void metrics(Request request, AdminReply reply) throws IOException, AdminRouteException {
         if (!guard.hasMetrics) {
-            throw RouteException.unknown("observability.prometheus.enabled is false");
+            throw AdminRouteException.unknown("observability.prometheus.enabled is false");
         }
         ExpositionFormatWriter writer = formats.findWriter(request.getHeaders().get(HttpHeader.ACCEPT));
         if (!writer.isAvailable()) {
@@ -200,12 +200,12 @@ final class AdminHandler extends Handler.Abstract.NonBlocking {
             headers.put(HttpHeader.CACHE_CONTROL, "no-store");
         }
 
-        static void serve(String name, AdminReply reply) throws IOException, RouteException {
+        static void serve(String name, AdminReply reply) throws IOException, AdminRouteException {
             Matcher parts = NAME.matcher(name);
             String resource = LIBRARIES.getOrDefault(name, "/console/" + name);
             try (InputStream file = parts.matches() ? ConsoleFiles.class.getResourceAsStream(resource) : null) {
                 if (file == null) {
-                    throw RouteException.unknown("the console has no such file");
+                    throw AdminRouteException.unknown("the console has no such file");
                 }
                 reply.whole(HttpStatus.OK_200, TYPES.getOrDefault(parts.group(1), ""), file.readAllBytes());
             }

@@ -1,6 +1,6 @@
 package io.openwit.admin;
 
-import io.openwit.base.model.HttpPath;
+import io.openwit.base.model.HttpPathDescription;
 import java.util.Arrays;
 import java.util.Optional;
 
@@ -256,12 +256,12 @@ public enum AdminPath {
     private static final String ID = "ID";
 
     @SuppressWarnings("ImmutableEnumChecker") // A record of strings is immutable.
-    private final HttpPath definition;
+    private final HttpPathDescription definition;
 
     private final AdminAccessLevel access;
 
     AdminPath(String method, String path, String purpose, AdminAccessLevel access, String parameters, String answers) {
-        definition = new HttpPath(method, path, purpose, access.description(), parameters, answers);
+        definition = new HttpPathDescription(method, path, purpose, access.description(), parameters, answers);
         this.access = access;
     }
 
@@ -275,7 +275,7 @@ public enum AdminPath {
                         .findFirst());
     }
 
-    public HttpPath definition() {
+    public HttpPathDescription definition() {
         return definition;
     }
 
@@ -293,8 +293,8 @@ public enum AdminPath {
     }
 
     /// The answer of a node that lacks the part behind this path.
-    public RouteException missing() {
-        return RouteException.unknown(switch (this) {
+    public AdminRouteException missing() {
+        return AdminRouteException.unknown(switch (this) {
             case QUERY -> "this node has no storage: ask a storage node";
             case BATCH, BATCHES -> "this node keeps no metadata of batches: ask an ingest node";
             case LETTERS, LETTER, REDRIVE, SET_ASIDE ->

@@ -24,7 +24,7 @@ final class AdminReply {
     }
 
     /// Sends what an [AdminRoute] has returned.
-    void send(Record answer) throws IOException, RouteException {
+    void send(Record answer) throws IOException, AdminRouteException {
         if (!(answer instanceof AdminRoute.Streamed(String contentType, AdminRoute.Body body))) {
             page(HttpStatus.OK_200, answer);
             return;
@@ -39,7 +39,7 @@ final class AdminReply {
         callback.succeeded();
     }
 
-    void refuse(RouteException refusal) {
+    void refuse(AdminRouteException refusal) {
         if (refusal.status == HttpStatus.UNAUTHORIZED_401) {
             // After a challenge for Basic, a browser would keep the token and add it to the requests of any web page.
             response.getHeaders().put(HttpHeader.WWW_AUTHENTICATE, "Bearer");
@@ -60,7 +60,7 @@ final class AdminReply {
     }
 
     void page(int status, Record page) {
-        whole(status, "application/json", PageJson.indented(page));
+        whole(status, "application/json", AdminPageJson.indented(page));
     }
 
     void whole(int status, String contentType, byte[] body) {

@@ -11,11 +11,11 @@ public interface AdminRoute {
     /// The header of a response that has a warning about its answer.
     String WARNING_HEADER = "X-OpenWit-Warning";
 
-    /// A page for [PageJson], or [Streamed]. It is limited to what the caller may see.
+    /// A page for [AdminPageJson], or [Streamed]. It is limited to what the caller may see.
     ///
     /// @throws IllegalArgumentException a parameter or the body is malformed; the answer is 400
     /// @throws IOException the answer is 503
-    Record answer(AdminRequest request) throws IOException, InterruptedException, RouteException;
+    Record answer(AdminRequest request) throws IOException, InterruptedException, AdminRouteException;
 
     /// The page of every answer that rejects a request.
     record Failure(String error) {}
@@ -27,6 +27,6 @@ public interface AdminRoute {
     @FunctionalInterface
     interface Body {
         /// @param warning takes at most one warning about the answer, before `out` takes anything
-        void write(OutputStream out, Consumer<String> warning) throws IOException, RouteException;
+        void write(OutputStream out, Consumer<String> warning) throws IOException, AdminRouteException;
     }
 }

@@ -31,7 +31,7 @@ public final class AdminServer implements AutoCloseable {
 
     /// @param virtualThreads runs each request, which may wait for a query or for Postgres
     public AdminServer(
-            Config config, AdminGuard guard, Supplier<NodeStatus> status, Telemetry telemetry,
+            Config config, AdminAccessGuard guard, Supplier<NodeStatus> status, Telemetry telemetry,
             Executor virtualThreads) {
         handler = new AdminHandler(guard, status, telemetry, virtualThreads);
         QueuedThreadPool threads = new QueuedThreadPool(MAX_THREADS, MIN_THREADS);
@@ -51,12 +51,13 @@ public final class AdminServer implements AutoCloseable {
         server.setStopTimeout(0);
     }
 
-    private static ConnectionFactory[] protocols(AdminGuard guard, Telemetry telemetry, HttpConnectionFactory http) {
+    private static ConnectionFactory[] protocols(AdminAccessGuard guard, Telemetry telemetry,
+            HttpConnectionFactory http) {
         if (guard.tls.isEmpty()) {
             return new ConnectionFactory[] {http};
         }
         ConnectionFactory encrypted =
-                guard.tls.get().forJetty(http.getProtocol(), AdminGuard.PORT_NAME, telemetry.audit());
+                guard.tls.get().forJetty(http.getProtocol(), AdminAccessGuard.PORT_NAME, telemetry.audit());
         return new ConnectionFactory[] {encrypted, http};
     }
 

@@ -1,5 +1,5 @@
 /// The admin address: metrics, health, and the JSON API over HTTP. [AdminPath] lists the paths, an [AdminRoute] answers
-/// one of them with a record, and [PageJson] carries that record to the commands.
+/// one of them with a record, and [AdminPageJson] carries that record to the commands.
 ///
 /// | sub-package | has |
 /// |---|---|

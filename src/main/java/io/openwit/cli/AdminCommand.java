@@ -4,7 +4,7 @@ import io.openwit.base.keys.ConfigException;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.client.AdminClient;
 import io.openwit.cli.client.TokenOptions;
-import io.openwit.config.SettingVariables;
+import io.openwit.config.EnvironmentSettings;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -61,7 +61,7 @@ abstract class AdminCommand extends Subcommand {
 
     private Optional<LocalNodeConfig> localNode() throws ConfigException {
         // The environment describes the node on this machine, whose token is not meant for the node at --url.
-        return file == null && (url != null || SettingVariables.in(System.getenv()).isEmpty())
+        return file == null && (url != null || EnvironmentSettings.in(System.getenv()).isEmpty())
                 ? Optional.empty()
                 : Optional.of(LocalNodeConfig.read(Optional.ofNullable(file), List.of()));
     }

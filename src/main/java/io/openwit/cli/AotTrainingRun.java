@@ -5,7 +5,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.bench.BenchNode;
 import io.openwit.cli.bench.DiscardingFlightServer;
-import io.openwit.cli.demo.RandomLoad;
+import io.openwit.cli.demo.DemoLoad;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.LoadReport;
@@ -100,7 +100,7 @@ final class AotTrainingRun {
                 .maxRequests(round.requests())
                 .connections(round.connections())
                 .duration(ROUND_LIMIT);
-        return RandomLoad.start(round.more().apply(options));
+        return DemoLoad.start(round.more().apply(options));
     }
 
     private static void awaitAcknowledged(LoadRun load, Round round) throws CommandException, InterruptedException {

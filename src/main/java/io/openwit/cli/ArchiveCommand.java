@@ -15,8 +15,8 @@ import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveVerifier;
 import io.openwit.follower.archive.ArchivedFile;
 import io.openwit.follower.archive.CatalogueEntry.Archived;
-import io.openwit.follower.archive.bucket.BucketListing;
-import io.openwit.follower.archive.bucket.BucketRestore;
+import io.openwit.follower.archive.bucket.ArchiveBucketListing;
+import io.openwit.follower.archive.bucket.ArchiveBucketRestore;
 import io.openwit.wal.BadSectorDisk;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -110,7 +110,7 @@ final class ArchiveCommand extends CommandGroup {
                 PrintWriter out = out();
                 if (archiveOptions.isBucket()) {
                     try (ObjectStore store = configuration.objects()) {
-                        new BucketListing(out, damage -> noteDamage(BucketRestore.lineOf(damage)))
+                        new ArchiveBucketListing(out, damage -> noteDamage(ArchiveBucketRestore.lineOf(damage)))
                                 .print(archiveOptions.open(store), selection, verifies, bar::add);
                     }
                 } else {

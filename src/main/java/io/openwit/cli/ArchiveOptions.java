@@ -10,7 +10,7 @@ import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.process.CommandException;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSelection;
-import io.openwit.follower.archive.bucket.BucketReader;
+import io.openwit.follower.archive.bucket.ArchiveBucketReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,9 +43,9 @@ final class ArchiveOptions {
         return source.contains("://");
     }
 
-    BucketReader open(ObjectStore store) throws CommandException {
+    ArchiveBucketReader open(ObjectStore store) throws CommandException {
         try {
-            BucketReader reader = new BucketReader(store, ObjectUrl.parse(source));
+            ArchiveBucketReader reader = new ArchiveBucketReader(store, ObjectUrl.parse(source));
             if (reader.isEmpty()) {
                 throw CommandException.failed("there is no archive in " + source);
             }

@@ -16,8 +16,8 @@ import io.openwit.follower.archive.ArchiveRestore;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.CatalogueEntry.Archived;
 import io.openwit.follower.archive.RestoreFilter;
-import io.openwit.follower.archive.bucket.BucketReader;
-import io.openwit.follower.archive.bucket.BucketRestore;
+import io.openwit.follower.archive.bucket.ArchiveBucketReader;
+import io.openwit.follower.archive.bucket.ArchiveBucketRestore;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.EndpointHistory;
 import io.openwit.follower.handoff.FlightEndpoint;
@@ -25,8 +25,8 @@ import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.output.OutputConfig;
 import io.openwit.follower.output.OutputRestore;
 import io.openwit.follower.output.OutputRestore.Request;
-import io.openwit.follower.resend.AnsweredBatches;
 import io.openwit.follower.resend.BatchSource;
+import io.openwit.follower.resend.ResendCheckpoint;
 import io.openwit.follower.resend.ResendProgress;
 import io.openwit.follower.resend.ResendTarget;
 import io.openwit.wal.BadSectorDisk;
@@ -156,7 +156,7 @@ final class ArchiveRestoreCommand extends Subcommand {
                     + " rows that its outputs have skipped; select their time with --from and --to");
         }
         try (ObjectStore store = outputOptions.configuration.objects()) {
-            BucketReader reader = archiveOptions.open(store);
+            ArchiveBucketReader reader = archiveOptions.open(store);
             if (request.isPresent()) {
                 return toOutput(reader, request.get(), report);
             }
@@ -166,7 +166,7 @@ final class ArchiveRestoreCommand extends Subcommand {
             for (Map.Entry<ObjectUrl, EndpointHistory> node : reader.endpoints().entrySet()) {
                 shares.put(node.getKey(), all ? RestoreFilter.all() : share(node.getValue(), address));
             }
-            BatchSource source = new BucketRestore(
+            BatchSource source = new ArchiveBucketRestore(
                     reader, selection, node -> Objects.requireNonNull(shares.get(node)),
                     ResendTarget.storage(config, clocks).checked());
             Path answers = stateOr(usualState(reader, address.toString()));
@@ -178,13 +178,13 @@ final class ArchiveRestoreCommand extends Subcommand {
         }
     }
 
-    private boolean toOutput(BucketReader reader, Request request, ResendReport report)
+    private boolean toOutput(ArchiveBucketReader reader, Request request, ResendReport report)
             throws CommandException, IOException, InterruptedException {
         String key = "output " + request.output().keyOf(request.selection(), request.part().toString());
-        BatchSource source = new BucketRestore(
+        BatchSource source = new ArchiveBucketRestore(
                 reader, request.part(), _ -> (_, _) -> true,
                 OutputOptions.target(request.output(), request.selection()));
-        AnsweredBatches answered = AnsweredBatches.open(disk, stateOr(usualState(reader, key)), key);
+        ResendCheckpoint answered = ResendCheckpoint.open(disk, stateOr(usualState(reader, key)), key);
         try (answered) {
             ResendProgress counts = report.resume(answered).run(source);
             report.printSum(counts, false);
@@ -198,7 +198,7 @@ final class ArchiveRestoreCommand extends Subcommand {
         }
     }
 
-    private static Path usualState(BucketReader reader, String target) {
+    private static Path usualState(ArchiveBucketReader reader, String target) {
         return Path.of("restore-" + HexFormat.of().toHexDigits((reader.url() + " " + target).hashCode()) + ".state")
                 .toAbsolutePath();
     }

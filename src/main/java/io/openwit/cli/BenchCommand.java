@@ -3,7 +3,7 @@ package io.openwit.cli;
 import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.keys.ConfigException;
-import io.openwit.base.keys.ValueType;
+import io.openwit.base.keys.ConfigValueType;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.JvmFlags;
@@ -158,7 +158,7 @@ final class BenchCommand extends Subcommand {
 
         @Override
         void measure(Setup setup) throws CommandException, ConfigException, IOException, InterruptedException {
-            long backlogBytes = checked("--backlog: ", () -> ValueType.bytes(backlog));
+            long backlogBytes = checked("--backlog: ", () -> ConfigValueType.bytes(backlog));
             print(new WalBench(setup).run(backlogBytes));
         }
     }
@@ -239,7 +239,7 @@ final class BenchCommand extends Subcommand {
         }
 
         private Duration sustained() throws CommandException {
-            Duration length = checked("--sustain: ", () -> ValueType.duration(sustain));
+            Duration length = checked("--sustain: ", () -> ConfigValueType.duration(sustain));
             boolean fits = length.compareTo(MIN_SUSTAIN) >= 0 && length.compareTo(MAX_SUSTAIN) <= 0;
             if (!fits && !length.isZero()) {
                 throw CommandException.usage("--sustain must be 1s to 1h, or 0s, not " + sustain);

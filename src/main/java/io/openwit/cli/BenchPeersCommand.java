@@ -5,8 +5,8 @@ import io.openwit.base.process.CommandException;
 import io.openwit.cli.bench.BenchedProgram;
 import io.openwit.cli.bench.Benchmark.Setup;
 import io.openwit.cli.bench.LoadShape;
+import io.openwit.cli.bench.PeerBenchPlan;
 import io.openwit.cli.bench.PeersBench;
-import io.openwit.cli.bench.PeersPlan;
 import io.openwit.cli.bench.PeersReport;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import java.io.IOException;
@@ -70,13 +70,14 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
     private String signal;
 
     @Option(names = "--rounds", paramLabel = "N", defaultValue = "3",
-            description = "Processes of each program, 1 to " + PeersPlan.MAX_ROUNDS + ". The table has their medians."
+            description = "Processes of each program, 1 to " + PeerBenchPlan.MAX_ROUNDS
+                    + ". The table has their medians."
                     + " Default: ${DEFAULT-VALUE}")
     private int rounds;
 
     @Option(names = "--warm", paramLabel = "N", defaultValue = "6",
             description = "Seconds of the same load before each measurement except cold, 0 to "
-                    + PeersPlan.MAX_WARM_SECONDS + ". Default: ${DEFAULT-VALUE}")
+                    + PeerBenchPlan.MAX_WARM_SECONDS + ". Default: ${DEFAULT-VALUE}")
     private int warm;
 
     @Option(names = "--chart", paramLabel = "FILE", description = "Also draws the CPU time for a row, in SVG.")
@@ -89,7 +90,7 @@ final class BenchPeersCommand extends BenchCommand.DiskBench {
     @Override
     void measure(Setup setup) throws CommandException, IOException, InterruptedException {
         Optional<BenchedProgram> peer = peer();
-        PeersPlan plan = checked(() -> new PeersPlan(peer, forwards, shapes, Protocol.ofLabel(protocol),
+        PeerBenchPlan plan = checked(() -> new PeerBenchPlan(peer, forwards, shapes, Protocol.ofLabel(protocol),
                 Signal.ofLabel(signal), rounds, Duration.ofSeconds(warm), setup.time()));
         if (chart != null && (Files.isDirectory(chart) || !Files.isWritable(chart.toAbsolutePath().getParent()))) {
             throw CommandException.usage("--chart " + chart + " cannot be written");

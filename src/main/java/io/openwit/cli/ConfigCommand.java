@@ -4,7 +4,7 @@ import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.config.ConfigOverrides;
-import io.openwit.config.rules.ConfigRules;
+import io.openwit.config.rules.CrossKeyChecks;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -33,15 +33,15 @@ final class ConfigCommand extends CommandGroup {
         public Integer call() {
             try {
                 Config config =
-                        ConfigRules.read(Optional.of(file), ConfigOverrides.ofProcess(List.of()), System::getenv);
-                ConfigRules.warnings(config, Instant.now()).forEach(this::tell);
+                        CrossKeyChecks.read(Optional.of(file), ConfigOverrides.ofProcess(List.of()), System::getenv);
+                CrossKeyChecks.warnings(config, Instant.now()).forEach(this::tell);
                 long written = config.settings().stream()
                         .filter(setting -> !setting.origin().equals(Config.DEFAULT))
                         .count();
                 say(file + ": no mistakes, " + written + " keys");
                 return ExitCode.DONE;
             } catch (ConfigException e) {
-                e.withKeys().stream().map(ErrorText::of).forEach(this::tell);
+                e.withKeys().stream().map(CommandErrorText::of).forEach(this::tell);
                 return ExitCode.USAGE;
             }
         }
@@ -60,7 +60,8 @@ final class ConfigCommand extends CommandGroup {
         @Override
         public Integer call() throws ConfigException {
             Config config =
-                    ConfigRules.read(Optional.ofNullable(file), ConfigOverrides.ofProcess(List.of()), System::getenv);
+                    CrossKeyChecks.read(Optional.ofNullable(file), ConfigOverrides.ofProcess(List.of()),
+                            System::getenv);
             for (Config.Setting<?> setting : config.settings()) {
                 String value = setting.shown();
                 String line = setting.name() + ": " + (value.isEmpty() ? "\"\"" : value);

@@ -3,7 +3,7 @@ package io.openwit.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
-import io.openwit.admin.PageJson;
+import io.openwit.admin.AdminPageJson;
 import io.openwit.admin.api.DeadLetterPages;
 import io.openwit.base.deadletter.RedriveResult;
 import io.openwit.base.process.CommandException;
@@ -68,7 +68,7 @@ final class DeadletterCommand extends CommandGroup {
             }
             out.printf(FORM, "id", "tenant", "signal", "rows", "at", "place: reason");
             for (Object deadLetter : deadLetters) {
-                Line of = PageJson.as(Line.class, deadLetter);
+                Line of = AdminPageJson.as(Line.class, deadLetter);
                 out.printf(FORM, known(of.id), known(of.tenant), known(of.signal), known(of.rows), known(of.at),
                         of.output.map(name -> "output " + name + " at ").orElse("") + of.place() + ": " + of.reason);
             }

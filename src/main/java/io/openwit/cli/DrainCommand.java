@@ -3,8 +3,8 @@ package io.openwit.cli;
 import io.openwit.admin.api.ArchiveSizes;
 import io.openwit.admin.api.ClusterPage;
 import io.openwit.admin.api.ClusterPage.Members;
+import io.openwit.admin.console.flow.ClusterFlowPage;
 import io.openwit.admin.console.flow.FlowView;
-import io.openwit.admin.console.flow.NodesPage;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
@@ -108,7 +108,7 @@ class DrainCommand extends AdminCommand {
         try {
             Stream<Long> lags = isAsked
                     ? admin.get("/api/flow", FlowView.class).followers().stream().map(FlowView.FollowerStage::lagRows)
-                    : admin.get("/api/flow/nodes", NodesPage.Nodes.class).nodes().stream()
+                    : admin.get("/api/flow/nodes", ClusterFlowPage.Nodes.class).nodes().stream()
                             .filter(of -> name.equals(of.node()))
                             .flatMap(of -> of.followers().stream())
                             .flatMap(follower -> Stream.ofNullable(follower.lagRows()));

@@ -6,8 +6,8 @@ import static java.util.stream.Collectors.joining;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.config.rules.OutputConfigs;
+import io.openwit.follower.handoff.select.OutputSelection;
 import io.openwit.follower.handoff.select.RowCondition;
-import io.openwit.follower.handoff.select.Selection;
 import io.openwit.follower.output.OutputEntry;
 import io.openwit.wire.columnar.read.OpenedColumn;
 import io.openwit.wire.columnar.read.SealedRows;
@@ -34,7 +34,7 @@ final class DryRunOutputs {
     private long rows;
 
     /// @param leftOut numbers of rows, by the first key that leaves them out
-    private record Tally(String name, Selection selection, Map<String, Long> leftOut) {}
+    private record Tally(String name, OutputSelection selection, Map<String, Long> leftOut) {}
 
     DryRunOutputs(List<OutputEntry> entries, TenantId tenant) {
         this.tenant = tenant;
@@ -77,7 +77,7 @@ final class DryRunOutputs {
     }
 
     /// The rows that an output does not get, by the first key that leaves them out.
-    private Map<String, BitSet> leftOut(Selection selection, SealedRows batch) {
+    private Map<String, BitSet> leftOut(OutputSelection selection, SealedRows batch) {
         BitSet wanted = new BitSet();
         wanted.set(0, batch.rows());
         if (!selection.takes(tenant, batch.signal())) {

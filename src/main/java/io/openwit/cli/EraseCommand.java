@@ -89,7 +89,7 @@ final class EraseCommand extends AdminCommand {
     private void showPlan(ErasureScope scope) {
         say("Tenant " + name + " has:");
         boolean isKnown = false;
-        for (ErasingNode node : scope.nodes()) {
+        for (NodeErasureProgress node : scope.nodes()) {
             for (Map.Entry<?, ?> place : node.plan().places().entrySet()) {
                 if (place.getValue() != null) {
                     say("  " + node.name() + ": " + place.getKey() + ": " + place.getValue());
@@ -125,7 +125,7 @@ final class EraseCommand extends AdminCommand {
     /// storage would get later rows first and reject the order, or a former owner would take later rows for duplicates
     /// of erased ones.
     private void erase(ErasureScope scope) throws InterruptedException {
-        List<ErasingNode> held = new ArrayList<>();
+        List<NodeErasureProgress> held = new ArrayList<>();
         long began;
         try (ExecutorService holders = Executors.newVirtualThreadPerTaskExecutor()) {
             try {
@@ -140,18 +140,18 @@ final class EraseCommand extends AdminCommand {
                 holders.shutdownNow();
             }
         }
-        for (ErasingNode node : held) {
+        for (NodeErasureProgress node : held) {
             node.hold(false);
         }
-        await(scope, began + TimeUnit.SECONDS.toNanos(waitSeconds), ErasingNode::hasDoneItsPart);
+        await(scope, began + TimeUnit.SECONDS.toNanos(waitSeconds), NodeErasureProgress::hasDoneItsPart);
     }
 
     /// @param onHeld takes each node that has begun a pause for the other nodes
-    private static void order(ErasureScope scope, Consumer<ErasingNode> onHeld) throws InterruptedException {
-        List<ErasingNode> nodes = scope.nodes();
-        List<ErasingNode> ingestNodes = nodes.stream().filter(node -> node.has(ErasurePlace.WAL)).toList();
+    private static void order(ErasureScope scope, Consumer<NodeErasureProgress> onHeld) throws InterruptedException {
+        List<NodeErasureProgress> nodes = scope.nodes();
+        List<NodeErasureProgress> ingestNodes = nodes.stream().filter(node -> node.has(ErasurePlace.WAL)).toList();
         String id = UUID.randomUUID().toString();
-        for (ErasingNode node : nodes) {
+        for (NodeErasureProgress node : nodes) {
             String cuts = ingestNodes.stream()
                     .map(each -> each.name() + each.cut().map(cut -> " " + cut).orElse(""))
                     .collect(Collectors.joining("\n"));
@@ -170,7 +170,7 @@ final class EraseCommand extends AdminCommand {
     }
 
     /// Runs on a thread for each node, so that no other node's delay ends the pause.
-    private static void keepPaused(ErasingNode node) {
+    private static void keepPaused(NodeErasureProgress node) {
         try {
             for (long began = System.nanoTime(); System.nanoTime() - began < MAX_HOLD.toNanos();) {
                 TimeUnit.MILLISECONDS.sleep(RENEW_MILLIS);
@@ -181,11 +181,11 @@ final class EraseCommand extends AdminCommand {
         }
     }
 
-    private static void await(ErasureScope scope, long endNanos, Predicate<ErasingNode> isDone)
+    private static void await(ErasureScope scope, long endNanos, Predicate<NodeErasureProgress> isDone)
             throws InterruptedException {
         while (!scope.nodes().stream().allMatch(isDone) && System.nanoTime() - endNanos < 0) {
             TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
-            for (ErasingNode node : scope.nodes()) {
+            for (NodeErasureProgress node : scope.nodes()) {
                 if (!node.isFinished()) {
                     node.look();
                 }
@@ -194,7 +194,7 @@ final class EraseCommand extends AdminCommand {
     }
 
     private int report(ErasureScope scope) throws CommandException {
-        List<ErasingNode> nodes = scope.nodes();
+        List<NodeErasureProgress> nodes = scope.nodes();
         nodes.forEach(node -> node.report().forEach(line -> say(node.name() + ": " + line)));
         scope.missing().forEach((other, why) -> say(other + ": NOT ERASED: " + why));
         List<String> beyond = new ArrayList<>(without);
@@ -209,12 +209,12 @@ final class EraseCommand extends AdminCommand {
                     + String.join(", ", scope.missing().keySet()) + ": run the command again when it can reach them,"
                     + " which erases the tenant's later rows too; --without names one that is gone");
         }
-        if (!nodes.stream().allMatch(ErasingNode::isFinished)) {
+        if (!nodes.stream().allMatch(NodeErasureProgress::isFinished)) {
             throw CommandException.failed("tenant " + name + " is not erased yet; a node that has the order goes on by"
                     + " itself, and `openwit erase --tenant " + name + " --status` shows how far it has come");
         }
         say("Tenant " + name + " is erased on "
-                + nodes.stream().map(ErasingNode::name).collect(Collectors.joining(", ")) + ".");
+                + nodes.stream().map(NodeErasureProgress::name).collect(Collectors.joining(", ")) + ".");
         return ExitCode.DONE;
     }
 }

@@ -1,6 +1,6 @@
 package io.openwit.cli;
 
-import io.openwit.base.disk.BlockInput;
+import io.openwit.base.disk.BlockInputStream;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
@@ -8,13 +8,13 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
-import io.openwit.cli.client.HttpSender;
+import io.openwit.cli.client.CommandHttpSender;
+import io.openwit.cli.client.OtlpClientSender;
 import io.openwit.cli.client.SendTarget;
-import io.openwit.cli.client.Sender;
 import io.openwit.cli.client.TokenOptions;
 import io.openwit.cli.files.FileImport;
+import io.openwit.cli.files.ImportInput;
 import io.openwit.cli.files.ImportUploader;
-import io.openwit.cli.files.InputFile;
 import io.openwit.cli.terminal.ProgressBar;
 import java.io.IOException;
 import java.io.InputStream;
@@ -90,16 +90,16 @@ final class ImportCommand extends Subcommand {
                 checked(() -> Optional.ofNullable(signal).map(Signal::ofLabel)),
                 Optional.ofNullable(service), zone(), isRaw);
         Optional<TenantId> owner = checked(() -> Optional.ofNullable(tenant).map(TenantId::new));
-        List<InputFile> inputs = inputs();
-        try (Sender sender = new HttpSender(target(), clocks, Thread::startVirtualThread);
+        List<ImportInput> inputs = inputs();
+        try (OtlpClientSender sender = new CommandHttpSender(target(), clocks, Thread::startVirtualThread);
                 ProgressBar bar = openBar("importing", ProgressBar.Unit.BYTES)) {
-            bar.expect(() -> inputs.stream().mapToLong(InputFile::bytes).sum());
+            bar.expect(() -> inputs.stream().mapToLong(ImportInput::bytes).sum());
             ImportUploader upload = new ImportUploader(sender, url, owner, clocks, this::warn);
             Thread onSignal = Thread.ofPlatform().unstarted(() -> say("interrupted; " + upload.summary()));
             Runtime.getRuntime().addShutdownHook(onSignal);
             try {
                 boolean isWhole = true;
-                for (InputFile input : inputs) {
+                for (ImportInput input : inputs) {
                     isWhole &= send(input, options, upload, bar);
                 }
                 return isWhole && !upload.hasRejected() ? ExitCode.DONE : ExitCode.FAILED;
@@ -118,14 +118,14 @@ final class ImportCommand extends Subcommand {
         }
     }
 
-    private List<InputFile> inputs() throws CommandException {
+    private List<ImportInput> inputs() throws CommandException {
         if (name != null && files.size() > 1) {
             throw CommandException.usage("--name names one file, so import each file with a command of its own");
         }
-        List<InputFile> inputs = new ArrayList<>();
+        List<ImportInput> inputs = new ArrayList<>();
         for (String file : files) {
             try {
-                inputs.add(InputFile.of(file, Instant.EPOCH.plusNanos(clocks.wallNanos())));
+                inputs.add(ImportInput.of(file, Instant.EPOCH.plusNanos(clocks.wallNanos())));
             } catch (IOException e) {
                 throw CommandException.usage("nothing was sent: " + FailureText.of(e), e);
             }
@@ -147,7 +147,7 @@ final class ImportCommand extends Subcommand {
     }
 
     /// @return whether the file was read to its end
-    private boolean send(InputFile input, FileImport.Options options, ImportUploader upload, ProgressBar bar)
+    private boolean send(ImportInput input, FileImport.Options options, ImportUploader upload, ProgressBar bar)
             throws CommandException {
         upload.begin(input.label());
         String itsName = Optional.ofNullable(name).or(input::name).orElse("");
@@ -161,7 +161,7 @@ final class ImportCommand extends Subcommand {
     }
 
     private static InputStream counting(InputStream in, ProgressBar bar) {
-        return new BlockInput() {
+        return new BlockInputStream() {
             @Override
             public int read(byte[] out, int offset, int count) throws IOException {
                 int read = in.read(out, offset, count);

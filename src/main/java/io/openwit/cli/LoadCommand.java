@@ -3,13 +3,13 @@ package io.openwit.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.openwit.base.keys.ValueType;
+import io.openwit.base.keys.ConfigValueType;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.cli.client.TokenOptions;
-import io.openwit.cli.demo.RandomLoad;
+import io.openwit.cli.demo.DemoLoad;
 import io.openwit.cli.load.LoadCounts;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
@@ -138,11 +138,11 @@ final class LoadCommand extends Subcommand {
                     .rowsPerRequest(rowsPerRequest)
                     .connections(connections)
                     .rowsPerSecond(RateOption.rowsPerSecond(rate))
-                    .duration(ValueType.duration(duration))
+                    .duration(ConfigValueType.duration(duration))
                     .duplicates(duplicates)
                     .tls(tls.read());
             token.read().ifPresent(options::token);
-            return RandomLoad.start(options);
+            return DemoLoad.start(options);
         } catch (IllegalArgumentException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);
         }

@@ -9,8 +9,8 @@ import io.openwit.base.tls.TlsSettings;
 import io.openwit.config.AdminSettings;
 import io.openwit.config.ConfigOverrides;
 import io.openwit.config.ConfigReader;
-import io.openwit.config.rules.GossipRules;
-import io.openwit.config.rules.TlsRules;
+import io.openwit.config.rules.GossipConfigCheck;
+import io.openwit.config.rules.TlsConfigCheck;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,17 +32,17 @@ record LocalNodeConfig(Config config) {
             throw CommandException.usage("admin.port is 0, so --url must give the address of the node");
         }
         String bind = config.get(AdminSettings.ADMIN_BIND);
-        String host = GossipRules.isAnyAddress(bind) ? "127.0.0.1" : bind;
+        String host = GossipConfigCheck.isAnyAddress(bind) ? "127.0.0.1" : bind;
         return (usesTls() ? "https://" : "http://") + new HostPort(host, port);
     }
 
     /// The file with the certificate of the admin port; empty if the port uses no TLS.
     Optional<Path> adminCertificate() {
-        return usesTls() ? TlsRules.files(config, AdminSettings.ADMIN_TLS).certificate() : Optional.empty();
+        return usesTls() ? TlsConfigCheck.files(config, AdminSettings.ADMIN_TLS).certificate() : Optional.empty();
     }
 
     private boolean usesTls() {
-        return TlsRules.isEnabled(config, AdminSettings.ADMIN_TLS);
+        return TlsConfigCheck.isEnabled(config, AdminSettings.ADMIN_TLS);
     }
 
     /// The CAs by which the node verifies other nodes.

@@ -10,7 +10,7 @@ import io.openwit.base.process.ProcessLog;
 import io.openwit.base.process.Release;
 import io.openwit.base.process.TemporaryDirectory;
 import io.openwit.base.process.TerminalEscaper;
-import io.openwit.cli.terminal.ArgumentText;
+import io.openwit.cli.terminal.ArgumentEncodingCheck;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -84,7 +84,7 @@ public final class Main implements Runnable {
         System.setProperty("java.util.logging.manager", "io.openwit.base.process.ProcessLog$Manager");
         DnsCacheSettings.shorten();
         if (Arrays.stream(arguments).filter(word -> !word.startsWith("-")).findFirst().equals(Optional.of("run"))) {
-            NodeLog.beforeConfiguration(List.of(arguments));
+            NodeLogSetup.beforeConfiguration(List.of(arguments));
         }
         // To read the options of all commands takes a fifth of a second.
         List<Class<?>> named = COMMANDS.stream()
@@ -133,7 +133,7 @@ public final class Main implements Runnable {
     }
 
     private static void refuseGarbled(ParseResult parsed) {
-        ArgumentText.problem(parsed.originalArgs(), System.getProperty("sun.jnu.encoding", "UTF-8"))
+        ArgumentEncodingCheck.problem(parsed.originalArgs(), System.getProperty("sun.jnu.encoding", "UTF-8"))
                 .ifPresent(problem -> {
                     throw new ParameterException(parsed.asCommandLineList().getLast(), problem);
                 });
@@ -166,7 +166,7 @@ public final class Main implements Runnable {
     private static int badUsage(ParameterException e, String[] arguments) {
         CommandLine line = e.getCommandLine();
         String name = line.getCommandSpec().qualifiedName();
-        return say(line, ExitCode.USAGE, oneLine(ErrorText.ofUsage(e)) + " (" + name + " --help)");
+        return say(line, ExitCode.USAGE, oneLine(CommandErrorText.ofUsage(e)) + " (" + name + " --help)");
     }
 
     private int failed(Exception e, CommandLine line, ParseResult parsed) {
@@ -175,8 +175,8 @@ public final class Main implements Runnable {
         }
         return switch (e) {
             case CommandException known -> say(line, known.exitCode(),
-                    oneLine(ErrorText.of(known, line.getCommandSpec().qualifiedName())));
-            case ConfigException known -> say(line, ExitCode.USAGE, oneLine(ErrorText.of(known)));
+                    oneLine(CommandErrorText.of(known, line.getCommandSpec().qualifiedName())));
+            case ConfigException known -> say(line, ExitCode.USAGE, oneLine(CommandErrorText.of(known)));
             case InterruptedException _ -> say(line, ExitCode.FAILED, "interrupted");
             default -> say(line, ExitCode.FAILED, NativeLoadFailure.explain(e)
                     .orElseGet(() -> oneLine(FailureText.of(e)) + (verbose ? "" : " (--verbose shows where)")));

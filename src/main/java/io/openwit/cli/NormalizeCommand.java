@@ -13,7 +13,7 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.config.ConfigOverrides;
-import io.openwit.config.rules.ConfigRules;
+import io.openwit.config.rules.CrossKeyChecks;
 import io.openwit.config.rules.GatewayLimits;
 import io.openwit.config.rules.RowRulesReader;
 import io.openwit.follower.output.OutputSettings;
@@ -25,7 +25,7 @@ import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.rules.SeenSchemas;
 import io.openwit.source.Compression;
 import io.openwit.source.CorruptBodyException;
-import io.openwit.wire.otlp.json.TextStart;
+import io.openwit.wire.otlp.json.TextFormatDetector;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -72,7 +72,7 @@ final class NormalizeCommand extends Subcommand {
 
     @Override
     public Integer call() throws CommandException, ConfigException, IOException {
-        Config config = ConfigRules.read(Optional.ofNullable(file), ConfigOverrides.ofProcess(sets), System::getenv);
+        Config config = CrossKeyChecks.read(Optional.ofNullable(file), ConfigOverrides.ofProcess(sets), System::getenv);
         TenantId owner = checked(() -> new TenantId(tenant));
         Optional<Signal> asked = checked(() -> Optional.ofNullable(signal).map(Signal::ofLabel));
         int maxBytes = Math.toIntExact(GatewayLimits.largestRequest(config));
@@ -128,7 +128,7 @@ final class NormalizeCommand extends Subcommand {
 
     /// The signal that an OTLP request in JSON names; empty for log lines.
     private static Optional<Signal> signalOf(byte[] request) {
-        int from = TextStart.behindMark(request, 0, request.length);
+        int from = TextFormatDetector.behindMark(request, 0, request.length);
         String start = new String(request, from, Math.min(request.length - from, START_BYTES), UTF_8);
         Matcher member = FIRST_MEMBER.matcher(start);
         if (!member.find()) {

@@ -7,18 +7,18 @@ import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.RoutingObjectStore;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.SystemClocks;
-import io.openwit.base.reload.InvalidFileException;
+import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.config.ConfigOverrides;
-import io.openwit.config.rules.LakeRules;
+import io.openwit.config.rules.LakeConfigCheck;
 import io.openwit.config.rules.OutputLookup;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.flight.FlightResender;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import io.openwit.follower.handoff.otlp.OtlpResender;
 import io.openwit.follower.handoff.otlp.client.BackendClient;
-import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.handoff.select.OutputSelection;
 import io.openwit.follower.output.OutputConfig;
 import io.openwit.follower.resend.ResendTarget;
 import java.io.IOException;
@@ -78,7 +78,7 @@ final class OutputOptions {
         /// The store of the section `object_store`. The caller closes it.
         ObjectStore objects() throws ConfigException {
             return new RoutingObjectStore(
-                    LakeRules.buckets(Optional.ofNullable(file), overrides(Optional.empty())), new Metrics());
+                    LakeConfigCheck.buckets(Optional.ofNullable(file), overrides(Optional.empty())), new Metrics());
         }
 
         private OutputConfig output(String name, Optional<String> forward) throws CommandException, ConfigException {
@@ -116,7 +116,7 @@ final class OutputOptions {
     }
 
     /// @throws CommandException a file with a certificate or a token cannot be used
-    static ResendTarget target(OutputConfig output, Selection selection) throws CommandException {
+    static ResendTarget target(OutputConfig output, OutputSelection selection) throws CommandException {
         try {
             Optional<ClientTls> tls = output.usesTls() ? Optional.of(ClientTls.of(output.tls())) : Optional.empty();
             Clocks clocks = new SystemClocks();
@@ -127,7 +127,7 @@ final class OutputOptions {
                 case OutputConfig.Backend.Flight(HandoffConfig flight) ->
                     new FlightResender(flight.forOutput(tls), clocks);
             }).checked();
-        } catch (InvalidFileException | IOException e) {
+        } catch (InvalidConfigFileException | IOException e) {
             throw CommandException.usage("output " + output.name() + ": " + FailureText.of(e), e);
         }
     }

@@ -4,7 +4,7 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.TerminalEscaper;
 import io.openwit.cli.client.AdminClient;
-import io.openwit.cli.terminal.StandardStream;
+import io.openwit.cli.terminal.TerminalDetector;
 import java.io.OutputStream;
 import java.util.Locale;
 import picocli.CommandLine.Command;
@@ -39,7 +39,7 @@ final class QueryCommand extends AdminCommand {
 
     @Override
     int run(AdminClient admin) throws CommandException, InterruptedException {
-        boolean isTerminal = StandardStream.OUTPUT.isTerminal();
+        boolean isTerminal = TerminalDetector.OUTPUT.isTerminal();
         // CSV has no escapes, so a program gets it as it is.
         boolean isExact = (format == Format.CSV || format == Format.SPREADSHEET) && !isTerminal;
         OutputStream out = isExact ? System.out : TerminalEscaper.filtered(System.out);

@@ -7,8 +7,8 @@ import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.Resender.Answer;
 import io.openwit.follower.handoff.Resender.RowResults;
 import io.openwit.follower.output.OutputConfig;
-import io.openwit.follower.resend.AnsweredBatches;
 import io.openwit.follower.resend.Resend;
+import io.openwit.follower.resend.ResendCheckpoint;
 import io.openwit.follower.resend.ResendProgress;
 import java.io.PrintWriter;
 import java.util.Optional;
@@ -42,20 +42,20 @@ final class ResendReport implements Resend.Listener {
         err = command.getErr();
     }
 
-    static void printResumed(AnsweredBatches state, PrintWriter out) {
+    static void printResumed(ResendCheckpoint state, PrintWriter out) {
         if (state.size() > 0) {
             out.println("continuing: " + state.size() + " batches were answered before (" + state.path() + ")");
         }
     }
 
     /// As [#begin], after a line about earlier runs.
-    Resend resume(AnsweredBatches state) {
+    Resend resume(ResendCheckpoint state) {
         printResumed(state, out);
         return begin(state);
     }
 
     /// The loop that this reports on.
-    Resend begin(@Nullable AnsweredBatches state) {
+    Resend begin(@Nullable ResendCheckpoint state) {
         shownAtNanos = clocks.monotonicNanos();
         resend = Optional.of(new Resend(Optional.ofNullable(state), this));
         return resend.orElseThrow();

@@ -13,15 +13,15 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.process.DataDirectory;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.HangUpSignal;
-import io.openwit.base.process.HeapRestart;
+import io.openwit.base.process.HeapSizeRestart;
 import io.openwit.base.process.JvmFlags;
 import io.openwit.base.process.ProcessSettings;
 import io.openwit.base.process.TemporaryDirectory;
 import io.openwit.base.reload.ReloadRequests;
 import io.openwit.config.ConfigOverrides;
 import io.openwit.config.IsolatedRunKeys;
-import io.openwit.config.rules.ConfigRules;
 import io.openwit.config.rules.ContainerMemory;
+import io.openwit.config.rules.CrossKeyChecks;
 import io.openwit.config.rules.MemoryPlan;
 import io.openwit.node.NodeRuntime;
 import io.openwit.wal.ForeignWalException;
@@ -99,14 +99,14 @@ public final class RunCommand extends Subcommand {
             say(plan.heapFlag() + (plan.hasRoomForAotCache() ? "" : " " + NO_AOT));
             return ExitCode.DONE;
         }
-        if (HeapRestart.isProvisional()) {
+        if (HeapSizeRestart.isProvisional()) {
             restartIfThePlanNeedsAnotherHeap();
         }
         prepareNativeCode();
         HangUpSignal.listen(ReloadRequests::add);
         Config config = read(Optional.ofNullable(file));
         TemporaryDirectory.logMove();
-        ConfigRules.warnings(config, Instant.now()).forEach(LOG::warning);
+        CrossKeyChecks.warnings(config, Instant.now()).forEach(LOG::warning);
         if (forward != null && !config.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest()) {
             LOG.warning("--forward has no effect, because only the roles standalone and ingest have outputs");
         }
@@ -169,7 +169,7 @@ public final class RunCommand extends Subcommand {
     private void restartIfThePlanNeedsAnotherHeap() throws CommandException, InterruptedException {
         try {
             MemoryPlan plan = plan();
-            HeapRestart.ensure(plan.heapFlag(), plan.hasRoomForAotCache());
+            HeapSizeRestart.ensure(plan.heapFlag(), plan.hasRoomForAotCache());
         } catch (ConfigException e) {
             LOG.log(Level.FINE, "the heap stays as it is, and the start reports any mistake", e);
         }
@@ -208,11 +208,11 @@ public final class RunCommand extends Subcommand {
                 new ConfigOverrides(variables, sets, Optional.ofNullable(role), Optional.ofNullable(forward));
         boolean isVerbose = spec.root().userObject() instanceof Main main && main.isVerbose();
         try {
-            Config config = ConfigRules.read(source, overrides, System::getenv);
-            NodeLog.configure(config, isVerbose);
+            Config config = CrossKeyChecks.read(source, overrides, System::getenv);
+            NodeLogSetup.configure(config, isVerbose);
             return isIsolated ? IsolatedRunKeys.of(config) : config;
         } catch (ConfigException e) {
-            NodeLog.configure(e.readable(), isVerbose);
+            NodeLogSetup.configure(e.readable(), isVerbose);
             throw e;
         }
     }

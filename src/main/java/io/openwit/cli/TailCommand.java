@@ -7,8 +7,8 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.cli.client.AdminClient;
-import io.openwit.cli.terminal.StandardStream;
 import io.openwit.cli.terminal.TailFormat;
+import io.openwit.cli.terminal.TerminalDetector;
 import java.net.URLEncoder;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -55,7 +55,7 @@ final class TailCommand extends AdminCommand {
                 + parameter("signal", signal == null ? null : signal.label()) + parameter("service", service)
                 + parameter("grep", grep);
         TailPage.Rows page = admin.get(path + "&limit=0", TailPage.Rows.class);
-        while (!System.out.checkError() && !StandardStream.OUTPUT.isClosed()) {
+        while (!System.out.checkError() && !TerminalDetector.OUTPUT.isClosed()) {
             if (!page.more()) {
                 TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
             }
@@ -74,7 +74,7 @@ final class TailCommand extends AdminCommand {
     /// @return empty if the pipe is closed meanwhile
     private TailPage.Rows await(AdminClient admin, String path) throws InterruptedException {
         String failure = "";
-        while (!StandardStream.OUTPUT.isClosed()) {
+        while (!TerminalDetector.OUTPUT.isClosed()) {
             try {
                 TailPage.Rows page = admin.get(path, TailPage.Rows.class);
                 if (!failure.isEmpty()) {

@@ -1,7 +1,7 @@
 package io.openwit.cli;
 
 import io.openwit.base.process.CommandException;
-import io.openwit.base.reload.InvalidFileException;
+import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.base.tls.TlsFiles;
 import java.nio.file.Path;
@@ -50,7 +50,7 @@ final class TlsOptions {
             return certificate == null && files.authorities().isEmpty()
                     ? Optional.empty()
                     : Optional.of(ClientTls.of(files));
-        } catch (InvalidFileException e) {
+        } catch (InvalidConfigFileException e) {
             throw CommandException.usage(String.join("; ", e.mistakes()), e);
         }
     }

@@ -3,7 +3,7 @@ package io.openwit.cli;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.cli.client.AdminClient;
-import io.openwit.cli.terminal.StandardStream;
+import io.openwit.cli.terminal.TerminalDetector;
 import io.openwit.cli.terminal.TopScreen;
 import java.time.Duration;
 import java.util.List;
@@ -33,7 +33,7 @@ final class TopCommand extends AdminCommand {
 
     @Override
     int run(AdminClient admin) throws CommandException, InterruptedException {
-        boolean isPrintedOnce = once || !StandardStream.OUTPUT.isTerminal() || "dumb".equals(System.getenv("TERM"));
+        boolean isPrintedOnce = once || !TerminalDetector.OUTPUT.isTerminal() || "dumb".equals(System.getenv("TERM"));
         // A wrong address or token ends the command here, before it takes over the terminal.
         List<String> first = TopScreen.read(admin, isPrintedOnce);
         if (isPrintedOnce) {
@@ -59,7 +59,7 @@ final class TopCommand extends AdminCommand {
 
     private static void follow(AdminClient admin, List<String> first) throws InterruptedException {
         List<String> lines = first;
-        while (!StandardStream.OUTPUT.isClosed()) {
+        while (!TerminalDetector.OUTPUT.isClosed()) {
             write(frame(lines));
             Thread.sleep(REFRESH);
             try {

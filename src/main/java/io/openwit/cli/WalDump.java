@@ -2,7 +2,7 @@ package io.openwit.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.admin.PageJson;
+import io.openwit.admin.AdminPageJson;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.MalformedBatchException;
@@ -14,7 +14,7 @@ import io.openwit.wal.WalVerifier.StoredBatch;
 import io.openwit.wire.columnar.read.SealedRows;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.write.OtlpWriter;
-import io.openwit.wire.otlp.write.RowJson;
+import io.openwit.wire.otlp.write.RowJsonWriter;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -41,7 +41,7 @@ public final class WalDump implements BatchReader {
     private final Selection selection;
     private final OutputStream out;
     private final Consumer<Damage> told;
-    private final RowJson json = new RowJson();
+    private final RowJsonWriter json = new RowJsonWriter();
     private long lines;
     private boolean whole = true;
     private boolean batchFound;
@@ -118,7 +118,7 @@ public final class WalDump implements BatchReader {
     /// Escapes nothing, because none of these names can have a character that JSON escapes.
     private void line(StoredBatch batch, int row, boolean hasContent) {
         lines++;
-        String arrival = PageJson.time(batch.arrivalNanos());
+        String arrival = AdminPageJson.time(batch.arrivalNanos());
         String line = "{\"batch_id\":\"" + batch.id() + "\",\"position\":" + batch.position() + ",\"tenant\":\""
                 + batch.header().tenant() + "\",\"signal\":\"" + batch.header().signal().label() + "\",\"arrival\":\""
                 + arrival + "\",\"row\":" + row + ",\"duplicate\":" + batch.duplicate(row)

@@ -14,13 +14,13 @@ import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
 import io.openwit.follower.copy.LostNodeWalCopy;
 import io.openwit.follower.handoff.Destination;
-import io.openwit.follower.handoff.otlp.ProgressFile;
+import io.openwit.follower.handoff.otlp.OutputProgressFile;
 import io.openwit.follower.output.OfflineRecipients;
 import io.openwit.follower.output.OutputConfig;
 import io.openwit.follower.output.OutputDirectory;
 import io.openwit.follower.output.WalReplay;
-import io.openwit.follower.resend.AnsweredBatches;
 import io.openwit.follower.resend.BatchSource;
+import io.openwit.follower.resend.ResendCheckpoint;
 import io.openwit.follower.resend.ResendProgress;
 import io.openwit.follower.resend.ResendTarget;
 import io.openwit.wal.Wal;
@@ -91,7 +91,7 @@ final class WalReplayCommand extends WalCommand.Reading {
         Map<Destination, ResendTarget> storage = storage();
         try (ObjectStore store = outputOptions.configuration.objects()) {
             LostNodeWalCopy copy = openCopy(store);
-            try (AnsweredBatches before = answeredBefore(output, storage)) {
+            try (ResendCheckpoint before = answeredBefore(output, storage)) {
                 boolean isComplete = fromCopy(copy, output, storage, before);
                 if (before != null && isComplete) {
                     before.remove();
@@ -123,7 +123,7 @@ final class WalReplayCommand extends WalCommand.Reading {
     /// @return whether the recipient has everything
     private boolean fromCopy(
             LostNodeWalCopy copy, Optional<OutputConfig> output, Map<Destination, ResendTarget> storage,
-            @Nullable AnsweredBatches before)
+            @Nullable ResendCheckpoint before)
             throws CommandException, IOException, InterruptedException {
         Map<String, Boolean> known = copy.outputs();
         List<String> undelivered =
@@ -198,7 +198,7 @@ final class WalReplayCommand extends WalCommand.Reading {
         warnOfRepeats(output);
         WalReplay replay = WalReplay.toOutput(
                 wal, recipients.position(name),
-                output.isOtlp() ? Optional.of(new ProgressFile(disk, files.progress())) : Optional.empty(),
+                output.isOtlp() ? Optional.of(new OutputProgressFile(disk, files.progress())) : Optional.empty(),
                 OutputOptions.target(output, output.selection()));
         boolean isComplete = fromDirectory(replay, Optional.of(output), Map.of());
         long gaps = recipients.gapsOf(name);
@@ -212,7 +212,7 @@ final class WalReplayCommand extends WalCommand.Reading {
     private boolean fromDirectory(WalReplay replay, Optional<OutputConfig> output,
             Map<Destination, ResendTarget> storage)
             throws CommandException, IOException, InterruptedException {
-        try (AnsweredBatches before = answeredBefore(output, storage);
+        try (ResendCheckpoint before = answeredBefore(output, storage);
                 ProgressBar bar = openBar("replaying", Unit.BYTES)) {
             bar.expect(replay::backlogBytes);
             ResendReport report = new ResendReport(ResendReport.Source.WAL, spec.commandLine(), Optional.of(bar));
@@ -258,7 +258,7 @@ final class WalReplayCommand extends WalCommand.Reading {
     // --- from both
 
     private static ResendProgress send(
-            BatchSource batches, Optional<OutputConfig> output, @Nullable AnsweredBatches before, ResendReport report)
+            BatchSource batches, Optional<OutputConfig> output, @Nullable ResendCheckpoint before, ResendReport report)
             throws IOException, InterruptedException {
         ResendProgress counts = report.begin(before).run(batches);
         report.printSum(counts, output.isEmpty());
@@ -311,7 +311,7 @@ final class WalReplayCommand extends WalCommand.Reading {
     }
 
     /// @return null without `--state`
-    private @Nullable AnsweredBatches answeredBefore(Optional<OutputConfig> output,
+    private @Nullable ResendCheckpoint answeredBefore(Optional<OutputConfig> output,
             Map<Destination, ResendTarget> storage)
             throws CommandException {
         if (state == null) {
@@ -320,7 +320,7 @@ final class WalReplayCommand extends WalCommand.Reading {
         String to = output.map(its -> "output " + its.keyOf(its.selection(), "replay"))
                 .orElseGet(() -> storage.keySet().stream().map(Destination::toString).collect(Collectors.joining(" ")));
         try {
-            AnsweredBatches before = AnsweredBatches.open(disk, state, to);
+            ResendCheckpoint before = ResendCheckpoint.open(disk, state, to);
             ResendReport.printResumed(before, out());
             return before;
         } catch (IOException e) {

@@ -6,7 +6,7 @@ import io.openwit.base.disk.FileDisk;
 import io.openwit.base.job.Job;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.DrainOrder;
+import io.openwit.base.model.DrainCommandRecord;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RoutingPlan;
 import io.openwit.cluster.control.ControlStore;
@@ -33,7 +33,7 @@ import java.util.regex.Pattern;
 ///
 /// Nodes that share a Postgres keep the desired state there. Other nodes follow the plan of the control plane. A
 /// command at this node itself works without both. The desired state is also in a file, so that a restarted node goes
-/// on draining, and never takes work in between. Only a later [DrainOrder] ends a drain. Thread-safe.
+/// on draining, and never takes work in between. Only a later [DrainCommandRecord] ends a drain. Thread-safe.
 public final class DrainState {
     private static final Logger LOG = Logger.getLogger(DrainState.class.getName());
     private static final Duration INTERVAL = Duration.ofSeconds(1);
@@ -42,15 +42,16 @@ public final class DrainState {
     private static final Duration FIRST_STEP = Duration.ofSeconds(2);
 
     /// @param own whether the command came to this node itself, and Postgres or the control plane do not have it yet
-    private record DesiredState(DrainOrder order, boolean own) {
-        static final DesiredState NONE = new DesiredState(DrainOrder.NONE, false);
+    private record DesiredState(DrainCommandRecord order, boolean own) {
+        static final DesiredState NONE = new DesiredState(DrainCommandRecord.NONE, false);
         private static final Pattern MICROS = Pattern.compile("[0-9]{1,18}");
 
         /// Release 0.2.0 reads only the first and the last word, and writes no time between them.
         static DesiredState parse(String text) {
             Matcher micros = MICROS.matcher(text);
             return new DesiredState(
-                    new DrainOrder(text.startsWith("drain"), micros.find() ? Long.parseLong(micros.group()) : 0),
+                    new DrainCommandRecord(text.startsWith("drain"),
+                            micros.find() ? Long.parseLong(micros.group()) : 0),
                     text.endsWith("own"));
         }
 
@@ -143,7 +144,7 @@ public final class DrainState {
             throw new IllegalArgumentException("the control plane drains " + node + ": call `openwit undrain " + node
                     + "` with --url of a control node or an ingest node");
         }
-        DrainOrder order = new DrainOrder(drains, desired.order().micros());
+        DrainCommandRecord order = new DrainCommandRecord(drains, desired.order().micros());
         change(desired, new DesiredState(order, drains || store.isPresent()));
         job.runSoon();
     }

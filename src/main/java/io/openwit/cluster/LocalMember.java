@@ -15,8 +15,8 @@ import io.openwit.base.process.Release;
 import io.openwit.cluster.control.LoadThresholds;
 import io.openwit.cluster.gossip.Membership;
 import io.openwit.config.ClusterSettings;
-import io.openwit.config.rules.FlightEndpoints;
-import io.openwit.config.rules.GossipRules;
+import io.openwit.config.rules.GossipConfigCheck;
+import io.openwit.config.rules.StorageEndpointsReader;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -74,10 +74,10 @@ public final class LocalMember {
             case STORAGE -> EnumSet.of(MemberRole.STORAGE);
             case CONTROL -> EnumSet.of(MemberRole.CONTROL);
         };
-        if (!FlightEndpoints.isStorageInside(config)) {
+        if (!StorageEndpointsReader.isStorageInside(config)) {
             roles.remove(MemberRole.STORAGE);
         }
-        if (GossipRules.canLead(config)) {
+        if (GossipConfigCheck.canLead(config)) {
             roles.add(MemberRole.CONTROL);
         }
         return roles;
@@ -86,13 +86,13 @@ public final class LocalMember {
     /// A port on loopback stays there. The others are reached at the advertised host. Without one, a port on all
     /// addresses is reached where gossip is.
     private String reachable(HostPort server) {
-        if (config.get(ClusterSettings.ADVERTISE).isEmpty() && GossipRules.isAnyAddress(server.host())) {
-            return GossipRules.listen(config).map(at -> new HostPort(at.host(), server.port())).orElse(server)
+        if (config.get(ClusterSettings.ADVERTISE).isEmpty() && GossipConfigCheck.isAnyAddress(server.host())) {
+            return GossipConfigCheck.listen(config).map(at -> new HostPort(at.host(), server.port())).orElse(server)
                     .toString();
         }
         boolean isElsewhere = config.get(ClusterSettings.ADVERTISE).isPresent() && !HostPort.isLoopback(server.host());
         return (isElsewhere
-                ? new HostPort(GossipRules.advertised(config, server).host(), server.port())
+                ? new HostPort(GossipConfigCheck.advertised(config, server).host(), server.port())
                 : server)
                 .toString();
     }

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /// Finds out whether a later start of the same node has replaced this process, and ends its work if so. The process
-/// stays to report that, and takes nothing more. Owned by the thread of [SuccessorWatch].
+/// stays to report that, and takes nothing more. Owned by the thread of [ReplacedProcessWatch].
 public final class ReplacedNodeCheck {
     /// The pause between two requests to an endpoint that takes this process for one that was replaced.
     static final long ASK_STORAGE_NANOS = 1_000_000_000L;
@@ -29,7 +29,7 @@ public final class ReplacedNodeCheck {
     /// @param members empty if this node belongs to no cluster
     /// @param postgres describes the later start that Postgres knows; empty if it knows none
     public record Sources(
-            Optional<Supplier<ClusterView>> members, Supplier<Optional<String>> postgres, StorageEpochs storage) {}
+            Optional<Supplier<ClusterView>> members, Supplier<Optional<String>> postgres, StorageEpochLookup storage) {}
 
     /// @param epoch of this start
     /// @param wal the directory of this process's WAL

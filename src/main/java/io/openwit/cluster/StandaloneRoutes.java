@@ -18,7 +18,7 @@ import io.openwit.cluster.PeerConnection.Reach;
 import io.openwit.cluster.control.RoutingPlanner;
 import io.openwit.cluster.control.RoutingPlanner.Fitness;
 import io.openwit.cluster.gossip.Membership;
-import io.openwit.config.rules.GossipRules;
+import io.openwit.config.rules.GossipConfigCheck;
 import io.openwit.gateway.Routes;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -186,6 +186,6 @@ public final class StandaloneRoutes implements Stepper {
         HostPort server = own.server();
         return address.port() == server.port()
                 && (address.host().equals(server.host())
-                        || (HostPort.isLoopback(address.host()) && GossipRules.isAnyAddress(server.host())));
+                        || (HostPort.isLoopback(address.host()) && GossipConfigCheck.isAnyAddress(server.host())));
     }
 }

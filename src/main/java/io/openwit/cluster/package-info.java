@@ -4,8 +4,8 @@
 /// - Routing: [ClusterRoutes] keeps a gateway's routes up to date.
 /// - Drain: [DrainState] follows the operator's commands. [LocalMemberState] and [LocalMember] say what the node
 ///   announces.
-/// - Fencing: [StartEpoch] finds the epoch of a start, and [DuplicateNodeCheck] refuses a second process of a node.
-///   [SuccessorWatch] and [ReplacedNodeCheck] end the work of a process that a later start has replaced.
+/// - Fencing: [StartEpochFinder] finds the epoch of a start, and [DuplicateNodeCheck] refuses a second process of a
+///   node. [ReplacedProcessWatch] and [ReplacedNodeCheck] end the work of a process that a later start has replaced.
 ///
 /// | sub-package | has |
 /// |---|---|

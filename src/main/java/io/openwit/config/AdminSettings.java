@@ -1,22 +1,22 @@
 package io.openwit.config;
 
-import static io.openwit.base.keys.ValueType.BOOLEAN;
-import static io.openwit.base.keys.ValueType.PATH;
-import static io.openwit.base.keys.ValueType.PORT;
-import static io.openwit.base.keys.ValueType.TEXT;
-import static io.openwit.base.keys.ValueType.list;
-import static io.openwit.base.keys.ValueType.optional;
+import static io.openwit.base.keys.ConfigValueType.BOOLEAN;
+import static io.openwit.base.keys.ConfigValueType.PATH;
+import static io.openwit.base.keys.ConfigValueType.PORT;
+import static io.openwit.base.keys.ConfigValueType.TEXT;
+import static io.openwit.base.keys.ConfigValueType.list;
+import static io.openwit.base.keys.ConfigValueType.optional;
 
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.KeySection;
-import io.openwit.base.tls.TlsKeys;
+import io.openwit.base.keys.ConfigKeySection;
+import io.openwit.base.tls.TlsConfigKeys;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
 /// The keys for the admin port and the probes.
 public final class AdminSettings {
-    public static final KeySection SECTION = new KeySection();
+    public static final ConfigKeySection SECTION = new ConfigKeySection();
 
     public static final ConfigKey<String> ADMIN_BIND = SECTION.key(
             "admin.bind", TEXT, "127.0.0.1",
@@ -31,8 +31,8 @@ public final class AdminSettings {
             "admin.allowed_hosts", list(TEXT), List.of(),
             "names, without a port, by which browsers may reach the admin address without TLS, besides addresses,"
                     + " localhost and node.id; other programs may use any name");
-    public static final TlsKeys ADMIN_TLS =
-            TlsKeys.ofServer(SECTION, "admin.tls", "the admin address", TlsKeys.AS_TENANT);
+    public static final TlsConfigKeys ADMIN_TLS =
+            TlsConfigKeys.ofServer(SECTION, "admin.tls", "the admin address", TlsConfigKeys.AS_TENANT);
     public static final ConfigKey<Boolean> PROBES_ENABLED = SECTION.key(
             "admin.probes.enabled", BOOLEAN, false,
             "whether a port of its own answers /health/live and /health/ready from the beginning of the start: in plain"

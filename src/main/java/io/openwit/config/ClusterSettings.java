@@ -1,23 +1,23 @@
 package io.openwit.config;
 
-import static io.openwit.base.keys.ValueType.ANY;
-import static io.openwit.base.keys.ValueType.HOST_PORT;
-import static io.openwit.base.keys.ValueType.PATH;
-import static io.openwit.base.keys.ValueType.TEXT;
-import static io.openwit.base.keys.ValueType.integer;
-import static io.openwit.base.keys.ValueType.list;
-import static io.openwit.base.keys.ValueType.optional;
+import static io.openwit.base.keys.ConfigValueType.ANY;
+import static io.openwit.base.keys.ConfigValueType.HOST_PORT;
+import static io.openwit.base.keys.ConfigValueType.PATH;
+import static io.openwit.base.keys.ConfigValueType.TEXT;
+import static io.openwit.base.keys.ConfigValueType.integer;
+import static io.openwit.base.keys.ConfigValueType.list;
+import static io.openwit.base.keys.ConfigValueType.optional;
 
 import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.ConfigKeySection;
 import io.openwit.base.keys.HostPort;
-import io.openwit.base.keys.KeySection;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
 /// The keys for the control plane and gossip.
 public final class ClusterSettings {
-    public static final KeySection SECTION = new KeySection();
+    public static final ConfigKeySection SECTION = new ConfigKeySection();
 
     public static final ConfigKey<HostPort> CONTROL_ENDPOINT = SECTION.unused(
             "control_plane.grpc_endpoint", HOST_PORT, new HostPort("127.0.0.1", 7019),

@@ -20,7 +20,7 @@ import io.openwit.source.kafka.KafkaSettings;
 import io.openwit.storage.config.LakeSettings;
 import io.openwit.storage.config.StorageSettings;
 import io.openwit.wal.ingest.IngestSettings;
-import io.openwit.wire.bulk.BulkSettings;
+import io.openwit.wire.bulk.IngestLinkSettings;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -35,7 +35,7 @@ public final class ConfigKeys {
             KafkaSettings.SECTION,
             GrpcSettings.SECTION,
             HttpSettings.SECTION,
-            BulkSettings.SECTION,
+            IngestLinkSettings.SECTION,
             GatewaySettings.BUFFER,
             IngestSettings.DEDUP,
             DeadLetterSettings.SECTION,

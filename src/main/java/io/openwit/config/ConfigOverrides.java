@@ -6,14 +6,14 @@ import java.util.Optional;
 
 /// What the environment and the command line change in the configuration file.
 ///
-/// @param variables of the environment; only the [SettingVariables] among them are kept
+/// @param variables of the environment; only the [EnvironmentSettings] among them are kept
 /// @param sets the values of `--set`, each `KEY=VALUE`
 /// @param role the value of `--role`
 /// @param forward the URL of `--forward`
 public record ConfigOverrides(
         Map<String, String> variables, List<String> sets, Optional<String> role, Optional<String> forward) {
     public ConfigOverrides {
-        variables = SettingVariables.in(variables);
+        variables = EnvironmentSettings.in(variables);
     }
 
     /// Without the environment, for a node that a command sets up itself.

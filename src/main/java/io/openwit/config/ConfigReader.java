@@ -6,7 +6,7 @@ import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.ConfigMistake;
-import io.openwit.base.keys.NearestName;
+import io.openwit.base.keys.NameSuggester;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.keys.SettingsReader;
 import io.openwit.base.keys.YamlException;
@@ -75,8 +75,8 @@ public final class ConfigReader {
         reader.override(overrides);
         Config config = new Config(reader.values.settings(), file, fileHasKeys,
                 changed -> read(file, Optional.of(changed), overrides, environment, rules));
-        reader.mistakes.addAll(ConfigMistake.allOf("normalisation", RenameRules.mistakes(config)));
-        reader.mistakes.addAll(ConfigMistake.allOf("normalisation", RedactRules.mistakes(config)));
+        reader.mistakes.addAll(ConfigMistake.allOf("normalisation", RenameConfigCheck.mistakes(config)));
+        reader.mistakes.addAll(ConfigMistake.allOf("normalisation", RedactConfigCheck.mistakes(config)));
         // The rules need a value for each key.
         List<ConfigMistake> mistakes = reader.mistakes.isEmpty() ? rules.apply(config) : reader.mistakes;
         if (!mistakes.isEmpty()) {
@@ -130,12 +130,12 @@ public final class ConfigReader {
     }
 
     private void variable(String variable, String text) {
-        String name = SettingVariables.keyOf(variable);
+        String name = EnvironmentSettings.keyOf(variable);
         Optional<ConfigKey<?>> key = values.find(name);
         if (key.isEmpty()) {
-            String nearest = NearestName.of(name, ConfigKeys.names()).orElseThrow();
+            String nearest = NameSuggester.of(name, ConfigKeys.names()).orElseThrow();
             wrong(nearest, variable + ": unknown key " + name + "; the nearest known one is " + nearest + " ("
-                    + SettingVariables.variableOf(nearest) + ")");
+                    + EnvironmentSettings.variableOf(nearest) + ")");
             return;
         }
         try {

@@ -2,7 +2,7 @@ package io.openwit.config;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.Settings;
+import io.openwit.base.keys.ConfigValues;
 import io.openwit.follower.handoff.HandoffSettings;
 import java.util.List;
 import java.util.Map;
@@ -25,8 +25,9 @@ public final class IsolatedRunKeys {
         return whole.isolated(IsolatedRunKeys::apply);
     }
 
-    private static Settings apply(Settings all) {
-        Settings inside = all.withValuesOf(new Settings(ConfigKeys.all(), Map.of()), IsolatedRunKeys::leadsOutside);
+    private static ConfigValues apply(ConfigValues all) {
+        ConfigValues inside =
+                all.withValuesOf(new ConfigValues(ConfigKeys.all(), Map.of()), IsolatedRunKeys::leadsOutside);
         // A storage in this process would otherwise take the undelivered batches of the endpoints.
         boolean hasEndpoints = all.get(HandoffSettings.FLIGHT_ENDPOINT).isPresent()
                 || !all.get(HandoffSettings.FLIGHT_ENDPOINTS).isEmpty();

@@ -1,7 +1,7 @@
 package io.openwit.gateway;
 
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.BatchOrigin;
+import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.telemetry.BatchSamplingMark;
 import java.util.concurrent.atomic.AtomicLongArray;
 
@@ -27,10 +27,11 @@ final class BatchOriginGenerator {
     boolean has(BatchId name) {
         return name.incarnation() == incarnation
                 && name.epoch() == BatchSamplingMark.of(name).on(epoch)
-                && name.node().equals(BatchOrigin.GATEWAY);
+                && name.node().equals(GatewayBatchName.GATEWAY);
     }
 
     BatchId next(BatchSamplingMark mark) {
-        return new BatchId(BatchOrigin.GATEWAY, incarnation, mark.on(epoch), batches.incrementAndGet(mark.ordinal()));
+        return new BatchId(GatewayBatchName.GATEWAY, incarnation, mark.on(epoch),
+                batches.incrementAndGet(mark.ordinal()));
     }
 }

@@ -3,7 +3,7 @@ package io.openwit.gateway;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.fairness.FairShares;
-import io.openwit.base.keys.Settings;
+import io.openwit.base.keys.ConfigValues;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FingerprintKey;
@@ -23,7 +23,7 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.access.Authentication;
 import io.openwit.gateway.access.Authenticator;
 import io.openwit.gateway.access.Caller;
-import io.openwit.gateway.access.Peer;
+import io.openwit.gateway.access.ClientInfo;
 import io.openwit.gateway.access.Tokens;
 import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.BufferPool;
@@ -82,7 +82,7 @@ public final class Gateway implements AutoCloseable {
 
     private final AtomicLong requests = new AtomicLong();
     private final UnacknowledgedRequests unacknowledged;
-    private final FailedRequests failed;
+    private final PoisonRequestTracker failed;
     private final MemoryPermits permits;
     private final BufferPool pool;
     private final SeenSchemas schemas = new SeenSchemas();
@@ -115,9 +115,9 @@ public final class Gateway implements AutoCloseable {
         metrics = telemetry.metrics();
         incarnation = random.nextLong();
         unacknowledged = new UnacknowledgedRequests(clocks, metrics);
-        failed = new FailedRequests(rejects);
+        failed = new PoisonRequestTracker(rejects);
         dryRun = new DryRun(config, clocks, clockSuspect, rules, schemas);
-        Settings keys = config.keys();
+        ConfigValues keys = config.keys();
         authenticator = new Authenticator(tokens, keys);
         Jitter jitter = new Jitter(random);
         this.quotas = new Quotas(quotas, clocks, telemetry, jitter);
@@ -150,7 +150,7 @@ public final class Gateway implements AutoCloseable {
 
     /// Begins the trace of a request. The source passes it on with the request, and ends it with the answer.
     ///
-    /// @param header as in [Peer#header]
+    /// @param header as in [ClientInfo#header]
     public RequestTrace trace(String source, Function<String, @Nullable String> header) {
         return telemetry.spans().request(source, header);
     }
@@ -159,12 +159,12 @@ public final class Gateway implements AutoCloseable {
     /// refusals.
     ///
     /// @param signal the signal that the client wants to send
-    public Authentication authenticate(Peer peer, Signal signal) {
+    public Authentication authenticate(ClientInfo peer, Signal signal) {
         return authenticate(peer, signal, RequestTrace.NONE);
     }
 
     /// Identifies the client of an open stream again, because its token may have changed.
-    public Authentication checkAgain(Peer peer) {
+    public Authentication checkAgain(ClientInfo peer) {
         Authentication authentication = authenticator.authenticate(peer, null);
         if (authentication instanceof Authentication.Refused(Rejected(_, String detail))) {
             telemetry.audit().accessRefused(peer.source(), peer.address(), detail + "; its stream was ended");
@@ -175,7 +175,7 @@ public final class Gateway implements AutoCloseable {
     /// As [#authenticate(Peer, Signal)], as a stage of a trace.
     ///
     /// @param signal null for a stream, whose requests name their signals one by one
-    public Authentication authenticate(Peer peer, @Nullable Signal signal, RequestTrace trace) {
+    public Authentication authenticate(ClientInfo peer, @Nullable Signal signal, RequestTrace trace) {
         try (var timing = telemetry.begin(Stage.AUTHENTICATE).in(trace)) {
             Authentication authentication = authenticator.authenticate(peer, signal);
             switch (authentication) {
@@ -276,7 +276,7 @@ public final class Gateway implements AutoCloseable {
         RequestName ownName = new RequestName(incarnation, requests.incrementAndGet() << PIECE_BITS);
         // The Kafka source counts the failures of its records itself.
         boolean isRecord = request.record() != null;
-        long content = isRecord ? 0 : FailedRequests.contentOf(request.body());
+        long content = isRecord ? 0 : PoisonRequestTracker.contentOf(request.body());
         boolean again = !isRecord && failed.hasFailed(content);
         RequestIdentity identity = new RequestIdentity(ownName, unacknowledged);
         PendingRequest pending = new PendingRequest(again ? request.alone() : request, identity, again, onDecoded);
@@ -292,8 +292,8 @@ public final class Gateway implements AutoCloseable {
     /// Removes the secrets from the value of a rejected Kafka record. They are the same for all tenants and signals.
     ///
     /// @return empty if the value can be kept as it is
-    public Optional<RedactedRecord> redact(byte[] value) {
-        return RedactedRecord.of(
+    public Optional<RedactedKafkaRecord> redact(byte[] value) {
+        return RedactedKafkaRecord.of(
                 value, shared.rules().of(TenantId.DEFAULT, Signal.LOGS), shared.config().reader(), false);
     }
 

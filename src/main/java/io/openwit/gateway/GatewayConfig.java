@@ -4,7 +4,7 @@ import static io.openwit.gateway.GatewaySettings.BATCH_BYTES;
 import static io.openwit.gateway.GatewaySettings.BUFFER_BYTES;
 import static io.openwit.gateway.GatewaySettings.BUFFER_MESSAGES;
 
-import io.openwit.base.keys.Settings;
+import io.openwit.base.keys.ConfigValues;
 import io.openwit.wire.rules.ReaderLimits;
 import java.time.Duration;
 
@@ -12,7 +12,7 @@ import java.time.Duration;
 ///
 /// @param maxRequestBytes most bytes of one request at any source, after decompression
 /// @param reader limits for one row; `maxPartBytes` is replaced by the bytes of a batch, or by what fits in a message
-public record GatewayConfig(Settings keys, int maxRequestBytes, ReaderLimits reader, Limits limits) {
+public record GatewayConfig(ConfigValues keys, int maxRequestBytes, ReaderLimits reader, Limits limits) {
     /// The limits that have no key.
     ///
     /// @param workers number of threads that read requests into columns
@@ -37,7 +37,7 @@ public record GatewayConfig(Settings keys, int maxRequestBytes, ReaderLimits rea
     /// The configuration of a gateway that reads a single request, and makes one attempt to deliver it.
     GatewayConfig forOneRequest(int requestBytes, ReaderLimits rows) {
         long bufferBytes = Math.max(keys.get(BUFFER_BYTES), requestBytes);
-        Settings forOne = keys.with(BUFFER_MESSAGES, 1, "dry run").with(BUFFER_BYTES, bufferBytes, "dry run");
+        ConfigValues forOne = keys.with(BUFFER_MESSAGES, 1, "dry run").with(BUFFER_BYTES, bufferBytes, "dry run");
         Limits once = new Limits(1, limits.maxOpenBatches, limits.maxOpenBytes, 1, limits.sendBackoff);
         return new GatewayConfig(forOne, requestBytes, rows, once);
     }

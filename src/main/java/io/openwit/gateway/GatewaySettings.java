@@ -1,17 +1,17 @@
 package io.openwit.gateway;
 
-import static io.openwit.base.keys.ValueType.KIB;
-import static io.openwit.base.keys.ValueType.MIB;
-import static io.openwit.base.keys.ValueType.TIB;
-import static io.openwit.base.keys.ValueType.integer;
-import static io.openwit.base.keys.ValueType.size;
+import static io.openwit.base.keys.ConfigValueType.KIB;
+import static io.openwit.base.keys.ConfigValueType.MIB;
+import static io.openwit.base.keys.ConfigValueType.TIB;
+import static io.openwit.base.keys.ConfigValueType.integer;
+import static io.openwit.base.keys.ConfigValueType.size;
 
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.KeySection;
+import io.openwit.base.keys.ConfigKeySection;
 
 /// The keys for the gateway's batches and buffers.
 public final class GatewaySettings {
-    public static final KeySection BATCHING = new KeySection();
+    public static final ConfigKeySection BATCHING = new ConfigKeySection();
 
     public static final ConfigKey<Integer> BATCH_SIZE = BATCHING.key(
             "ingestion.batching.batch_size", integer(1, 1 << 20), 8192,
@@ -25,7 +25,7 @@ public final class GatewaySettings {
             "a batch closes at the latest this many milliseconds after its first row; a small batch waits for further"
                     + " requests for a twentieth of this time at most");
 
-    public static final KeySection BUFFER = new KeySection();
+    public static final ConfigKeySection BUFFER = new ConfigKeySection();
 
     public static final ConfigKey<Integer> BUFFER_MESSAGES = BUFFER.key(
             "processing.buffer.max_size_messages", integer(1, 1_000_000), 16_384,

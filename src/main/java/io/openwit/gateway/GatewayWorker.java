@@ -15,25 +15,25 @@ import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.SpanAttribute;
 import io.openwit.base.telemetry.Stage;
 import io.openwit.base.telemetry.TenantRowCounter;
-import io.openwit.gateway.limits.ArrowMemory;
+import io.openwit.gateway.limits.ArrowMemoryPermits;
 import io.openwit.gateway.limits.BodyRejectedException;
-import io.openwit.gateway.limits.TranscodingMemory;
-import io.openwit.wire.columnar.RowOrdinals;
+import io.openwit.gateway.limits.TranscodingBuffers;
+import io.openwit.wire.columnar.EqualRowNumbering;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.NoRoomException;
 import io.openwit.wire.loglines.NdjsonTranscoder;
-import io.openwit.wire.otlp.RejectedRows;
+import io.openwit.wire.otlp.RejectedRowCopier;
 import io.openwit.wire.otlp.answer.BinaryBodyDetector;
 import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.EmptyRequestExplainer;
-import io.openwit.wire.otlp.answer.ReadResult;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.otlp.answer.RequestTimes;
+import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestTimePrecision;
 import io.openwit.wire.otlp.json.JsonTranscoder;
-import io.openwit.wire.otlp.json.TextStart;
-import io.openwit.wire.otlp.json.TextStart.Content;
+import io.openwit.wire.otlp.json.TextFormatDetector;
+import io.openwit.wire.otlp.json.TextFormatDetector.Content;
 import io.openwit.wire.otlp.write.ArrowTranscoder;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.transcode.Transcoder;
@@ -67,7 +67,7 @@ final class GatewayWorker implements Stepper {
 
     private final long bufferBytes;
     private final GatewayDependencies shared;
-    private final RejectedRows rejectedRows;
+    private final RejectedRowCopier rejectedRows;
     private final Metrics metrics;
 
     /// Requests from any thread, on their way into [#waiting].
@@ -78,15 +78,15 @@ final class GatewayWorker implements Stepper {
     private final Wakeup wakeup = new Wakeup();
     private volatile boolean hurry;
 
-    private final ReadResult result = new ReadResult();
+    private final RequestReadResult result = new RequestReadResult();
     private final SizeLimitedReader reader;
     private final JsonTranscoder transcoder = new JsonTranscoder();
     private final NdjsonTranscoder lines = new NdjsonTranscoder();
     private final EmptyRequestExplainer emptyRequests = new EmptyRequestExplainer();
-    private final TranscodingMemory transcodingMemory;
+    private final TranscodingBuffers transcodingMemory;
     private final ByteSink transcoded;
-    private final ArrowMemory arrowMemory;
-    private final RowOrdinals ordinals = new RowOrdinals();
+    private final ArrowMemoryPermits arrowMemory;
+    private final EqualRowNumbering ordinals = new EqualRowNumbering();
     private final OpenBatches open;
     private long clearedNanos;
 
@@ -98,11 +98,11 @@ final class GatewayWorker implements Stepper {
         arrived = new MpscAtomicArrayQueue<>(
                 Math.clamp(config.keys().get(GatewaySettings.BUFFER_MESSAGES), 2, Gateway.MAX_QUEUE));
         reader = new SizeLimitedReader(shared, result);
-        rejectedRows = new RejectedRows(config.reader());
+        rejectedRows = new RejectedRowCopier(config.reader());
         open = new OpenBatches(shared, delivery);
         clearedNanos = shared.clocks().monotonicNanos();
-        transcodingMemory = new TranscodingMemory(shared.permits(), shared.buffers());
-        arrowMemory = new ArrowMemory(shared.permits());
+        transcodingMemory = new TranscodingBuffers(shared.permits(), shared.buffers());
+        arrowMemory = new ArrowMemoryPermits(shared.permits());
         transcoded = new ByteSink(Math.min(config.maxRequestBytes(), ByteSink.MAX_BYTES), transcodingMemory);
     }
 
@@ -230,13 +230,13 @@ final class GatewayWorker implements Stepper {
         int length = sent.body().length();
         // Log shippers and scripts post their lines as application/json.
         Content content = sent.encoding() == Encoding.JSON && sent.signal() == Signal.LOGS
-                ? TextStart.content(bytes, 0, length)
+                ? TextFormatDetector.content(bytes, 0, length)
                 : Content.REQUEST;
         ExportRequest request = content == Content.REQUEST ? sent : sent.in(Encoding.NDJSON);
         if (request.apart() && (request.encoding() == Encoding.NDJSON || request.encoding() == Encoding.PROTOBUF)) {
             result.locateRejections();
         }
-        RequestTimes.Precision times;
+        RequestTimePrecision.Precision times;
         try {
             rejectBinary(request.encoding(), bytes, length);
             RowRules rules = applyRules(request);
@@ -251,14 +251,15 @@ final class GatewayWorker implements Stepper {
             inProgress.length(length);
             times = reader.read(request.signal(), bytes, length, inProgress);
             rejectRecordWithoutLines(request);
-            String notUnderstood = times == RequestTimes.Precision.NONE ? notUnderstood(request, bytes, length) : "";
+            String notUnderstood =
+                    times == RequestTimePrecision.Precision.NONE ? notUnderstood(request, bytes, length) : "";
             if (!notUnderstood.isEmpty()) {
                 inProgress.abandon();
                 return withoutRows(request, notUnderstood);
             }
             if (request.transcoder() instanceof Transcoder foreign) {
                 foreign.decoded(result);
-                times = foreign.isIdentifiedAsAWhole() ? RequestTimes.Precision.EXACT : times;
+                times = foreign.isIdentifiedAsAWhole() ? RequestTimePrecision.Precision.EXACT : times;
                 request.body().cover(Math.min(foreign.answerBytes(), bufferBytes / COPY_SHARE));
             }
             if (result.rejected() > 0) {
@@ -299,9 +300,9 @@ final class GatewayWorker implements Stepper {
         }
         String cause = BinaryBodyDetector.findFormat(body, length, encoding.isText());
         if (cause.isEmpty() && encoding.isText()) {
-            int start = TextStart.open(body, 0, length);
+            int start = TextFormatDetector.open(body, 0, length);
             // The parser of JSON finds other faults itself.
-            if (encoding.isPlainText() || !TextStart.beginsJson(body, start, length)) {
+            if (encoding.isPlainText() || !TextFormatDetector.beginsJson(body, start, length)) {
                 cause = BinaryBodyDetector.findNoise(body, start, length, true);
             }
         }

@@ -30,7 +30,8 @@ import java.util.logging.Logger;
 /// another node, or to the same one again, up to [GatewayConfig.Limits#sendAttempts] times in total. The first node may
 /// have the batch although it did not answer; storage drops the second copy, because both have the same origin.
 ///
-/// A batch that a node throttles for lack of room goes to another node too, within the limits of [DeliveryAttempts].
+/// A batch that a node throttles for lack of room goes to another node too, within the limits of
+/// [FailedDeliveryAttempts].
 final class IngestNodeDelivery {
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
 
@@ -54,7 +55,7 @@ final class IngestNodeDelivery {
 
     /// Sends a batch without waiting for the answer.
     void send(Key key, Batch batch, List<Part> parts) {
-        DeliveryAttempts attempts = new DeliveryAttempts(key, shared, refusals);
+        FailedDeliveryAttempts attempts = new FailedDeliveryAttempts(key, shared, refusals);
         Route to;
         try {
             to = attempts.next().orElseThrow();
@@ -76,7 +77,7 @@ final class IngestNodeDelivery {
     /// A batch that is being delivered.
     ///
     /// @param first the node of the first attempt
-    private record BatchInDelivery(Key key, Batch batch, List<Part> parts, int rows, DeliveryAttempts attempts,
+    private record BatchInDelivery(Key key, Batch batch, List<Part> parts, int rows, FailedDeliveryAttempts attempts,
             Route first) {}
 
     private void submit(AsyncBatchConsumer queue, BatchInDelivery inFlight) {
@@ -154,7 +155,7 @@ final class IngestNodeDelivery {
     }
 
     private Outcome retry(BatchInDelivery inFlight, Outcome first) {
-        DeliveryAttempts attempts = inFlight.attempts;
+        FailedDeliveryAttempts attempts = inFlight.attempts;
         Route to = inFlight.first;
         int pauses = 0;
         for (Outcome outcome = first;; outcome = consume(to, inFlight)) {

@@ -7,7 +7,7 @@ import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.SpanAttribute;
-import io.openwit.base.telemetry.Spans;
+import io.openwit.base.telemetry.SpanSampler;
 import io.openwit.base.telemetry.Stage;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.OpenBatch.Key;
@@ -224,7 +224,7 @@ final class OpenBatches {
         linger.sealed(batch, clocks.monotonicNanos());
         Batch sealed;
         try (var timing = batch.timing()) {
-            Spans spans = telemetry.spans();
+            SpanSampler spans = telemetry.spans();
             BatchId origin = origins.next(spans.mark(!batch.traces().isEmpty()));
             timing.rootOf(spans.batch(Optional.of(origin), null, batch.key().signal()), batch.traces())
                     .with(SpanAttribute.TENANT, batch.key().tenant().value())

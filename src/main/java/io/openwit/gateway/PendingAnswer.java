@@ -1,7 +1,7 @@
 package io.openwit.gateway;
 
 import io.openwit.base.model.Outcome;
-import io.openwit.wire.otlp.answer.FirstRejections;
+import io.openwit.wire.otlp.answer.FirstRejectedRows;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -23,8 +23,8 @@ public final class PendingAnswer {
     }
 
     /// Known when the [#outcome] is, and only for a request that is [ExportRequest#apart].
-    public FirstRejections firstRejections() {
-        return request == null ? FirstRejections.NONE : request.firstRejections();
+    public FirstRejectedRows firstRejections() {
+        return request == null ? FirstRejectedRows.NONE : request.firstRejections();
     }
 
     /// Says that the client will not receive the answer, because its connection broke or its deadline passed. If the

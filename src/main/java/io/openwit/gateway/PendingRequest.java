@@ -5,7 +5,7 @@ import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
-import io.openwit.wire.otlp.answer.FirstRejections;
+import io.openwit.wire.otlp.answer.FirstRejectedRows;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -36,7 +36,7 @@ final class PendingRequest {
     /// Set by the worker before it reports the outcome of reading.
     private Consumer<Outcome> beforeAnswer = _ -> {};
 
-    private volatile FirstRejections firstRejections = FirstRejections.NONE;
+    private volatile FirstRejectedRows firstRejections = FirstRejectedRows.NONE;
 
     /// @param keepsBody whether the bytes of the body are needed until the request is answered
     /// @param onDecoded told the number of rows when the request has been decoded
@@ -69,11 +69,11 @@ final class PendingRequest {
         beforeAnswer = listener;
     }
 
-    void firstRejections(FirstRejections first) {
+    void firstRejections(FirstRejectedRows first) {
         firstRejections = first;
     }
 
-    FirstRejections firstRejections() {
+    FirstRejectedRows firstRejections() {
         return firstRejections;
     }
 

@@ -2,7 +2,7 @@ package io.openwit.gateway;
 
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.bytes.Bytes;
-import io.openwit.wire.otlp.RejectedRows;
+import io.openwit.wire.otlp.RejectedRowCopier;
 import io.openwit.wire.otlp.answer.EmptyRequestExplainer;
 import io.openwit.wire.rules.ReaderLimits;
 import io.openwit.wire.rules.RowRules;
@@ -22,18 +22,20 @@ public record RedactedInput(Optional<Signal> signal, byte[] value) {
     /// @param hasHashes whether rules have been applied to the request already
     public static RedactedInput ofRows(
             Signal signal, byte[] request, boolean hasHashes, RowRules rules, ReaderLimits limits) {
-        RejectedRows copies = new RejectedRows(limits);
+        RejectedRowCopier copies = new RejectedRowCopier(limits);
         // The rows may stem from log lines, of which the rules hide more.
         copies.rules(new RowRules(Optional.empty(), false, rules.normalisation()).forLines(), hasHashes);
         return new RedactedInput(
-                Optional.of(signal), copies.whole(signal, padded(request), request.length, RedactedRecord.MAX_BYTES));
+                Optional.of(signal),
+                copies.whole(signal, padded(request), request.length, RedactedKafkaRecord.MAX_BYTES));
     }
 
     /// Hides the secrets of input of which only the content tells what it is.
     ///
     /// @param hasHashes as in [#ofRows]
     public static RedactedInput ofAnything(byte[] input, boolean hasHashes, RowRules rules, ReaderLimits limits) {
-        byte[] visible = RedactedRecord.of(input, rules, limits, hasHashes).map(RedactedRecord::value).orElse(input);
+        byte[] visible =
+                RedactedKafkaRecord.of(input, rules, limits, hasHashes).map(RedactedKafkaRecord::value).orElse(input);
         return new RedactedInput(new EmptyRequestExplainer().findSignal(padded(visible), visible.length), visible);
     }
 

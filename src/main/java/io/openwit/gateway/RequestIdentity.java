@@ -7,8 +7,8 @@ import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.wire.columnar.Fingerprint;
-import io.openwit.wire.columnar.SectionContent;
-import io.openwit.wire.otlp.answer.RequestTimes;
+import io.openwit.wire.columnar.SectionFingerprint;
+import io.openwit.wire.otlp.answer.RequestTimePrecision;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -64,9 +64,9 @@ final class RequestIdentity {
     /// @param times how well the times of the rows identify the request
     RequestName name(
             @Nullable RequestName given,
-            List<SectionContent> sections,
+            List<SectionFingerprint> sections,
             boolean byResource,
-            RequestTimes.Precision times) {
+            RequestTimePrecision.Precision times) {
         // The fingerprint of a single section covers all rows, so its name need not cover them.
         boolean isWhole = sections.size() == 1;
         if (given != null) {
@@ -79,7 +79,7 @@ final class RequestIdentity {
         };
     }
 
-    private static RequestName content(List<SectionContent> sections) {
+    private static RequestName content(List<SectionFingerprint> sections) {
         if (sections.size() == 1) {
             return new RequestName(sections.getFirst().high(), sections.getFirst().low());
         }

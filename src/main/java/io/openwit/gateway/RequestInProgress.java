@@ -4,11 +4,11 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.gateway.OpenBatch.Key;
 import io.openwit.gateway.RequestSections.Section;
-import io.openwit.wire.columnar.Columns;
-import io.openwit.wire.columnar.RowOrdinals;
-import io.openwit.wire.columnar.SectionContent;
-import io.openwit.wire.otlp.PartTarget;
-import io.openwit.wire.otlp.answer.RequestTimes;
+import io.openwit.wire.columnar.BatchColumns;
+import io.openwit.wire.columnar.EqualRowNumbering;
+import io.openwit.wire.columnar.SectionFingerprint;
+import io.openwit.wire.otlp.ColumnsProvider;
+import io.openwit.wire.otlp.answer.RequestTimePrecision;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
 
 /// The request that a worker is reading, and its parts: one for each route, or several if a part had to be split. If
 /// the routes can change, the parts consist of [RequestSections]. Owned by one worker.
-final class RequestInProgress implements PartTarget {
+final class RequestInProgress implements ColumnsProvider {
     private final PendingRequest pending;
     private final Routes routes;
     private final OpenBatches open;
-    private final RowOrdinals ordinals;
+    private final EqualRowNumbering ordinals;
     private final Metrics metrics;
     private final @Nullable OpenPart[] current;
     private final List<OpenPart> parts = new ArrayList<>();
@@ -46,7 +46,8 @@ final class RequestInProgress implements PartTarget {
 
     /// @param routes those at the start of reading; a change of the table affects only later requests
     /// @param ordinals lent by the worker
-    RequestInProgress(PendingRequest pending, Routes routes, OpenBatches open, RowOrdinals ordinals, Metrics metrics) {
+    RequestInProgress(PendingRequest pending, Routes routes, OpenBatches open, EqualRowNumbering ordinals,
+            Metrics metrics) {
         this.pending = pending;
         this.routes = routes;
         this.open = open;
@@ -66,7 +67,7 @@ final class RequestInProgress implements PartTarget {
     }
 
     @Override
-    public Columns columnsFor(long resourceHash) {
+    public BatchColumns columnsFor(long resourceHash) {
         int route = route(resourceHash);
         OpenPart part = current[route];
         if (part == null) {
@@ -82,8 +83,8 @@ final class RequestInProgress implements PartTarget {
     }
 
     @Override
-    public Columns sectionFor(long resourceHash, long maxBytesBefore) {
-        Columns columns = columnsFor(resourceHash);
+    public BatchColumns sectionFor(long resourceHash, long maxBytesBefore) {
+        BatchColumns columns = columnsFor(resourceHash);
         if (columns.partBytes() > 0 && sections.nextBeginsPiece(columns.partBytes() > maxBytesBefore)) {
             columns = beginPiece(resourceHash);
         }
@@ -92,8 +93,8 @@ final class RequestInProgress implements PartTarget {
     }
 
     @Override
-    public Columns nextPiece(Columns full, long resourceHash) {
-        Columns next = beginPiece(resourceHash);
+    public BatchColumns nextPiece(BatchColumns full, long resourceHash) {
+        BatchColumns next = beginPiece(resourceHash);
         if (hasSections()) {
             sections.cut(next);
         }
@@ -102,7 +103,7 @@ final class RequestInProgress implements PartTarget {
 
     /// Begins the next piece. The full piece stays open until the whole request has been read, because the rest may be
     /// malformed.
-    private Columns beginPiece(long resourceHash) {
+    private BatchColumns beginPiece(long resourceHash) {
         int route = route(resourceHash);
         OpenPart before = Objects.requireNonNull(current[route], "a part has no first piece");
         before.batch.markFull();
@@ -122,7 +123,7 @@ final class RequestInProgress implements PartTarget {
     /// Whether each batch with rows of the request fits in a message.
     boolean fits() {
         for (OpenPart part : parts) {
-            if (part.batch.columns().messageBytes() > Columns.MAX_MESSAGE_BYTES) {
+            if (part.batch.columns().messageBytes() > BatchColumns.MAX_MESSAGE_BYTES) {
                 return false;
             }
         }
@@ -132,7 +133,7 @@ final class RequestInProgress implements PartTarget {
     /// Whether a batch with a single row is too large for a message. Then smaller pieces do not help.
     boolean hasLargeRow() {
         return parts.stream().map(part -> part.batch.columns())
-                .anyMatch(columns -> columns.rows() == 1 && columns.messageBytes() > Columns.MAX_MESSAGE_BYTES);
+                .anyMatch(columns -> columns.rows() == 1 && columns.messageBytes() > BatchColumns.MAX_MESSAGE_BYTES);
     }
 
     /// Makes the next reading halve each piece that is too large for a message and has several sections.
@@ -141,8 +142,8 @@ final class RequestInProgress implements PartTarget {
     boolean halveLargePieces() {
         boolean found = false;
         for (OpenPart part : parts) {
-            Columns columns = part.batch.columns();
-            found |= columns.messageBytes() > Columns.MAX_MESSAGE_BYTES && sections.halve(columns);
+            BatchColumns columns = part.batch.columns();
+            found |= columns.messageBytes() > BatchColumns.MAX_MESSAGE_BYTES && sections.halve(columns);
         }
         return found;
     }
@@ -168,7 +169,7 @@ final class RequestInProgress implements PartTarget {
     /// Keeps the parts of a request that was read without an error, and closes the batches that are full.
     ///
     /// @param times how well the times of the rows identify the request
-    void finish(RequestTimes.Precision times) {
+    void finish(RequestTimePrecision.Precision times) {
         List<OpenPart> filled = new ArrayList<>(parts.size());
         int rows = 0;
         for (OpenPart part : parts) {
@@ -191,7 +192,7 @@ final class RequestInProgress implements PartTarget {
         open.closeSurplus();
     }
 
-    private void keep(List<OpenPart> filled, int allRows, RequestTimes.Precision times) {
+    private void keep(List<OpenPart> filled, int allRows, RequestTimePrecision.Precision times) {
         ordinals.open(allRows);
         filled.forEach(part -> part.batch.columns().closePart(ordinals));
         ordinals.close();
@@ -204,7 +205,7 @@ final class RequestInProgress implements PartTarget {
         }
     }
 
-    private void keepSections(List<OpenPart> filled, RequestTimes.Precision times) {
+    private void keepSections(List<OpenPart> filled, RequestTimePrecision.Precision times) {
         RequestName given = pending.request().name();
         boolean needsName = given != null;
         List<Section> wholes = new ArrayList<>(filled.size());
@@ -215,7 +216,7 @@ final class RequestInProgress implements PartTarget {
         // Rows that are recognised one by one need no entry for each resource in the window of requests.
         boolean byResource = hasSections() && needsName;
         List<Section> kept = byResource ? sections.all() : wholes;
-        List<SectionContent> contents = new ArrayList<>(kept.size());
+        List<SectionFingerprint> contents = new ArrayList<>(kept.size());
         kept.forEach(section -> contents.add(section.content()));
         RequestName name = needsName ? pending.identity().name(given, contents, byResource, times) : RequestName.NONE;
         // Points of different series may be equal in dead letters, which lack the values that rules hide.

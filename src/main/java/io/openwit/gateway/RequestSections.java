@@ -1,7 +1,7 @@
 package io.openwit.gateway;
 
-import io.openwit.wire.columnar.Columns;
-import io.openwit.wire.columnar.SectionContent;
+import io.openwit.wire.columnar.BatchColumns;
+import io.openwit.wire.columnar.SectionFingerprint;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -27,8 +27,8 @@ final class RequestSections {
     ///
     /// @param resource the position of the resource in the request, from 0
     /// @param cuts how often the rows of the resource were cut before this section
-    record Section(Columns columns, int from, int to, int resource, int cuts) {
-        SectionContent content() {
+    record Section(BatchColumns columns, int from, int to, int resource, int cuts) {
+        SectionFingerprint content() {
             return columns.content(from, to);
         }
     }
@@ -44,19 +44,19 @@ final class RequestSections {
     }
 
     /// Begins the section of the next resource.
-    void begin(Columns columns) {
+    void begin(BatchColumns columns) {
         begin(columns, resources++, 0);
     }
 
     /// Cuts the open section. The rows of its resource continue in other columns.
-    void cut(Columns next) {
+    void cut(BatchColumns next) {
         if (open == null) {
             throw new IllegalStateException("no section is open");
         }
         begin(next, open.resource, open.cuts + 1);
     }
 
-    private void begin(Columns columns, int resource, int cuts) {
+    private void begin(BatchColumns columns, int resource, int cuts) {
         end();
         columns.beginSection();
         open = new Section(columns, columns.rows(), columns.rows(), resource, cuts);
@@ -78,7 +78,7 @@ final class RequestSections {
     /// Makes the next reading put half of the sections in these columns into another piece.
     ///
     /// @return false if the columns have fewer than two sections
-    boolean halve(Columns columns) {
+    boolean halve(BatchColumns columns) {
         List<Section> together = all().stream().filter(section -> section.columns == columns).toList();
         if (together.size() < 2) {
             return false;

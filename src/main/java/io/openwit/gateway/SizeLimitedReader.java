@@ -3,12 +3,12 @@ package io.openwit.gateway;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Metrics;
-import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.OtlpReader;
-import io.openwit.wire.otlp.answer.ReadResult;
-import io.openwit.wire.otlp.answer.RequestTimes;
+import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestTimePrecision;
 import io.openwit.wire.rules.ReaderLimits;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.SeenKeys;
@@ -23,7 +23,7 @@ final class SizeLimitedReader {
 
     private final ReaderLimits limits;
     private final GatewayDependencies shared;
-    private final ReadResult result;
+    private final RequestReadResult result;
     private OtlpReader usual;
 
     /// The reader that has read the request.
@@ -33,7 +33,7 @@ final class SizeLimitedReader {
     private SeenKeys seen = SeenKeys.NONE;
 
     /// @param result receives the counts of each request
-    SizeLimitedReader(GatewayDependencies shared, ReadResult result) {
+    SizeLimitedReader(GatewayDependencies shared, RequestReadResult result) {
         this.shared = shared;
         limits = shared.config().reader();
         this.result = result;
@@ -52,10 +52,10 @@ final class SizeLimitedReader {
     /// Reads a request in protobuf.
     ///
     /// @return how well the times of the rows identify the request
-    RequestTimes.Precision read(Signal signal, byte[] bytes, int length, RequestInProgress inProgress)
+    RequestTimePrecision.Precision read(Signal signal, byte[] bytes, int length, RequestInProgress inProgress)
             throws MalformedRequestException {
         ReaderLimits narrower = limits;
-        RequestTimes.Precision times;
+        RequestTimePrecision.Precision times;
         try {
             times = read(usual, signal, bytes, length, inProgress);
         } catch (LargeRequestException _) {
@@ -92,7 +92,7 @@ final class SizeLimitedReader {
         last = usual;
     }
 
-    private RequestTimes.Precision read(OtlpReader with, Signal signal, byte[] bytes, int length,
+    private RequestTimePrecision.Precision read(OtlpReader with, Signal signal, byte[] bytes, int length,
             RequestInProgress inProgress)
             throws MalformedRequestException {
         ExportRequest request = inProgress.pending().request();
@@ -125,7 +125,7 @@ final class SizeLimitedReader {
             }
             if (smaller.maxRowBytes() < MIN_ROW_BYTES) {
                 throw new LargeRequestException(
-                        "a row takes more than " + Columns.MAX_MESSAGE_BYTES + " bytes in columns");
+                        "a row takes more than " + BatchColumns.MAX_MESSAGE_BYTES + " bytes in columns");
             }
             result.backToMark();
             read(new OtlpReader(smaller, shared.key()), signal, bytes, length, inProgress);

@@ -3,25 +3,25 @@ package io.openwit.node;
 import io.openwit.admin.AdminPath;
 import io.openwit.admin.AdminServer;
 import io.openwit.admin.NodeStatus;
-import io.openwit.admin.api.BatchPages;
+import io.openwit.admin.api.BatchLookupPages;
 import io.openwit.admin.api.DeadLetterCollection;
 import io.openwit.admin.api.DeadLetterPages;
 import io.openwit.admin.api.DeadLetterPrinter;
-import io.openwit.admin.api.KafkaPages;
+import io.openwit.admin.api.KafkaStatusPages;
 import io.openwit.admin.api.LakeImportPages;
 import io.openwit.admin.api.LakeRepairPage;
 import io.openwit.admin.api.RejectedBatchService;
 import io.openwit.admin.api.RejectedInputRecorder;
-import io.openwit.admin.api.SchemaPage;
+import io.openwit.admin.api.SeenSchemaPage;
 import io.openwit.admin.api.SqlQueryPage;
 import io.openwit.admin.api.TokenFileWatch;
+import io.openwit.admin.console.flow.ClusterFlowPage;
+import io.openwit.admin.console.flow.FlowHistoryPage;
 import io.openwit.admin.console.flow.FlowPage;
 import io.openwit.admin.console.flow.FlowSampler;
-import io.openwit.admin.console.flow.HistoryPage;
-import io.openwit.admin.console.flow.NodesPage;
 import io.openwit.admin.console.flow.PipelineStages;
 import io.openwit.admin.console.flow.TenantsPage;
-import io.openwit.admin.console.rejects.RejectPages;
+import io.openwit.admin.console.rejects.DeadLetterConsolePages;
 import io.openwit.admin.console.tail.TailPage;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.MemberState;
@@ -34,7 +34,7 @@ import io.openwit.base.process.Wiring;
 import io.openwit.cluster.OtherStorageNodes;
 import io.openwit.config.AdminSettings;
 import io.openwit.follower.FollowerService;
-import io.openwit.follower.metastore.BatchFinder;
+import io.openwit.follower.metastore.PostgresBatchLookup;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.source.http.HttpSettings;
@@ -59,7 +59,7 @@ final class AdminComponent {
     private final Instant started;
     private final List<DeadLetterCollection> deadLetters = new ArrayList<>();
     private Optional<AdminServer> server = Optional.empty();
-    private Optional<RejectPages> rejects = Optional.empty();
+    private Optional<DeadLetterConsolePages> rejects = Optional.empty();
     private Optional<IngestComponent> ingest = Optional.empty();
     private volatile Optional<Gateway> gateway = Optional.empty();
     private boolean hasStorage;
@@ -109,8 +109,8 @@ final class AdminComponent {
 
     void show(IngestComponent own) {
         ingest = Optional.of(own);
-        BatchFinder finder = new BatchFinder(own.metadata().database());
-        new BatchPages(finder::find, finder::search).addTo(routes());
+        PostgresBatchLookup finder = new PostgresBatchLookup(own.metadata().database());
+        new BatchLookupPages(finder::find, finder::search).addTo(routes());
         DeadLetterPrinter printer = new DeadLetterPrinter();
         own.letters().forEach(kind -> deadLetters.add(new RejectedBatchService(kind, printer)));
         routes().add(AdminPath.TAIL, new TailPage(own.node().wal(), own.node().fingerprintKey(), wiring.clocks(),
@@ -123,12 +123,12 @@ final class AdminComponent {
 
     void show(GatewayComponent own) {
         gateway = Optional.of(own.gateway());
-        routes().add(AdminPath.SCHEMAS, new SchemaPage(own.gateway().schemas()::of));
+        routes().add(AdminPath.SCHEMAS, new SeenSchemaPage(own.gateway().schemas()::of));
         rejects.orElseThrow().follow(own.gateway().dryRun(), own::config, routes());
     }
 
     void show(KafkaComponent source) {
-        routes().add(AdminPath.KAFKA, new KafkaPages(wiring.config(), source::status));
+        routes().add(AdminPath.KAFKA, new KafkaStatusPages(wiring.config(), source::status));
     }
 
     /// @param postgres empty if this node uses none
@@ -145,8 +145,8 @@ final class AdminComponent {
         FlowSampler watch = new FlowSampler(parts, cluster.state()::state, wiring.clocks(), wiring.telemetry());
         boolean hasHttpTls = wiring.tls().server(HttpSettings.HTTP_TLS).isPresent();
         routes().add(AdminPath.FLOW, new FlowPage(watch, wiring.config(), started, hasHttpTls, () -> status(cluster)));
-        routes().add(AdminPath.FLOW_HISTORY, new HistoryPage(watch));
-        routes().add(AdminPath.FLOW_NODES, new NodesPage(otherNodes(postgres), wiring.clocks()));
+        routes().add(AdminPath.FLOW_HISTORY, new FlowHistoryPage(watch));
+        routes().add(AdminPath.FLOW_NODES, new ClusterFlowPage(otherNodes(postgres), wiring.clocks()));
         if (parts.hasGateway()) {
             routes().add(AdminPath.TENANTS, new TenantsPage(watch));
         }
@@ -156,7 +156,7 @@ final class AdminComponent {
     }
 
     /// An embedded Postgres has no other nodes.
-    private NodesPage.Source otherNodes(Optional<MetadataComponent> postgres) {
+    private ClusterFlowPage.Source otherNodes(Optional<MetadataComponent> postgres) {
         return postgres.isEmpty() || wiring.get(PostgresSettings.POSTGRES).isEmpty()
                 ? List::of
                 : () -> postgres.get().backlogs().except(self);
@@ -166,7 +166,7 @@ final class AdminComponent {
     void endStart(ClusterComponent cluster) {
         if (!deadLetters.isEmpty()) {
             new DeadLetterPages(List.copyOf(deadLetters)).addTo(routes());
-            rejects = Optional.of(new RejectPages(deadLetters, wiring.config(), wiring.clocks()));
+            rejects = Optional.of(new DeadLetterConsolePages(deadLetters, wiring.config(), wiring.clocks()));
             rejects.get().addTo(routes());
         }
         cluster.addPagesTo(routes());

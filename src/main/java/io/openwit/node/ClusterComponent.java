@@ -21,7 +21,7 @@ import io.openwit.cluster.control.ControlStore;
 import io.openwit.cluster.control.ControlTables;
 import io.openwit.cluster.control.LoadThresholds;
 import io.openwit.config.ClusterSettings;
-import io.openwit.config.rules.GossipRules;
+import io.openwit.config.rules.GossipConfigCheck;
 import io.openwit.follower.metastore.ArchiveTables;
 import java.io.IOException;
 import java.time.Duration;
@@ -102,7 +102,7 @@ final class ClusterComponent {
     /// @param postgres empty if this process uses none
     /// @return the thread that follows the commands
     StepperThreads.Group follow(Optional<MetadataComponent> postgres) {
-        if (gossip.isPresent() && GossipRules.sharesPostgres(wiring.config())) {
+        if (gossip.isPresent() && GossipConfigCheck.sharesPostgres(wiring.config())) {
             store = postgres.map(shared -> new ControlTables(shared.database()));
             archives = postgres.map(shared -> node -> new ArchiveTables(shared.database(), node, 0));
         }
@@ -118,7 +118,7 @@ final class ClusterComponent {
 
     /// Whether this node can lead the control plane. Call this after [#follow].
     boolean canLead() {
-        return store.isPresent() && GossipRules.canLead(wiring.config());
+        return store.isPresent() && GossipConfigCheck.canLead(wiring.config());
     }
 
     /// Takes part in the control plane. Call this only if [#canLead].

@@ -5,7 +5,7 @@ import io.openwit.admin.erase.ErasurePages;
 import io.openwit.admin.erase.ErasurePeers;
 import io.openwit.admin.erase.InputDeadLetterEraser;
 import io.openwit.admin.erase.LakeEraser;
-import io.openwit.admin.erase.QuarantineCheck;
+import io.openwit.admin.erase.QuarantineErasureCheck;
 import io.openwit.admin.erase.StorageEraser;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.erase.ErasureRunner;
@@ -13,8 +13,8 @@ import io.openwit.base.keys.Config;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
-import io.openwit.config.rules.FlightEndpoints;
-import io.openwit.config.rules.GossipRules;
+import io.openwit.config.rules.GossipConfigCheck;
+import io.openwit.config.rules.StorageEndpointsReader;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.output.OutputEntry;
 import io.openwit.follower.output.OutputSettings;
@@ -53,7 +53,7 @@ final class ErasureComponent {
         storage = Optional.of(own);
         own.obey(erasures);
         erasures.add(new StorageEraser(own));
-        erasures.add(new QuarantineCheck(own));
+        erasures.add(new QuarantineErasureCheck(own));
     }
 
     /// Makes the erasure of the storage include its lake.
@@ -82,8 +82,8 @@ final class ErasureComponent {
         List<String> outputs = whole.get(OutputSettings.OUTPUTS).stream().map(OutputEntry::name).toList();
         List<String> cutOff = new ArrayList<>();
         if (wiring.config().isIsolated() && wiring.role().hasIngest()) {
-            FlightEndpoints.of(whole).forEach(to -> cutOff.add(to.endpoint().toString()));
-            GossipRules.listen(whole).ifPresent(_ -> cutOff.add("cluster"));
+            StorageEndpointsReader.of(whole).forEach(to -> cutOff.add(to.endpoint().toString()));
+            GossipConfigCheck.listen(whole).ifPresent(_ -> cutOff.add("cluster"));
         }
         return new ErasurePages(
                 wiring.get(NodeSettings.NODE_ID_KEY), erasures,

@@ -11,12 +11,12 @@ import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Wiring;
 import io.openwit.base.stepper.TaskMailbox;
-import io.openwit.cluster.StartEpoch;
-import io.openwit.config.rules.FlightEndpoints;
-import io.openwit.config.rules.LakeRules;
+import io.openwit.cluster.StartEpochFinder;
+import io.openwit.config.rules.LakeConfigCheck;
 import io.openwit.config.rules.OutputConfigs;
 import io.openwit.config.rules.ReloadedHeaders;
-import io.openwit.config.rules.SenderOptions;
+import io.openwit.config.rules.ResendConnectionOptions;
+import io.openwit.config.rules.StorageEndpointsReader;
 import io.openwit.follower.FollowerLifecycle;
 import io.openwit.follower.FollowerService;
 import io.openwit.follower.IsolatedFollowerService;
@@ -30,7 +30,7 @@ import io.openwit.follower.loss.LossWatchService;
 import io.openwit.follower.metastore.ArchiveTables;
 import io.openwit.follower.metastore.Metastore;
 import io.openwit.follower.metastore.MetastoreService;
-import io.openwit.follower.metastore.NodeBatches;
+import io.openwit.follower.metastore.NodeBatchQuery;
 import io.openwit.follower.metastore.NodeStart;
 import io.openwit.follower.metastore.PostgresEraser;
 import io.openwit.follower.output.OutputConfig;
@@ -81,14 +81,14 @@ final class FollowerWiring {
         this.metadata = metadata;
         target = new StorageHandoffService.Target(
                 storage.map(own -> List.of(new Destination(Destination.ONLY, own.endpoint())))
-                        .orElseGet(() -> FlightEndpoints.of(wiring.config())),
+                        .orElseGet(() -> StorageEndpointsReader.of(wiring.config())),
                 storage.map(StorageComponent::inside));
         ofArchive = buckets.open(ErasureBucket.Kind.ARCHIVE, objects::open);
         Supplier<OptionalLong> oldestStaging =
                 () -> storage.map(own -> own.store().catalogue.oldestOpenedNanos()).orElse(OptionalLong.empty());
         ofCopy = buckets.open(ErasureBucket.Kind.COPY, objects::open)
                 .map(store -> new WalCopyService.Surroundings(store, oldestStaging));
-        if (ofCopy.isPresent() && storage.isPresent() && !LakeRules.isOn(wiring.config())) {
+        if (ofCopy.isPresent() && storage.isPresent() && !LakeConfigCheck.isOn(wiring.config())) {
             LOG.warning("storage is on the disk of the WAL, so processing.wal.copy.url saves only the rows of the last"
                     + " processing.wal.copy.keep_seconds; set lake.warehouse or archive.url to save the others");
         }
@@ -96,7 +96,7 @@ final class FollowerWiring {
 
     /// The highest epoch of this node that any place behind the followers knows.
     long lastEpoch(NodeId node, boolean hasWal) throws CommandException, IOException, InterruptedException {
-        long known = new StartEpoch(wiring.config(), disk, ArchiveService.directory(wiring), wiring.clocks())
+        long known = new StartEpochFinder(wiring.config(), disk, ArchiveService.directory(wiring), wiring.clocks())
                 .floor(hasWal, metadata.lastEpoch(node, hasWal), () -> epochsInStorage(node));
         return Math.max(known, ofCopy.isPresent() ? WalCopyService.lastEpoch(wiring, ofCopy.get()) : 0);
     }
@@ -124,13 +124,13 @@ final class FollowerWiring {
         Optional<WalCopyService> copy = WalCopyService.open(wiring, disk, ofCopy, node, storage, outputs);
         FollowerCursor toPostgres = wal.follower(MetastoreService.NAME, false);
         LossWatchService losses = new LossWatchService(
-                wiring, disk, node, hadWal, new NodeBatches(metadata.database(), node.node(), node.epoch()),
+                wiring, disk, node, hadWal, new NodeBatchQuery(metadata.database(), node.node(), node.epoch()),
                 copy.map(WalCopyService::recovery));
         if (storage.isPresent()) {
             Optional<Path> ownToken = Optional.of(wiring.directory().resolve(TokenFileWatch.OWN_TOKEN_FILE));
             losses.watchStorage(
                     storage.get(), toPostgres, Optional.of(index).filter(_ -> !metadata.isNew()),
-                    SenderOptions.of(wiring.config(), ownToken.filter(disk::exists)));
+                    ResendConnectionOptions.of(wiring.config(), ownToken.filter(disk::exists)));
             storage.get().senders().forEach(sender -> erasure.add(sender.config()));
         }
         if (!configs.isEmpty()) {

@@ -8,8 +8,8 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ListenAddresses;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
-import io.openwit.base.reload.InvalidFileException;
-import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.reload.InvalidConfigFileException;
+import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.InitialMetricSeries;
 import io.openwit.config.rules.GatewayLimits;
@@ -61,7 +61,7 @@ final class GatewayComponent {
             Optional<Tokens> tokens,
             Supplier<Map<TenantId, Quota>> quotas,
             RejectedRowSink rejects,
-            IngestNodes nodes)
+            GatewayIngestNodes nodes)
             throws CommandException {
         this.wiring = wiring;
         working = wiring.threads();
@@ -107,10 +107,10 @@ final class GatewayComponent {
             return RowRulesReader.book(config);
         }
         try {
-            ReloadedFiles<RowRuleSet> rules = reloaded.open(file.get(), wiring.clocks(), wiring.telemetry());
+            WatchedConfigFiles<RowRuleSet> rules = reloaded.open(file.get(), wiring.clocks(), wiring.telemetry());
             wiring.loops().start("config-file", rules);
             return (tenant, signal) -> rules.current().of(tenant, signal);
-        } catch (InvalidFileException e) {
+        } catch (InvalidConfigFileException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);
         }
     }

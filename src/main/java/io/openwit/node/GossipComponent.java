@@ -9,15 +9,15 @@ import io.openwit.base.model.Member;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
-import io.openwit.base.reload.InvalidFileException;
+import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.telemetry.Alarm;
+import io.openwit.cluster.KnownMembersFile;
 import io.openwit.cluster.LocalMember;
-import io.openwit.cluster.MemberFile;
-import io.openwit.cluster.gossip.HostAddresses;
+import io.openwit.cluster.gossip.GossipSecret;
+import io.openwit.cluster.gossip.HostResolver;
 import io.openwit.cluster.gossip.Membership;
-import io.openwit.cluster.gossip.SharedSecret;
 import io.openwit.config.ClusterSettings;
-import io.openwit.config.rules.GossipRules;
+import io.openwit.config.rules.GossipConfigCheck;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -42,7 +42,7 @@ final class GossipComponent {
     private final Wiring wiring;
     private final LocalMember own;
     private final Membership membership;
-    private final MemberFile file;
+    private final KnownMembersFile file;
     private final StepperThreads.Group receiving;
     private final StepperThreads.Group announcing;
     private final StepperThreads.Group saving;
@@ -51,7 +51,7 @@ final class GossipComponent {
     ///
     /// @throws CommandException the port cannot be opened, or the secret cannot be read
     static Optional<GossipComponent> start(Wiring wiring, LocalMember own) throws CommandException {
-        Optional<HostPort> listen = GossipRules.listen(wiring.config());
+        Optional<HostPort> listen = GossipConfigCheck.listen(wiring.config());
         if (listen.isEmpty()) {
             // A node without a cluster sees itself.
             own.roles().forEach(role -> wiring.telemetry().metrics().nodesHealthy.labelValues(role.label()).set(1));
@@ -72,22 +72,22 @@ final class GossipComponent {
     }
 
     private GossipComponent(Wiring wiring, HostPort listen, LocalMember own) throws CommandException {
-        HostPort advertised = GossipRules.advertised(wiring.config(), listen);
+        HostPort advertised = GossipConfigCheck.advertised(wiring.config(), listen);
         List<String> seeds = wiring.get(ClusterSettings.GOSSIP_SEEDS).stream().map(HostPort::toString).toList();
-        Supplier<SharedSecret> secret = secret(wiring);
+        Supplier<GossipSecret> secret = secret(wiring);
         AtomicReference<Membership> opened = new AtomicReference<>();
         wiring.ports().open("gossip", ClusterSettings.GOSSIP_LISTEN, listen.host(), listen.port(), () -> {
             Membership bound = new Membership(
                     listen, advertised, seeds, own.joining(), secret, wiring.clocks(), wiring.random(),
                     wiring.telemetry(),
-                    new HostAddresses(InetAddress::getAllByName, wiring.virtualThreads(), wiring.clocks()));
+                    new HostResolver(InetAddress::getAllByName, wiring.virtualThreads(), wiring.clocks()));
             opened.set(bound);
             return bound.port();
         });
         this.wiring = wiring;
         this.own = own;
         membership = Objects.requireNonNull(opened.get());
-        file = new MemberFile(wiring.directory().resolve("members"), membership::knownAddresses);
+        file = new KnownMembersFile(wiring.directory().resolve("members"), membership::knownAddresses);
         receiving = wiring.threads();
         announcing = wiring.threads();
         saving = wiring.threads();
@@ -106,22 +106,22 @@ final class GossipComponent {
         saving.start("gossip-members", Job.every(SAVE_INTERVAL, wiring.clocks(), file::step));
     }
 
-    private static Supplier<SharedSecret> secret(Wiring wiring) throws CommandException {
+    private static Supplier<GossipSecret> secret(Wiring wiring) throws CommandException {
         Optional<Path> file = wiring.get(ClusterSettings.GOSSIP_SECRET);
         if (file.isEmpty()) {
-            return () -> SharedSecret.NONE;
+            return () -> GossipSecret.NONE;
         }
         try {
             return wiring.watch("gossip-secret", Alarm.GOSSIP_SECRET_FILE, file.get(), (contents, before) -> {
                 byte[] text = new String(contents.getFirst(), UTF_8).strip().getBytes(UTF_8);
-                if (text.length < SharedSecret.MIN_BYTES) {
-                    throw new InvalidFileException(file.get() + ":1: the secret must have at least "
-                            + SharedSecret.MIN_BYTES + " characters, such as the output of openssl rand -hex 32");
+                if (text.length < GossipSecret.MIN_BYTES) {
+                    throw new InvalidConfigFileException(file.get() + ":1: the secret must have at least "
+                            + GossipSecret.MIN_BYTES + " characters, such as the output of openssl rand -hex 32");
                 }
                 return before.map(old -> old.replacedBy(text, wiring.clocks().monotonicNanos()))
-                        .orElseGet(() -> new SharedSecret(text));
+                        .orElseGet(() -> new GossipSecret(text));
             });
-        } catch (InvalidFileException e) {
+        } catch (InvalidConfigFileException e) {
             throw CommandException.usage(ClusterSettings.GOSSIP_SECRET.name() + ": " + e.getMessage(), e);
         }
     }

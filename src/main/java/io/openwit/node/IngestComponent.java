@@ -15,7 +15,7 @@ import io.openwit.base.process.Wiring;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.stepper.TaskMailbox;
 import io.openwit.cluster.ReplacedNodeCheck;
-import io.openwit.cluster.SuccessorWatch;
+import io.openwit.cluster.ReplacedProcessWatch;
 import io.openwit.config.rules.MemoryPlan;
 import io.openwit.follower.FollowerLifecycle;
 import io.openwit.follower.deadletter.RecipientDeadLetters;
@@ -25,8 +25,8 @@ import io.openwit.wal.ingest.IngestConfig;
 import io.openwit.wal.ingest.IngestNode;
 import io.openwit.wal.ingest.IngestSettings;
 import io.openwit.wal.ingest.WalOpener;
-import io.openwit.wire.bulk.BulkServer;
-import io.openwit.wire.bulk.BulkSettings;
+import io.openwit.wire.bulk.IngestLinkSettings;
+import io.openwit.wire.bulk.IngestServer;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -43,7 +43,7 @@ final class IngestComponent {
     private final FollowerWiring list;
     private final IngestNode node;
     private final FollowerWiring.Open followers;
-    private final BulkServer bulk;
+    private final IngestServer bulk;
     private final StepperThreads.Group ofWal;
     private final StepperThreads.Group ofPort;
 
@@ -72,10 +72,10 @@ final class IngestComponent {
         node = WalOpener.open(wiring, config, disk, epochFloor, erasures);
         TaskMailbox writer = new TaskMailbox("the writer of the WAL", node.writeLoop());
         followers = list.open(node, config, hadWal, writer, erasure);
-        bulk = new BulkServer(
-                new HostPort(wiring.get(BulkSettings.INGEST_BIND), wiring.get(BulkSettings.INGEST_PORT)),
-                wiring.tls().server(BulkSettings.INGEST_TLS),
-                BulkServer.MAX_QUEUED_BYTES,
+        bulk = new IngestServer(
+                new HostPort(wiring.get(IngestLinkSettings.INGEST_BIND), wiring.get(IngestLinkSettings.INGEST_PORT)),
+                wiring.tls().server(IngestLinkSettings.INGEST_TLS),
+                IngestServer.MAX_QUEUED_BYTES,
                 node.node(),
                 node.fingerprintKey(),
                 node,
@@ -126,7 +126,7 @@ final class IngestComponent {
                 wiring.telemetry().alarms());
         StepperThreads.Group thread = wiring.threads();
         boolean isAlone = members.isEmpty() && wiring.get(PostgresSettings.POSTGRES).isEmpty();
-        thread.start("successor", new SuccessorWatch(
+        thread.start("successor", new ReplacedProcessWatch(
                 node.fencing(), isAlone, replacement::findSuccessor, followers.askedNanos(), replacement::yieldTo,
                 wiring.clocks()));
         return thread;
@@ -134,11 +134,12 @@ final class IngestComponent {
 
     /// Opens the Arrow API for gateways.
     void openArrowApi() throws CommandException {
-        String host = wiring.get(BulkSettings.INGEST_BIND);
-        wiring.ports().open("bulk", BulkSettings.INGEST_PORT, host, wiring.get(BulkSettings.INGEST_PORT), () -> {
-            bulk.start();
-            return bulk.port();
-        });
+        String host = wiring.get(IngestLinkSettings.INGEST_BIND);
+        wiring.ports().open("bulk", IngestLinkSettings.INGEST_PORT, host, wiring.get(IngestLinkSettings.INGEST_PORT),
+                () -> {
+                    bulk.start();
+                    return bulk.port();
+                });
         ofPort.start("bulk-access", Job.every(ListenAddresses.ACCESS_CHECK, wiring.clocks(), bulk::checkAccess));
     }
 

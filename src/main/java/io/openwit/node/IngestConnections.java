@@ -13,9 +13,9 @@ import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.cluster.ClusterRoutes;
-import io.openwit.wire.bulk.BulkClient;
-import io.openwit.wire.bulk.BulkClientConfig;
-import io.openwit.wire.bulk.BulkSettings;
+import io.openwit.wire.bulk.IngestClient;
+import io.openwit.wire.bulk.IngestClientConfig;
+import io.openwit.wire.bulk.IngestLinkSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -45,12 +45,12 @@ final class IngestConnections implements ClusterRoutes.Connector {
 
     /// The file is read again for each new stream, because an operator may have renewed the token.
     private String token() {
-        Optional<Path> file = wiring.get(BulkSettings.GATEWAY_TOKEN_FILE);
+        Optional<Path> file = wiring.get(IngestLinkSettings.GATEWAY_TOKEN_FILE);
         try {
             return file.isEmpty() ? "" : Files.readString(file.get()).strip();
         } catch (IOException e) {
             throw new UncheckedIOException(
-                    BulkSettings.GATEWAY_TOKEN_FILE.name() + ": " + file.get() + " cannot be read: "
+                    IngestLinkSettings.GATEWAY_TOKEN_FILE.name() + ": " + file.get() + " cannot be read: "
                             + FailureText.of(e),
                     e);
         }
@@ -66,7 +66,7 @@ final class IngestConnections implements ClusterRoutes.Connector {
     }
 
     /// Connects to whichever node has this address.
-    BulkClient open(HostPort address) {
+    IngestClient open(HostPort address) {
         return new Link(address, Optional.empty()).client;
     }
 
@@ -102,14 +102,14 @@ final class IngestConnections implements ClusterRoutes.Connector {
     }
 
     private final class Link implements ClusterRoutes.Connection {
-        private final BulkClient client;
+        private final IngestClient client;
         private final ShutdownDeadline.Peer peer;
         private final StepperThreads.Group thread = wiring.threads();
 
         Link(HostPort address, Optional<NodeId> node) {
-            BulkClientConfig config = BulkClientConfig.of(
+            IngestClientConfig config = IngestClientConfig.of(
                     address.host(), address.port(), IngestConnections.this::token, wiring.tls().toIngestNodes(), node);
-            client = new BulkClient(
+            client = new IngestClient(
                     config, wiring.clocks(), wiring.telemetry(), wiring.virtualThreads(), wiring.random());
             peer = wiring.stopWatch()
                     .watch("ingest node " + address, client::isAwaited, client::acceptedBatches, client::close);

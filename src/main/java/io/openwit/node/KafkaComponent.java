@@ -6,15 +6,15 @@ import io.openwit.base.model.Invariant;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
-import io.openwit.config.rules.KafkaRules;
+import io.openwit.config.rules.KafkaConfigCheck;
 import io.openwit.gateway.Gateway;
 import io.openwit.source.kafka.KafkaClient;
 import io.openwit.source.kafka.KafkaFailure;
 import io.openwit.source.kafka.KafkaSettings;
 import io.openwit.source.kafka.KafkaSource;
 import io.openwit.source.kafka.KafkaStatus;
-import io.openwit.source.kafka.KnownTopics;
-import io.openwit.source.kafka.TopicRule;
+import io.openwit.source.kafka.TopicIdFile;
+import io.openwit.source.kafka.TopicMapping;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -77,8 +77,8 @@ public final class KafkaComponent {
     }
 
     private Reader join() throws CommandException {
-        List<TopicRule> topics = KafkaRules.topics(wiring.config());
-        Map<String, String> properties = KafkaRules.properties(wiring.config());
+        List<TopicMapping> topics = KafkaConfigCheck.topics(wiring.config());
+        Map<String, String> properties = KafkaConfigCheck.properties(wiring.config());
         try {
             KafkaClient client = wiring.get(KafkaSettings.KAFKA_CLIENT).open(properties, topics);
             KafkaSource source = new KafkaSource(
@@ -87,7 +87,7 @@ public final class KafkaComponent {
                     client,
                     gateway,
                     deadLetters,
-                    new KnownTopics(new FileDisk(), wiring.directory().path()),
+                    new TopicIdFile(new FileDisk(), wiring.directory().path()),
                     wiring.clocks(),
                     wiring.telemetry(),
                     wiring.virtualThreads());

@@ -5,13 +5,13 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.MetastoreConfigException;
 import io.openwit.base.postgres.PostgresSettings;
-import io.openwit.base.postgres.address.AddressException;
+import io.openwit.base.postgres.address.PostgresAddressException;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Wiring;
-import io.openwit.config.rules.PostgresRules;
+import io.openwit.config.rules.PostgresConfigCheck;
 import io.openwit.follower.metastore.BatchTables;
 import io.openwit.follower.metastore.NodeBacklogs;
-import io.openwit.follower.metastore.StartupQueries;
+import io.openwit.follower.metastore.PostgresStartupQueries;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,7 +28,7 @@ public final class MetadataComponent {
     private final @Nullable EmbeddedPostgresStarter embedded;
     private final MetadataDatabase database;
     private final BatchTables batches;
-    private final StartupQueries queries;
+    private final PostgresStartupQueries queries;
 
     /// Does not connect yet. An embedded Postgres starts at its first use, or at [EmbeddedPostgresStarter#begin].
     MetadataComponent(Wiring wiring) throws CommandException {
@@ -40,7 +40,7 @@ public final class MetadataComponent {
         embedded = isExternal ? null : new EmbeddedPostgresStarter(wiring);
         database = embedded == null ? external(wiring) : embedded.database();
         batches = new BatchTables(database, wiring.get(PostgresSettings.METADATA_DAYS), maxBytes);
-        queries = new StartupQueries(database, wiring.telemetry().alarms());
+        queries = new PostgresStartupQueries(database, wiring.telemetry().alarms());
         wiring.stopWatch().watch(
                 "Postgres", () -> database.calls().isWaiting(), () -> database.calls().answers(),
                 () -> database.calls().abort());
@@ -52,8 +52,8 @@ public final class MetadataComponent {
         }
         try {
             return new MetadataDatabase(
-                    PostgresRules.address(wiring.config()), wiring.get(PostgresSettings.POSTGRES_CONNECTIONS));
-        } catch (AddressException e) {
+                    PostgresConfigCheck.address(wiring.config()), wiring.get(PostgresSettings.POSTGRES_CONNECTIONS));
+        } catch (PostgresAddressException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);
         }
     }
@@ -122,7 +122,7 @@ public final class MetadataComponent {
         return Optional.ofNullable(embedded);
     }
 
-    /// The last epoch of the node that Postgres knows, or a higher one; see [StartupQueries#lastEpoch].
+    /// The last epoch of the node that Postgres knows, or a higher one; see [PostgresStartupQueries#lastEpoch].
     OptionalLong lastEpoch(NodeId node, boolean hasWal) throws CommandException, InterruptedException {
         if (embedded == null && !hasWal && wiring.config().isIsolated()) {
             throw CommandException.usage("--isolated: node.data_dir has no WAL, and a new one needs Postgres");

@@ -8,7 +8,7 @@ import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.objects.RoutingObjectStore;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Wiring;
-import io.openwit.config.rules.LakeRules;
+import io.openwit.config.rules.LakeConfigCheck;
 import io.openwit.storage.config.LakeSettings;
 import java.io.IOException;
 import java.util.Optional;
@@ -33,7 +33,7 @@ final class ObjectStoreComponent {
     /// @throws CommandException the store refuses this node
     ObjectStore open(ConfigKey<Optional<ObjectUrl>> key) throws CommandException {
         if (store == null) {
-            store = new RoutingObjectStore(LakeRules.buckets(wiring.config()), wiring.telemetry().metrics());
+            store = new RoutingObjectStore(LakeConfigCheck.buckets(wiring.config()), wiring.telemetry().metrics());
         }
         try {
             store.probe(wiring.get(key).orElseThrow(), wiring.get(NodeSettings.NODE_ID_KEY).toString());

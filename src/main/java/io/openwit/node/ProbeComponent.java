@@ -1,6 +1,6 @@
 package io.openwit.node;
 
-import io.openwit.admin.ProbeServer;
+import io.openwit.admin.HealthProbeServer;
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.process.CommandException;
@@ -27,14 +27,14 @@ final class ProbeComponent {
         String host = config.get(AdminSettings.PROBES_BIND);
         int port = config.get(AdminSettings.PROBES_PORT);
         ports.open("probes", AdminSettings.PROBES_PORT, host, port, () -> {
-            ProbeServer server = new ProbeServer(host, port, isReady, clocks);
+            HealthProbeServer server = new HealthProbeServer(host, port, isReady, clocks);
             Thread thread = Thread.ofPlatform().name("probes").daemon().start(server);
             stops.add("probes", () -> stop(server, thread));
             return server.port();
         });
     }
 
-    private static void stop(ProbeServer server, Thread thread) throws InterruptedIOException {
+    private static void stop(HealthProbeServer server, Thread thread) throws InterruptedIOException {
         server.stop();
         try {
             thread.join(END_LIMIT);

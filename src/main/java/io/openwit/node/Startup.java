@@ -12,10 +12,10 @@ import io.openwit.base.process.ShutdownSteps;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
 import io.openwit.cluster.DrainState;
-import io.openwit.cluster.StartEpoch;
-import io.openwit.config.rules.FlightEndpoints;
-import io.openwit.config.rules.LakeRules;
+import io.openwit.cluster.StartEpochFinder;
+import io.openwit.config.rules.LakeConfigCheck;
 import io.openwit.config.rules.MemoryPlan;
+import io.openwit.config.rules.StorageEndpointsReader;
 import io.openwit.follower.FollowerService;
 import io.openwit.gateway.access.Tokens;
 import io.openwit.gateway.limits.Quota;
@@ -111,7 +111,7 @@ final class Startup {
         MetadataComponent metadata = beginMetadata();
         ClusterComponent cluster = joinCluster();
         Optional<StorageComponent> storage = Optional.empty();
-        if (FlightEndpoints.isStorageInside(wiring.config())) {
+        if (StorageEndpointsReader.isStorageInside(wiring.config())) {
             Optional<String> ownToken = credentials.drawOwn();
             storage = Optional.of(startStorage(cluster, ownToken));
             if (ownToken.isPresent()) {
@@ -125,7 +125,8 @@ final class Startup {
         // This port closes after the gateway, so the other members have time to learn of the stop.
         openArrowApi(ingest);
         GatewayComponent gateway =
-                startGateway(IngestNodes.ofStandalone(wiring, ingest.node(), cluster.members()), cluster, rejected);
+                startGateway(GatewayIngestNodes.ofStandalone(wiring, ingest.node(), cluster.members()), cluster,
+                        rejected);
         storage.ifPresent(own -> own.receiveFrom(gateway.gateway()));
         Optional<KafkaComponent> kafka = openClientSources(cluster, gateway, rejected);
         metadata.embedded().ifPresent(EmbeddedPostgresStarter::begin);
@@ -142,7 +143,7 @@ final class Startup {
         RejectedInputRecorder rejected = openRejectedInput();
         showAdminPages(cluster);
         stops.add("refused input", rejected::stop);
-        GatewayComponent gateway = startGateway(IngestNodes.open(wiring, cluster.members()), cluster, rejected);
+        GatewayComponent gateway = startGateway(GatewayIngestNodes.open(wiring, cluster.members()), cluster, rejected);
         cluster.drain().waitFor(() -> gateway.gateway().waiting() == 0);
         openClientSources(cluster, gateway, rejected);
         replacePredecessor(cluster);
@@ -161,7 +162,7 @@ final class Startup {
     }
 
     private ClusterComponent storageNode() throws CommandException, IOException, InterruptedException {
-        if (LakeRules.isOn(wiring.config())) {
+        if (LakeConfigCheck.isOn(wiring.config())) {
             var _ = beginMetadata();
         }
         ClusterComponent cluster = joinCluster();
@@ -212,13 +213,13 @@ final class Startup {
 
     /// The same for a node without a WAL, which takes its epoch from the clock.
     private void replacePredecessor(ClusterComponent cluster) {
-        cluster.announceEpoch(StartEpoch.ofClock(wiring.clocks()));
+        cluster.announceEpoch(StartEpochFinder.ofClock(wiring.clocks()));
     }
 
     /// @param ownToken operators restore batches to the storage of this process with it
     private StorageComponent startStorage(ClusterComponent cluster, Optional<String> ownToken)
             throws CommandException, IOException {
-        if (!LakeRules.isOn(wiring.config())) {
+        if (!LakeConfigCheck.isOn(wiring.config())) {
             return openStorage(cluster, ownToken, Optional.empty());
         }
         Lake lake = LakeOpener.open(wiring, objects, postgres.orElseThrow());
@@ -287,7 +288,8 @@ final class Startup {
         stops.add("admin pages", admin::close);
     }
 
-    private GatewayComponent startGateway(IngestNodes nodes, ClusterComponent cluster, RejectedInputRecorder rejected)
+    private GatewayComponent startGateway(GatewayIngestNodes nodes, ClusterComponent cluster,
+            RejectedInputRecorder rejected)
             throws CommandException {
         // Steps run in reverse order, so the connections close after the gateway, and also if its start fails.
         stops.add("gateway", nodes.closing()::run);

@@ -5,10 +5,10 @@ import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Wiring;
-import io.openwit.config.rules.GossipRules;
-import io.openwit.config.rules.LakeRules;
+import io.openwit.config.rules.GossipConfigCheck;
+import io.openwit.config.rules.LakeConfigCheck;
 import io.openwit.config.rules.MemoryPlan;
-import io.openwit.config.rules.RetentionRules;
+import io.openwit.config.rules.RetentionConfigCheck;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.LocalStorageConnection;
 import io.openwit.gateway.Gateway;
@@ -16,7 +16,7 @@ import io.openwit.storage.StorageNode;
 import io.openwit.storage.config.PeerConfig;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.config.StorageSettings;
-import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.lake.Lake;
 import java.io.Closeable;
 import java.io.IOException;
@@ -54,10 +54,10 @@ final class StorageComponent {
         HostPort bind = wiring.get(StorageSettings.STORAGE_BIND);
         HostPort at = lake.isEmpty()
                 ? bind
-                : LakeRules.advertised(wiring.config()).orElseGet(StorageComponent::ownAddress);
+                : LakeConfigCheck.advertised(wiring.config()).orElseGet(StorageComponent::ownAddress);
         StorageConfig config = new StorageConfig(
                 wiring.config(), wiring.directory().resolve("storage"), memory.sqlBytes(),
-                RetentionRules.ofStorage(wiring.config()), StorageConfig.Limits.of(wiring.config()),
+                RetentionConfigCheck.ofStorage(wiring.config()), StorageConfig.Limits.of(wiring.config()),
                 wiring.tls().server(StorageSettings.STORAGE_TLS),
                 new PeerConfig(at.host(), at.port(), wiring.tls().toStorage(), PeerConfig.SILENCE));
         storage = new StorageNode(
@@ -106,7 +106,7 @@ final class StorageComponent {
         return storage;
     }
 
-    DiskStore store() {
+    StorageState store() {
         return storage.store();
     }
 
@@ -114,7 +114,7 @@ final class StorageComponent {
     FlightEndpoint endpoint() {
         String host = wiring.get(StorageSettings.STORAGE_BIND).host();
         return new FlightEndpoint(
-                GossipRules.isAnyAddress(host) ? "127.0.0.1" : host, storage.port(),
+                GossipConfigCheck.isAnyAddress(host) ? "127.0.0.1" : host, storage.port(),
                 wiring.tls().server(StorageSettings.STORAGE_TLS).isPresent());
     }
 

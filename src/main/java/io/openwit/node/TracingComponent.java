@@ -4,12 +4,12 @@ import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ProcessSettings;
 import io.openwit.base.process.Wiring;
-import io.openwit.base.reload.InvalidFileException;
+import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.SpanExport;
-import io.openwit.base.tls.Certificates;
+import io.openwit.base.tls.NodeCertificates;
 import io.openwit.base.tls.TlsFiles;
-import io.openwit.config.rules.TracingRules;
+import io.openwit.config.rules.TracingConfigCheck;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -33,23 +33,23 @@ final class TracingComponent {
                     wiring.get(NodeSettings.NODE_ID_KEY),
                     wiring.get(ProcessSettings.TRACING_RATIO),
                     wiring.telemetry()));
-        } catch (InvalidFileException e) {
+        } catch (InvalidConfigFileException e) {
             throw CommandException.usage("observability.tracing: " + e.getMessage(), e);
         }
     }
 
-    private static Optional<Supplier<String>> token(Wiring wiring) throws InvalidFileException {
+    private static Optional<Supplier<String>> token(Wiring wiring) throws InvalidConfigFileException {
         Optional<Path> file = wiring.get(ProcessSettings.TRACING_TOKEN_FILE);
         if (file.isEmpty()) {
             return Optional.empty();
         }
         return Optional.of(wiring.watch("tracing-token", Alarm.TRACING_TOKEN_FILE, file.get(),
-                (contents, _) -> TracingRules.token(file.get(), contents.getFirst())));
+                (contents, _) -> TracingConfigCheck.token(file.get(), contents.getFirst())));
     }
 
-    private static Optional<SpanExport.Trust> trust(Wiring wiring) throws InvalidFileException {
-        TlsFiles files = TracingRules.authorities(wiring.config());
-        Certificates certificates = wiring.tls().certificates();
+    private static Optional<SpanExport.Trust> trust(Wiring wiring) throws InvalidConfigFileException {
+        TlsFiles files = TracingConfigCheck.authorities(wiring.config());
+        NodeCertificates certificates = wiring.tls().certificates();
         var check = certificates.trustManager(files);
         return check.isEmpty()
                 ? Optional.empty()

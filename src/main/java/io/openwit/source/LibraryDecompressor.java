@@ -1,6 +1,6 @@
 package io.openwit.source;
 
-import io.openwit.base.disk.BlockInput;
+import io.openwit.base.disk.BlockInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Decompresses with the stream of a library, and turns its exceptions into [CorruptBodyException]. Exceptions of the
 /// body's own stream pass through. Not thread-safe.
-final class LibraryDecompressor extends BlockInput {
+final class LibraryDecompressor extends BlockInputStream {
     private final Body body;
     private final String format;
     private final Library library;

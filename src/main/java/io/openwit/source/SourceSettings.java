@@ -1,13 +1,13 @@
 package io.openwit.source;
 
-import static io.openwit.base.keys.ValueType.BOOLEAN;
+import static io.openwit.base.keys.ConfigValueType.BOOLEAN;
 
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.KeySection;
+import io.openwit.base.keys.ConfigKeySection;
 
 /// The keys that open and close the sources.
 public final class SourceSettings {
-    public static final KeySection SECTION = new KeySection();
+    public static final ConfigKeySection SECTION = new ConfigKeySection();
 
     public static final ConfigKey<Boolean> GRPC_ENABLED = SECTION.key(
             "ingestion.sources.grpc.enabled", BOOLEAN, true,

@@ -2,15 +2,15 @@ package io.openwit.storage;
 
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
-import io.openwit.storage.config.LakeMaintainer;
+import io.openwit.storage.config.LakeMaintenanceMode;
 import io.openwit.storage.config.LakeSettings;
-import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeCommitter;
 import io.openwit.storage.lake.erase.DataFileRewriter;
 import io.openwit.storage.lake.erase.ErasureAwareStepper;
 import io.openwit.storage.lake.erase.LakeErasure;
-import io.openwit.storage.lake.erase.TenantRetention;
+import io.openwit.storage.lake.erase.LakeTenantRetention;
 import io.openwit.storage.lake.maintenance.LakeMaintenance;
 import java.io.IOException;
 import java.util.List;
@@ -38,14 +38,15 @@ public final class LakeThreads {
     ///
     /// @param erasure gets its parts before the threads start
     /// @return ends the maintenance; the caller runs it before the store is closed
-    public Runnable maintainWith(DiskStore store, Consumer<LakeErasure.Parts> erasure) {
-        boolean isExternal = wiring.get(LakeSettings.LAKE_MAINTENANCE) == LakeMaintainer.EXTERNAL;
+    public Runnable maintainWith(StorageState store, Consumer<LakeErasure.Parts> erasure) {
+        boolean isExternal = wiring.get(LakeSettings.LAKE_MAINTENANCE) == LakeMaintenanceMode.EXTERNAL;
         LakeMaintenance maintenance =
                 new LakeMaintenance(lake, store, isExternal, committer::holdsLease, wiring.random());
         DataFileRewriter rewriter = new DataFileRewriter(lake, committer, store, wiring.random());
         ErasureAwareStepper tasks = new ErasureAwareStepper(maintenance);
         ErasureAwareStepper days =
-                new ErasureAwareStepper(new TenantRetention(rewriter, committer::holdsLease, store.retention::dropped));
+                new ErasureAwareStepper(
+                        new LakeTenantRetention(rewriter, committer::holdsLease, store.retention::dropped));
         erasure.accept(new LakeErasure.Parts(rewriter, store, List.of(tasks, days)));
         StepperThreads.Group threads = wiring.threads();
         threads.start("lake-maintenance", tasks);

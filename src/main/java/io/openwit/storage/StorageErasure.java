@@ -2,7 +2,7 @@ package io.openwit.storage;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.stepper.TaskMailbox;
-import io.openwit.storage.files.StoredTenant;
+import io.openwit.storage.files.TenantStorageFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by one thread, which is none of those of storage.
 public final class StorageErasure {
-    private final StoredTenant files;
+    private final TenantStorageFiles files;
     private final TaskMailbox stagingWriter;
     private final TaskMailbox housekeeper;
 
@@ -24,7 +24,7 @@ public final class StorageErasure {
     /// The temporary files at the first call of [#awaitCopies]; null before it.
     private @Nullable List<Path> copies;
 
-    public StorageErasure(StoredTenant files, TaskMailbox stagingWriter, TaskMailbox housekeeper) {
+    public StorageErasure(TenantStorageFiles files, TaskMailbox stagingWriter, TaskMailbox housekeeper) {
         this.files = files;
         this.stagingWriter = stagingWriter;
         this.housekeeper = housekeeper;

@@ -15,27 +15,27 @@ import io.openwit.base.stepper.TaskMailbox;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.config.StorageSettings;
-import io.openwit.storage.files.DiskStore;
-import io.openwit.storage.files.StoredTenant;
+import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.TenantStorageFiles;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.scan.LakeCache;
 import io.openwit.storage.maintenance.ConversionTarget;
-import io.openwit.storage.maintenance.LocalConversion;
+import io.openwit.storage.maintenance.LocalParquetConversion;
 import io.openwit.storage.maintenance.ParquetConverter;
 import io.openwit.storage.maintenance.ParquetHousekeeper;
 import io.openwit.storage.maintenance.ParquetScrubber;
 import io.openwit.storage.peers.LakeReader;
 import io.openwit.storage.peers.PeerAnnouncer;
 import io.openwit.storage.peers.StagedRowService;
-import io.openwit.storage.publish.LakeConversion;
 import io.openwit.storage.publish.LakeLedgerWatch;
+import io.openwit.storage.publish.StagedBatchPublisher;
 import io.openwit.storage.publish.move.ImportLimits;
 import io.openwit.storage.publish.move.LakeImport;
-import io.openwit.storage.receive.BatchCheck;
 import io.openwit.storage.receive.FlightServers;
+import io.openwit.storage.receive.IncomingBatchValidator;
 import io.openwit.storage.receive.SharedSenderEndpoints;
 import io.openwit.storage.receive.StagingWriter;
-import io.openwit.storage.sql.ForeignBatches;
+import io.openwit.storage.sql.ForeignFileBatchReader;
 import io.openwit.storage.sql.SqlQuery;
 import io.openwit.storage.sql.SqlStore;
 import io.openwit.storage.sql.StagedRowCopies;
@@ -67,7 +67,7 @@ public final class StorageNode implements AutoCloseable {
     private final ParquetConverter converter;
     private final TaskMailbox stagingWriterMailbox;
     private final TaskMailbox housekeeper;
-    private final DiskStore store;
+    private final StorageState store;
     private final Optional<LakeParts> inLake;
     private final SharedSenderEndpoints shared;
     private final FlightServers servers;
@@ -75,14 +75,14 @@ public final class StorageNode implements AutoCloseable {
 
     /// The parts that only a storage with a lake has.
     private record LakeParts(
-            LakeReader reader, LakeConversion publisher, LakeLedgerWatch watch, PeerAnnouncer announcer,
+            LakeReader reader, StagedBatchPublisher publisher, LakeLedgerWatch watch, PeerAnnouncer announcer,
             LakeImport importer) {
         static LakeParts open(
-                DiskStore store, Lake lake, StagedRowCopies copies, Stepper housekeeper, RandomGenerator random,
+                StorageState store, Lake lake, StagedRowCopies copies, Stepper housekeeper, RandomGenerator random,
                 Executor threads)
                 throws IOException {
             LakeReader reader = new LakeReader(store, copies, lake, random, threads);
-            LakeConversion publisher = new LakeConversion(store, lake, random, threads);
+            StagedBatchPublisher publisher = new StagedBatchPublisher(store, lake, random, threads);
             LakeLedgerWatch watch = new LakeLedgerWatch(store, lake, publisher);
             store.known.publishTo(watch);
             ImportLimits limits = ImportLimits.ofHeap(Runtime.getRuntime().maxMemory());
@@ -107,7 +107,7 @@ public final class StorageNode implements AutoCloseable {
             throws IOException {
         this.executor = executor;
         try {
-            store = DiskStore.open(disk, config, clocks, telemetry);
+            store = StorageState.open(disk, config, clocks, telemetry);
             opened.push(store);
             StagedRowCopies copies = new StagedRowCopies(store);
             opened.push(copies);
@@ -127,9 +127,10 @@ public final class StorageNode implements AutoCloseable {
             opened.push(stagingWriter);
             inLake.ifPresent(its -> its.watch.afterEachReport(stagingWriter::checkSettledInLake));
             shared = new SharedSenderEndpoints(store);
-            BatchCheck check = new BatchCheck(allocator, config.limits().batchBytes());
+            IncomingBatchValidator check = new IncomingBatchValidator(allocator, config.limits().batchBytes());
             servers = new FlightServers(store, tokens, check, stagingWriter, shared);
-            ConversionTarget conversion = inLake.isPresent() ? inLake.get().publisher : new LocalConversion(store);
+            ConversionTarget conversion =
+                    inLake.isPresent() ? inLake.get().publisher : new LocalParquetConversion(store);
             converter = new ParquetConverter(store, conversion, converted -> {
                 copies.converted(converted);
                 stagingWriter.roomMade();
@@ -247,8 +248,8 @@ public final class StorageNode implements AutoCloseable {
     }
 
     /// For a repair of the lake.
-    public ForeignBatches foreignBatches() {
-        return new ForeignBatches(store.layout.temporary());
+    public ForeignFileBatchReader foreignBatches() {
+        return new ForeignFileBatchReader(store.layout.temporary());
     }
 
     public boolean hasLake() {
@@ -275,12 +276,12 @@ public final class StorageNode implements AutoCloseable {
         lakeImport().ifPresent(importer -> importer.obey(erased));
     }
 
-    public StoredTenant.Size sizeOf(TenantId tenant) throws IOException {
-        return new StoredTenant(store, tenant).size();
+    public TenantStorageFiles.Size sizeOf(TenantId tenant) throws IOException {
+        return new TenantStorageFiles(store, tenant).size();
     }
 
     public StorageErasure erasureOf(TenantId tenant) {
-        return new StorageErasure(new StoredTenant(store, tenant), stagingWriterMailbox, housekeeper);
+        return new StorageErasure(new TenantStorageFiles(store, tenant), stagingWriterMailbox, housekeeper);
     }
 
     /// The files in quarantine that may have rows of any tenant.
@@ -299,7 +300,7 @@ public final class StorageNode implements AutoCloseable {
     }
 
     /// For the threads that keep the lake.
-    public DiskStore store() {
+    public StorageState store() {
         return store;
     }
 

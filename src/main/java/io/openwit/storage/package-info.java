@@ -1,7 +1,7 @@
 /// The storage endpoint that ships with OpenWit: it receives Arrow Flight, stores Parquet and answers SQL.
 ///
 /// ```
-///  receive      DoPut ─► FlightService ─► BatchCheck ─► StagingWriter ──force──► PutResult
+///  receive      DoPut ─► FlightService ─► IncomingBatchValidator ─► StagingWriter ──force──► PutResult
 ///                      ┌───── landing/NNNN.land ──────────────┘
 ///                      ▼
 ///  maintenance  ParquetConverter ─► parquet/tenant=T/signal=S/day=D/NNNN.parquet

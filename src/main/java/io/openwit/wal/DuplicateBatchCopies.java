@@ -33,7 +33,7 @@ final class DuplicateBatchCopies {
     }
 
     /// Whether the frame is a copy of a batch that was delivered before.
-    boolean skips(FrameHead head) {
+    boolean skips(FrameHeader head) {
         boolean originalDelivered = head.original() >= bornAt && !segments.quarantine().covers(head.original());
         // Compares positions, because a follower that was rewound to a copy must get this copy again.
         long firstCopy = delivered.getOrDefault(head.original(), Long.MAX_VALUE);
@@ -45,7 +45,7 @@ final class DuplicateBatchCopies {
     /// and the next start writes the copy.
     ///
     /// @param at the segment of the frame
-    boolean haveCopyOf(Segment at, FrameHead head) throws IOException {
+    boolean haveCopyOf(Segment at, FrameHeader head) throws IOException {
         for (Segment next : segments.oldestFirst()) {
             boolean holdsGroups = next.end() - next.first() > SegmentHeader.BLOCK_BYTES;
             if (next.number() > at.number() && holdsGroups && next.hasRows()) {
@@ -59,13 +59,13 @@ final class DuplicateBatchCopies {
         return false;
     }
 
-    private static boolean firstGroupCopies(FrameIterator in, long limit, FrameHead head) throws IOException {
-        GroupHeader first = in.nextGroup(limit);
-        if (first == null || first.kind() != GroupHeader.Kind.COPY) {
+    private static boolean firstGroupCopies(FrameIterator in, long limit, FrameHeader head) throws IOException {
+        WalGroupHeader first = in.nextGroup(limit);
+        if (first == null || first.kind() != WalGroupHeader.Kind.COPY) {
             return false;
         }
         while (in.hasFrames()) {
-            FrameHead copy = in.nextFrame(limit);
+            FrameHeader copy = in.nextFrame(limit);
             if (copy != null && copy.original() == head.original()) {
                 return true;
             }

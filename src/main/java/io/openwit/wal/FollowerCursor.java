@@ -20,7 +20,7 @@ public final class FollowerCursor {
     private final WalCapacity capacity;
     private final String name;
     private final boolean needsRows;
-    private final PositionFile file;
+    private final FollowerPositionFile file;
     private final FrameCursor cursor;
     private final Wakeup wakeup = new Wakeup();
     private volatile long durable;
@@ -34,7 +34,7 @@ public final class FollowerCursor {
     }
 
     /// @param bornAt as for [FrameCursor]
-    FollowerCursor(Segments segments, WalCapacity capacity, String name, boolean needsRows, PositionFile file,
+    FollowerCursor(Segments segments, WalCapacity capacity, String name, boolean needsRows, FollowerPositionFile file,
             long start, long bornAt) {
         this.segments = segments;
         this.capacity = capacity;

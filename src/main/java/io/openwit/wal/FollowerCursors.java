@@ -66,8 +66,8 @@ public final class FollowerCursors implements Iterable<FollowerCursor> {
                 throw new IllegalStateException("WAL reader is open already: " + name);
             }
         }
-        PositionFile file = PositionFile.open(disk, path(name));
-        Optional<PositionFile.Value> known = file.read();
+        FollowerPositionFile file = FollowerPositionFile.open(disk, path(name));
+        Optional<FollowerPositionFile.Value> known = file.read();
         if (file.damaged()) {
             telemetry
                     .alarms()
@@ -95,8 +95,8 @@ public final class FollowerCursors implements Iterable<FollowerCursor> {
     }
 
     /// Where a follower with this stored position begins.
-    private long start(boolean needsRows, Optional<PositionFile.Value> known) {
-        long position = known.map(PositionFile.Value::position).orElse(0L);
+    private long start(boolean needsRows, Optional<FollowerPositionFile.Value> known) {
+        long position = known.map(FollowerPositionFile.Value::position).orElse(0L);
         boolean nothingWasKept = known.isEmpty() || isReleased(known.get());
         return nothingWasKept ? Math.max(position, segments.oldest(needsRows)) : position;
     }
@@ -121,21 +121,21 @@ public final class FollowerCursors implements Iterable<FollowerCursor> {
 
     // --- stored positions
 
-    static boolean isReleased(PositionFile.Value value) {
+    static boolean isReleased(FollowerPositionFile.Value value) {
         return Arrays.equals(value.note(), RELEASED);
     }
 
     /// Whether segments are kept for the follower that has stored this value.
-    static boolean keepsRows(PositionFile.Value value) {
+    static boolean keepsRows(FollowerPositionFile.Value value) {
         return Arrays.equals(value.note(), KEEP_ROWS);
     }
 
-    private Optional<PositionFile.Value> stored(String name) throws IOException {
-        return disk.exists(path(name)) ? PositionFile.peek(disk, path(name)) : Optional.empty();
+    private Optional<FollowerPositionFile.Value> stored(String name) throws IOException {
+        return disk.exists(path(name)) ? FollowerPositionFile.peek(disk, path(name)) : Optional.empty();
     }
 
     private void store(String name, long position, byte[] note) throws IOException {
-        try (PositionFile file = PositionFile.open(disk, path(name))) {
+        try (FollowerPositionFile file = FollowerPositionFile.open(disk, path(name))) {
             file.write(position, note);
         }
     }
@@ -158,7 +158,7 @@ public final class FollowerCursors implements Iterable<FollowerCursor> {
     /// The highest position that any follower has ever stored. Raises an alarm if it is behind the end of the WAL.
     long farthest(long walEnd) throws IOException {
         long farthest = new WalFiles(disk, directory).farthestPosition();
-        if (farthest > GroupHeader.aligned(walEnd)) {
+        if (farthest > WalGroupHeader.aligned(walEnd)) {
             telemetry
                     .alarms()
                     .raise(
@@ -181,7 +181,7 @@ public final class FollowerCursors implements Iterable<FollowerCursor> {
     /// batch stands there.
     public Optional<Missed> missed(String name) throws IOException {
         long first =
-                stored(name).filter(FollowerCursors::isReleased).map(PositionFile.Value::position)
+                stored(name).filter(FollowerCursors::isReleased).map(FollowerPositionFile.Value::position)
                         .orElse(Long.MAX_VALUE);
         long end = segments.oldest(true);
         if (first >= end || isEmpty(first, end)) {
@@ -223,7 +223,7 @@ public final class FollowerCursors implements Iterable<FollowerCursor> {
     /// Releases a follower that is not open: nothing is kept for it any more. When it is opened again, it begins where
     /// it was, or at the oldest segment if that is later.
     public void release(String name) throws IOException {
-        Optional<PositionFile.Value> at = stored(name);
+        Optional<FollowerPositionFile.Value> at = stored(name);
         if (at.isPresent() && !isReleased(at.get())) {
             // Move past padding, end marks and copies. Once the segments are gone, they could not be told from batches.
             long from = at.get().position();

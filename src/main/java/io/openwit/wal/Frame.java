@@ -2,7 +2,7 @@ package io.openwit.wal;
 
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.BatchOrigin;
+import io.openwit.base.model.GatewayBatchName;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
@@ -14,13 +14,13 @@ import java.util.Optional;
 public final class Frame {
     private final FrameCursor cursor;
     private final Segment segment;
-    private final FrameHead head;
+    private final FrameHeader head;
     private final BatchId id;
-    private final GroupHeader group;
+    private final WalGroupHeader group;
     private final int framesLeft;
 
     /// @param framesLeft in the group, with this frame
-    Frame(FrameCursor cursor, Segment segment, FrameHead head, GroupHeader group, int framesLeft) {
+    Frame(FrameCursor cursor, Segment segment, FrameHeader head, WalGroupHeader group, int framesLeft) {
         this.cursor = cursor;
         this.segment = segment;
         this.head = head;
@@ -64,8 +64,8 @@ public final class Frame {
     }
 
     /// The name that the gateway gave to the batch, with the number of its duplicates here.
-    public Optional<BatchOrigin> origin() {
-        return head.header().origin().map(name -> new BatchOrigin(name, head.duplicates()));
+    public Optional<GatewayBatchName> origin() {
+        return head.header().origin().map(name -> new GatewayBatchName(name, head.duplicates()));
     }
 
     /// The header is lent: its data about single rows, parts and times is valid until the follower is called again.
@@ -128,7 +128,7 @@ public final class Frame {
     /// @throws IOException the rows cannot be read, or the segment was recycled in the meantime
     /// @throws IllegalStateException the follower was opened without rows
     public ByteBuffer rows() throws IOException {
-        return GroupReader.copyOf(lentRows());
+        return WalGroupReader.copyOf(lentRows());
     }
 
     /// Like [#rows], but in the follower's read buffer or in the [TailCache]: valid until the follower is used again,

@@ -36,7 +36,7 @@ final class FrameCursor implements Closeable {
 
     private @Nullable FrameIterator walk;
     private FollowerCursor.LossListener onLoss = (_, _) -> {};
-    private @Nullable GroupHeader group;
+    private @Nullable WalGroupHeader group;
 
     /// The read buffer, handed from one file's reader to the next.
     private ByteBuffer buffer = NO_BUFFER;
@@ -231,8 +231,8 @@ final class FrameCursor implements Closeable {
 
     private @Nullable String open(Segment candidate, Path path) throws IOException {
         try {
-            int chunk = withRows ? GroupReader.CHUNK_WITH_ROWS : GroupReader.CHUNK_HEADS;
-            GroupReader in = GroupReader.open(segments.disk(), path, chunk, buffer);
+            int chunk = withRows ? WalGroupReader.CHUNK_WITH_ROWS : WalGroupReader.CHUNK_HEADS;
+            WalGroupReader in = WalGroupReader.open(segments.disk(), path, chunk, buffer);
             if (in.header().nonce() != candidate.header().nonce()) {
                 in.close();
                 return "the file belongs to another segment";
@@ -286,7 +286,7 @@ final class FrameCursor implements Closeable {
             }
             return closed;
         }
-        GroupHeader next = in.nextGroup(limit);
+        WalGroupHeader next = in.nextGroup(limit);
         if (next == null) {
             if (!readsElsewhere(in, at)) {
                 passOverGroup(in, at, limit);
@@ -329,11 +329,11 @@ final class FrameCursor implements Closeable {
 
     /// The next frame of the group, or null if it was skipped.
     private @Nullable Frame nextFrame(FrameIterator in, Segment at, Predicate<Frame> wanted) throws IOException {
-        GroupHeader of = Objects.requireNonNull(group);
+        WalGroupHeader of = Objects.requireNonNull(group);
         long limit = groupsEnd(in, at);
         long offset = in.nextFrameAt();
         int framesLeft = in.framesLeft();
-        FrameHead head = in.nextFrame(limit, withRows ? this::keepHead : UnaryOperator.identity());
+        FrameHeader head = in.nextFrame(limit, withRows ? this::keepHead : UnaryOperator.identity());
         if (head == null) {
             if (!readsElsewhere(in, at)) {
                 passOverFrames(in, at, offset);
@@ -359,7 +359,7 @@ final class FrameCursor implements Closeable {
         return lastHead.put(view).flip();
     }
 
-    private void passOverRows(FrameIterator in, Segment at, FrameHead head, long offset) throws IOException {
+    private void passOverRows(FrameIterator in, Segment at, FrameHeader head, long offset) throws IOException {
         long behind = head.position() + head.logLength();
         if (copies.haveCopyOf(at, head)) {
             // Read the rest of the group from its copy too, so that no batch overtakes another.
@@ -390,7 +390,7 @@ final class FrameCursor implements Closeable {
 
     /// The rows of a frame that this cursor has delivered. They are valid until the cursor is used again, or longer
     /// after [#leaveRows].
-    ByteBuffer rows(Segment of, FrameHead head) throws IOException {
+    ByteBuffer rows(Segment of, FrameHeader head) throws IOException {
         if (!withRows) {
             throw new IllegalStateException("this WAL reader was opened without rows");
         }
@@ -401,12 +401,12 @@ final class FrameCursor implements Closeable {
         if (in != null && of.equals(segment)) {
             return rows(in.reader(), of, head);
         }
-        try (GroupReader other = GroupReader.open(segments.disk(), of.path(), GroupReader.CHUNK_HEADS)) {
+        try (WalGroupReader other = WalGroupReader.open(segments.disk(), of.path(), WalGroupReader.CHUNK_HEADS)) {
             return rows(other, of, head);
         }
     }
 
-    private static ByteBuffer rows(GroupReader in, Segment of, FrameHead head) throws IOException {
+    private static ByteBuffer rows(WalGroupReader in, Segment of, FrameHeader head) throws IOException {
         ByteBuffer rows =
                 in.header().nonce() == of.header().nonce() ? in.rowsOf(head, of.end() - of.first()) : null;
         if (rows == null) {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// The iterator does not diagnose: it returns null where no whole group or frame stands. The caller knows whether that
 /// is the end, a torn tail or damage, and where to go on.
 final class FrameIterator implements Closeable {
-    private final GroupReader in;
+    private final WalGroupReader in;
     private long nextGroupAt = SegmentHeader.BLOCK_BYTES;
     private long nextFrameAt;
     private long framesEnd;
@@ -31,7 +31,7 @@ final class FrameIterator implements Closeable {
         void visit(T header) throws IOException;
     }
 
-    FrameIterator(GroupReader in) {
+    FrameIterator(WalGroupReader in) {
         this.in = in;
     }
 
@@ -39,10 +39,10 @@ final class FrameIterator implements Closeable {
     ///
     /// @throws DamagedSegmentException the first block is damaged
     static FrameIterator overHeads(Disk disk, Path path) throws IOException {
-        return new FrameIterator(GroupReader.open(disk, path, GroupReader.CHUNK_HEADS));
+        return new FrameIterator(WalGroupReader.open(disk, path, WalGroupReader.CHUNK_HEADS));
     }
 
-    GroupReader reader() {
+    WalGroupReader reader() {
         return in;
     }
 
@@ -64,13 +64,13 @@ final class FrameIterator implements Closeable {
     /// @param limit end of the groups in this file
     /// @return null if no whole group header stands at [#nextGroupAt]; the walk has not moved
     @Nullable
-    GroupHeader nextGroup(long limit) throws IOException {
-        GroupHeader group = in.groupAt(nextGroupAt, limit);
+    WalGroupHeader nextGroup(long limit) throws IOException {
+        WalGroupHeader group = in.groupAt(nextGroupAt, limit);
         if (group != null) {
-            nextFrameAt = nextGroupAt + GroupHeader.BYTES;
+            nextFrameAt = nextGroupAt + WalGroupHeader.BYTES;
             framesEnd = nextFrameAt + group.length();
             framesLeft = group.count();
-            nextGroupAt = in.header().heads() ? framesEnd : GroupHeader.aligned(framesEnd);
+            nextGroupAt = in.header().heads() ? framesEnd : WalGroupHeader.aligned(framesEnd);
         }
         return group;
     }
@@ -81,7 +81,7 @@ final class FrameIterator implements Closeable {
     /// @param damagedAt offset of the damaged group
     /// @return the new [#nextGroupAt]
     long passOver(long damagedAt, long limit) throws IOException {
-        long next = in.header().heads() ? -1 : in.search(damagedAt + GroupHeader.ALIGNMENT, limit);
+        long next = in.header().heads() ? -1 : in.search(damagedAt + WalGroupHeader.ALIGNMENT, limit);
         moveTo(next < 0 ? limit : next);
         return nextGroupAt;
     }
@@ -90,10 +90,10 @@ final class FrameIterator implements Closeable {
     ///
     /// @return the last of these groups; null if there is none
     @Nullable
-    GroupHeader eachGroup(long limit, Skipped damage, Visitor<GroupHeader> visitor) throws IOException {
-        GroupHeader last = null;
+    WalGroupHeader eachGroup(long limit, Skipped damage, Visitor<WalGroupHeader> visitor) throws IOException {
+        WalGroupHeader last = null;
         for (long at = nextGroupAt; at < limit; at = nextGroupAt) {
-            GroupHeader group = nextGroup(limit);
+            WalGroupHeader group = nextGroup(limit);
             if (group == null) {
                 damage.skipped(at, passOver(at, limit), "no whole group");
             } else {
@@ -107,9 +107,9 @@ final class FrameIterator implements Closeable {
     // --- frames of the current group
 
     /// Visits the remaining frames, up to a damaged one. A head is valid only during its visit.
-    void eachFrame(long limit, Skipped damage, Visitor<FrameHead> visitor) throws IOException {
+    void eachFrame(long limit, Skipped damage, Visitor<FrameHeader> visitor) throws IOException {
         while (hasFrames()) {
-            FrameHead head = nextFrame(limit);
+            FrameHeader head = nextFrame(limit);
             if (head == null) {
                 damage.skipped(nextFrameAt, framesEnd, "no whole frame");
             } else {
@@ -146,18 +146,18 @@ final class FrameIterator implements Closeable {
 
     /// The head of the next frame, which is valid until the reader is used again.
     @Nullable
-    FrameHead nextFrame(long limit) throws IOException {
+    FrameHeader nextFrame(long limit) throws IOException {
         return nextFrame(limit, UnaryOperator.identity());
     }
 
     /// The head of the next frame.
     ///
-    /// @param copy as for [GroupReader#headAt]
+    /// @param copy as for [WalGroupReader#headAt]
     /// @return null if the frame is damaged; the rest of its group is skipped, because the frame's length cannot be
     ///     trusted
     @Nullable
-    FrameHead nextFrame(long limit, UnaryOperator<ByteBuffer> copy) throws IOException {
-        FrameHead head = in.headAt(nextFrameAt, framesEnd, limit, copy);
+    FrameHeader nextFrame(long limit, UnaryOperator<ByteBuffer> copy) throws IOException {
+        FrameHeader head = in.headAt(nextFrameAt, framesEnd, limit, copy);
         if (head == null) {
             framesLeft = 0;
         } else {

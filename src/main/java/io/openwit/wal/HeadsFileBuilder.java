@@ -20,7 +20,7 @@ final class HeadsFileBuilder {
     private static final int MAX_HEAD_BYTES = 4096;
 
     private final Memory memory;
-    private final HeadsWriter heads;
+    private final HeadersOnlySegmentWriter heads;
     private int lastCrc;
     private boolean givenUp;
 
@@ -52,20 +52,20 @@ final class HeadsFileBuilder {
         }
     }
 
-    /// @param writer as for [HeadsWriter]
-    HeadsFileBuilder(GroupWriter writer, long nonce, Memory memory) {
+    /// @param writer as for [HeadersOnlySegmentWriter]
+    HeadsFileBuilder(WalGroupWriter writer, long nonce, Memory memory) {
         this.memory = memory;
-        heads = new HeadsWriter(writer, this::append, nonce);
+        heads = new HeadersOnlySegmentWriter(writer, this::append, nonce);
     }
 
-    /// Begins a group, as [HeadsWriter#begin].
+    /// Begins a group, as [HeadersOnlySegmentWriter#begin].
     void begin(long first, long logAgeNanos) {
         if (!givenUp()) {
             heads.begin(first, logAgeNanos);
         }
     }
 
-    void add(FrameHead head) {
+    void add(FrameHeader head) {
         if (!givenUp() && head.headBytes() > MAX_HEAD_BYTES) {
             giveUp();
         }
@@ -75,9 +75,9 @@ final class HeadsFileBuilder {
     }
 
     /// Ends a group that was written. A heads file has no end marks, so only the crc of an end mark is kept.
-    void end(GroupHeader.Kind kind, long epoch, long sequence, int crc, WalClock.Stamp stamp) throws IOException {
+    void end(WalGroupHeader.Kind kind, long epoch, long sequence, int crc, WalClock.Stamp stamp) throws IOException {
         lastCrc = crc;
-        if (!givenUp() && kind != GroupHeader.Kind.END_MARK) {
+        if (!givenUp() && kind != WalGroupHeader.Kind.END_MARK) {
             heads.end(kind, epoch, sequence, stamp);
         }
     }

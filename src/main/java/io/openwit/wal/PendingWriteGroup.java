@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 final class PendingWriteGroup {
     private final int incarnation;
     private final long epoch;
-    private final GroupWriter writer = new GroupWriter();
-    private final GroupWriter headsWriter = new GroupWriter();
+    private final WalGroupWriter writer = new WalGroupWriter();
+    private final WalGroupWriter headsWriter = new WalGroupWriter();
     private final HeadsFileBuilder.Memory headsMemory = new HeadsFileBuilder.Memory();
 
     private WalClock.@Nullable Stamp stamp;
@@ -53,7 +53,7 @@ final class PendingWriteGroup {
 
     /// Adds a copy of a frame that an earlier start has written.
     void add(WalRecovery.Recovered frame) {
-        FrameHead head = frame.head();
+        FrameHeader head = frame.head();
         heads().add(writer.add(head.epoch(), head.sequence(), head.incarnation(), head.original(), frame.entry()));
     }
 
@@ -75,9 +75,10 @@ final class PendingWriteGroup {
     /// would have to read the page if it is not in the cache.
     ///
     /// @return crc of the group's header
-    int write(DiskFile file, long offset, GroupHeader.Kind kind, int previousCrc) throws IOException {
+    int write(DiskFile file, long offset, WalGroupHeader.Kind kind, int previousCrc) throws IOException {
         WalClock.Stamp begun = Objects.requireNonNull(stamp);
-        int crc = writer.write(file::write, offset, GroupHeader.ALIGNMENT, kind, epoch, sequence, previousCrc, begun);
+        int crc =
+                writer.write(file::write, offset, WalGroupHeader.ALIGNMENT, kind, epoch, sequence, previousCrc, begun);
         heads().end(kind, epoch, sequence, crc, begun);
         sequence++;
         return crc;

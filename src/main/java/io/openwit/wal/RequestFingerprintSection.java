@@ -88,7 +88,7 @@ final class RequestFingerprintSection {
     private void beginRun(TenantId newTenant) {
         tenant = newTenant;
         byte[] name = newTenant.value().getBytes(US_ASCII);
-        byte[] padded = Arrays.copyOf(name, FrameHead.padded(name.length));
+        byte[] padded = Arrays.copyOf(name, FrameHeader.padded(name.length));
         ensure(RUN_FIXED_BYTES + padded.length);
         countAt = out.position() + RUN_PARTS_AT;
         out.putLong(logAgeNanos).putInt(name.length).putInt(0).put(padded);
@@ -124,7 +124,7 @@ final class RequestFingerprintSection {
                 long logAge = in.getLong();
                 byte[] name = new byte[in.getInt()];
                 int parts = in.getInt();
-                in.get(name).position(FrameHead.padded(in.position()));
+                in.get(name).position(FrameHeader.padded(in.position()));
                 TenantId tenant = new TenantId(new String(name, US_ASCII));
                 for (int part = 0; part < parts; part++) {
                     listener.part(tenant, logAge, in.getLong(), in.getLong());

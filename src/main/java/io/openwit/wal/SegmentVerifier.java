@@ -45,19 +45,19 @@ final class SegmentVerifier {
     /// Receives the contents of the file, in order.
     interface Visitor {
         /// Whether to read the group's frames.
-        default boolean wants(GroupHeader group) {
+        default boolean wants(WalGroupHeader group) {
             return true;
         }
 
         /// Whether to read and check the batch's rows in a run that does not check everything.
-        default boolean wantsRows(GroupHeader group, FrameHead head) {
+        default boolean wantsRows(WalGroupHeader group, FrameHeader head) {
             return false;
         }
 
         /// Receives a batch whose checksums are right.
         ///
         /// @param rows empty if the batch has none, or if they were not wanted
-        void frame(GroupHeader group, FrameHead head, ByteBuffer rows) throws IOException;
+        void frame(WalGroupHeader group, FrameHeader head, ByteBuffer rows) throws IOException;
 
         /// Whether to stop reading.
         default boolean enough() {
@@ -109,7 +109,7 @@ final class SegmentVerifier {
                     "the file is truncated: it has " + fileBytes + " bytes of " + limit));
         }
         while (at < readable && !visitor.enough()) {
-            GroupHeader group = groupAt(at, limit);
+            WalGroupHeader group = groupAt(at, limit);
             if (knownEnd < 0 && (group == null || !payloadIsWhole(at, group))) {
                 if (nextGroup(at, group, limit) < 0) {
                     // An unfinished group: nothing whole follows, and no next segment says that there is more.
@@ -124,7 +124,7 @@ final class SegmentVerifier {
                 long next = header.heads() ? -1 : nextGroup(at, group, limit);
                 long until = next < 0 ? readable : next;
                 if (group == null) {
-                    damages.add(damage(at, at + GroupHeader.BYTES, until, -1, "no whole group"));
+                    damages.add(damage(at, at + WalGroupHeader.BYTES, until, -1, "no whole group"));
                 }
                 chained = false;
                 at = until;
@@ -136,8 +136,8 @@ final class SegmentVerifier {
                 chained = true;
                 groups++;
                 previousCrc = group.crc();
-                long behind = at + GroupHeader.BYTES + group.length();
-                at = header.heads() ? behind : GroupHeader.aligned(behind);
+                long behind = at + WalGroupHeader.BYTES + group.length();
+                at = header.heads() ? behind : WalGroupHeader.aligned(behind);
             }
         }
         if (chained && groups > 0 && at >= limit && following != null && following.previousCrc() != previousCrc) {
@@ -161,20 +161,20 @@ final class SegmentVerifier {
 
     // --- groups
 
-    private @Nullable GroupHeader groupAt(long at, long limit) throws IOException {
-        ByteBuffer in = bytes(at, GroupHeader.BYTES);
-        GroupHeader group = in == null ? null : GroupHeader.decode(in, header, limit - at, checksum);
+    private @Nullable WalGroupHeader groupAt(long at, long limit) throws IOException {
+        ByteBuffer in = bytes(at, WalGroupHeader.BYTES);
+        WalGroupHeader group = in == null ? null : WalGroupHeader.decode(in, header, limit - at, checksum);
         return group != null && (header.heads() || group.first() == header.first() + at) ? group : null;
     }
 
     /// Offset of the next group on a 4 KiB boundary, or -1. If the end of the file is not known, the group must be
     /// whole.
-    private long nextGroup(long at, @Nullable GroupHeader damaged, long limit) throws IOException {
+    private long nextGroup(long at, @Nullable WalGroupHeader damaged, long limit) throws IOException {
         long from = damaged == null
-                ? at + GroupHeader.ALIGNMENT
-                : GroupHeader.aligned(at + GroupHeader.BYTES + damaged.length());
-        for (long next = from; next < readable; next += GroupHeader.ALIGNMENT) {
-            GroupHeader group = groupAt(next, limit);
+                ? at + WalGroupHeader.ALIGNMENT
+                : WalGroupHeader.aligned(at + WalGroupHeader.BYTES + damaged.length());
+        for (long next = from; next < readable; next += WalGroupHeader.ALIGNMENT) {
+            WalGroupHeader group = groupAt(next, limit);
             if (group != null && (knownEnd >= 0 || payloadIsWhole(next, group))) {
                 return next;
             }
@@ -182,10 +182,10 @@ final class SegmentVerifier {
         return -1;
     }
 
-    private boolean payloadIsWhole(long at, GroupHeader group) throws IOException {
+    private boolean payloadIsWhole(long at, WalGroupHeader group) throws IOException {
         Checksum payload = new Checksum().begin(header.nonce());
-        long payloadEnd = at + GroupHeader.BYTES + group.length();
-        for (long from = at + GroupHeader.BYTES; from < payloadEnd;) {
+        long payloadEnd = at + WalGroupHeader.BYTES + group.length();
+        for (long from = at + WalGroupHeader.BYTES; from < payloadEnd;) {
             int part = (int) Math.min(CHUNK_BYTES, payloadEnd - from);
             ByteBuffer in = bytes(from, part);
             if (in == null) {
@@ -198,9 +198,10 @@ final class SegmentVerifier {
     }
 
     private long tailAt(long at) throws IOException {
-        ByteBuffer in = bytes(at, GroupHeader.BYTES);
-        return in != null && GroupHeader.claims(in, header.epoch(), header.first() + at)
-                ? Math.clamp(GroupHeader.claimedLength(in), 0, fileBytes - at - GroupHeader.BYTES) + GroupHeader.BYTES
+        ByteBuffer in = bytes(at, WalGroupHeader.BYTES);
+        return in != null && WalGroupHeader.claims(in, header.epoch(), header.first() + at)
+                ? Math.clamp(WalGroupHeader.claimedLength(in), 0, fileBytes - at - WalGroupHeader.BYTES)
+                        + WalGroupHeader.BYTES
                 : 0;
     }
 
@@ -209,15 +210,15 @@ final class SegmentVerifier {
     /// Gives the group's frames to the visitor, and reports the damaged ones.
     ///
     /// @return whether no frame is damaged
-    private boolean frames(long groupAt, GroupHeader group, Visitor visitor, boolean everything) throws IOException {
+    private boolean frames(long groupAt, WalGroupHeader group, Visitor visitor, boolean everything) throws IOException {
         if (!visitor.wants(group)) {
             return true;
         }
         boolean whole = true;
-        long at = groupAt + GroupHeader.BYTES;
+        long at = groupAt + WalGroupHeader.BYTES;
         long framesEnd = at + group.length();
         for (int i = 0; i < group.count() && !visitor.enough(); i++) {
-            FrameHead head = headAt(at, framesEnd);
+            FrameHeader head = headAt(at, framesEnd);
             if (head == null) {
                 int left = group.count() - i;
                 damages.add(damage(
@@ -250,18 +251,18 @@ final class SegmentVerifier {
         return whole;
     }
 
-    private @Nullable FrameHead headAt(long at, long framesEnd) throws IOException {
+    private @Nullable FrameHeader headAt(long at, long framesEnd) throws IOException {
         ByteBuffer in = headBytesAt(at, framesEnd);
-        return in == null ? null : FrameHead.decode(in, header.nonce(), checksum);
+        return in == null ? null : FrameHeader.decode(in, header.nonce(), checksum);
     }
 
     private @Nullable ByteBuffer headBytesAt(long at, long framesEnd) throws IOException {
-        ByteBuffer fixed = framesEnd - at < FrameHead.FIXED_BYTES ? null : bytes(at, FrameHead.FIXED_BYTES);
-        int headBytes = fixed == null ? -1 : FrameHead.headBytes(fixed, framesEnd - at);
+        ByteBuffer fixed = framesEnd - at < FrameHeader.FIXED_BYTES ? null : bytes(at, FrameHeader.FIXED_BYTES);
+        int headBytes = fixed == null ? -1 : FrameHeader.headBytes(fixed, framesEnd - at);
         return headBytes < 0 ? null : bytes(at, headBytes);
     }
 
-    private @Nullable ByteBuffer rowsOf(long at, FrameHead head) throws IOException {
+    private @Nullable ByteBuffer rowsOf(long at, FrameHeader head) throws IOException {
         ByteBuffer in = bytes(at + head.headBytes(), head.rowBytes());
         return in != null && checksum.begin(header.nonce()).add(in).value() == head.rowsCrc() ? in : null;
     }
@@ -288,9 +289,9 @@ final class SegmentVerifier {
                 throw new IllegalStateException(name + ": the frame at " + frame + " disappeared while it was read");
             }
             gapless &= frame == next;
-            rows += FrameHead.claimedRows(in);
+            rows += FrameHeader.claimedRows(in);
             found++;
-            next = frame + FrameHead.claimedLength(in);
+            next = frame + FrameHeader.claimedLength(in);
         }
         boolean exact = frames < 0
                 ? gapless && isPadding(next, until) && (until < readable || readable == knownEnd)
@@ -306,11 +307,11 @@ final class SegmentVerifier {
         if (isClaim(from, until)) {
             return from;
         }
-        for (long chunk = from; chunk + FrameHead.FIXED_BYTES <= until; chunk += CHUNK_BYTES) {
-            int length = (int) Math.min(CHUNK_BYTES + FrameHead.FIXED_BYTES - 8L, until - chunk);
+        for (long chunk = from; chunk + FrameHeader.FIXED_BYTES <= until; chunk += CHUNK_BYTES) {
+            int length = (int) Math.min(CHUNK_BYTES + FrameHeader.FIXED_BYTES - 8L, until - chunk);
             ByteBuffer in = bytes(chunk, length);
-            for (int i = 0; in != null && i + FrameHead.FIXED_BYTES <= length; i += 8) {
-                boolean namesItself = in.getLong(i + FrameHead.POSITION_AT) == header.first() + chunk + i;
+            for (int i = 0; in != null && i + FrameHeader.FIXED_BYTES <= length; i += 8) {
+                boolean namesItself = in.getLong(i + FrameHeader.POSITION_AT) == header.first() + chunk + i;
                 if (namesItself && isClaim(chunk + i, until)) {
                     return chunk + i;
                 }
@@ -322,13 +323,13 @@ final class SegmentVerifier {
     private boolean isClaim(long at, long until) throws IOException {
         ByteBuffer in = headBytesAt(at, until);
         return in != null
-                && in.getLong(FrameHead.POSITION_AT) == header.first() + at
-                && FrameHead.claimedRows(in) >= 0;
+                && in.getLong(FrameHeader.POSITION_AT) == header.first() + at
+                && FrameHeader.claimedRows(in) >= 0;
     }
 
     /// Whether the range can be the padding behind a group: shorter than 4 KiB, and all zeros.
     private boolean isPadding(long from, long until) throws IOException {
-        if (until - from >= GroupHeader.ALIGNMENT) {
+        if (until - from >= WalGroupHeader.ALIGNMENT) {
             return false;
         }
         ByteBuffer in = bytes(from, (int) (until - from));

@@ -25,7 +25,7 @@ final class SegmentWriter {
     private static final Logger LOG = Logger.getLogger(SegmentWriter.class.getName());
 
     /// Room that every segment keeps for the end mark behind its last group.
-    private static final int END_MARK_BYTES = GroupHeader.ALIGNMENT;
+    private static final int END_MARK_BYTES = WalGroupHeader.ALIGNMENT;
 
     private final WalConfig config;
     private final Disk disk;
@@ -78,7 +78,7 @@ final class SegmentWriter {
 
     /// The longest frame that any group can hold.
     static long maxFrameBytes(WalConfig config) {
-        long overhead = SegmentHeader.BLOCK_BYTES + GroupHeader.BYTES + GroupHeader.ALIGNMENT + END_MARK_BYTES;
+        long overhead = SegmentHeader.BLOCK_BYTES + WalGroupHeader.BYTES + WalGroupHeader.ALIGNMENT + END_MARK_BYTES;
         return config.segmentBytes() - overhead;
     }
 
@@ -91,20 +91,20 @@ final class SegmentWriter {
         forced = found.end;
         previousCrc = found.lastCrc;
         WalClock.Stamp stamp = segments.clock().next();
-        long bytes = GroupHeader.BYTES + found.doubtful.stream().mapToLong(frame -> frame.entry().bytes()).sum();
+        long bytes = WalGroupHeader.BYTES + found.doubtful.stream().mapToLong(frame -> frame.entry().bytes()).sum();
         // May exceed the limits, because nothing can be recycled before the WAL is open.
         openSegment(spares.takeAnyway(segmentBytesFor(bytes)), stamp);
         if (!found.doubtful.isEmpty()) {
             next.begin(nextFirst, stamp, null);
             found.doubtful.forEach(next::add);
-            writeGroup(GroupHeader.Kind.COPY);
+            writeGroup(WalGroupHeader.Kind.COPY);
             force();
         }
         hasEndMark = found.doubtful.isEmpty();
     }
 
     private static long segmentBytesFor(long groupBytes) {
-        return SegmentHeader.BLOCK_BYTES + GroupHeader.aligned(groupBytes) + END_MARK_BYTES;
+        return SegmentHeader.BLOCK_BYTES + WalGroupHeader.aligned(groupBytes) + END_MARK_BYTES;
     }
 
     /// As [Wal#append].
@@ -112,18 +112,18 @@ final class SegmentWriter {
     /// @return the position of the group
     long append(WalClock.Stamp stamp, List<Wal.Entry> entries) throws IOException {
         checkWhole();
-        long bytes = GroupHeader.BYTES;
+        long bytes = WalGroupHeader.BYTES;
         for (Wal.Entry entry : entries) {
             entry.checkMask();
             bytes += entry.bytes();
         }
         broken = true;
         try {
-            if (file == null || current().removed() || GroupHeader.aligned(bytes) > capacity.inOpenSegment()) {
+            if (file == null || current().removed() || WalGroupHeader.aligned(bytes) > capacity.inOpenSegment()) {
                 roll(stamp, bytes);
             }
             long first = nextFirst;
-            writeBatches(stamp, entries, GroupHeader.aligned(bytes));
+            writeBatches(stamp, entries, WalGroupHeader.aligned(bytes));
             hasEndMark = false;
             broken = false;
             return first;
@@ -147,7 +147,7 @@ final class SegmentWriter {
         markEnd(segments.clock().next());
         broken = true;
         try {
-            roll(segments.clock().next(), GroupHeader.BYTES);
+            roll(segments.clock().next(), WalGroupHeader.BYTES);
         } catch (IOException e) {
             throw surviveIfFull(e);
         }
@@ -245,7 +245,7 @@ final class SegmentWriter {
     /// again. A reader that has this segment but not the next one must not take the group for a part of the WAL.
     private static void disown(DiskFile full, long offset) throws IOException {
         try {
-            full.write(new ByteBuffer[] {ByteBuffer.allocateDirect(GroupHeader.BYTES)}, 1, offset);
+            full.write(new ByteBuffer[] {ByteBuffer.allocateDirect(WalGroupHeader.BYTES)}, 1, offset);
         } catch (IOException e) {
             // If the disk has no room for these bytes, the header was not written either.
             if (!DiskError.isFull(e)) {
@@ -261,16 +261,16 @@ final class SegmentWriter {
         ByteBuffer inTail = segments.tail().reserve(current().number(), nextFirst - current().first(), bytes);
         next.begin(nextFirst, stamp, inTail);
         entries.forEach(next::add);
-        long laidOut = GroupHeader.aligned(next.bytes());
+        long laidOut = WalGroupHeader.aligned(next.bytes());
         Invariant.check(laidOut == bytes, "a group has %d bytes, but room was made for %d", laidOut, bytes);
-        writeGroup(GroupHeader.Kind.DATA);
+        writeGroup(WalGroupHeader.Kind.DATA);
         if (inTail != null) {
             segments.tail().written(bytes);
         }
     }
 
-    private void writeGroup(GroupHeader.Kind kind) throws IOException {
-        long bytes = GroupHeader.aligned(next.bytes());
+    private void writeGroup(WalGroupHeader.Kind kind) throws IOException {
+        long bytes = WalGroupHeader.aligned(next.bytes());
         long free = capacity.inOpenSegment() + END_MARK_BYTES;
         Invariant.check(nextFirst == forced, "a group begins at %d, but the WAL is synced to %d", nextFirst, forced);
         Invariant.check(bytes <= free, "a group has %d bytes, but its segment has only %d left", bytes, free);
@@ -307,7 +307,7 @@ final class SegmentWriter {
         }
         broken = true;
         next.begin(nextFirst, stamp, null);
-        writeGroup(GroupHeader.Kind.END_MARK);
+        writeGroup(WalGroupHeader.Kind.END_MARK);
         broken = false;
         force();
         hasEndMark = true;

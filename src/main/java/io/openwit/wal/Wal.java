@@ -10,7 +10,7 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.Invariant;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.WalStart;
+import io.openwit.base.model.WalEpochStart;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.Closeable;
@@ -81,7 +81,7 @@ public final class Wal implements AutoCloseable {
 
         /// Bytes that the frame of this batch takes.
         public long bytes() {
-            return GroupWriter.frameBytes(header, mask.length, headerOnly() ? 0 : rows.remaining());
+            return WalGroupWriter.frameBytes(header, mask.length, headerOnly() ? 0 : rows.remaining());
         }
     }
 
@@ -151,7 +151,7 @@ public final class Wal implements AutoCloseable {
         long epoch = 1 + Math.max(Math.max(found.lastEpoch, ofOriginal), epochFloor.getAsLong());
         followers = new FollowerCursors(segments, capacity, telemetry);
         // Positions are never used twice, even if the WAL has lost its end and a follower had read further.
-        long first = GroupHeader.aligned(Math.max(found.end, followers.farthest(found.end)));
+        long first = WalGroupHeader.aligned(Math.max(found.end, followers.farthest(found.end)));
         start = new StartName(epoch, incarnation);
         writer = new SegmentWriter(segments, spares, capacity, random, telemetry, start);
         writer.begin(found, first);
@@ -194,8 +194,8 @@ public final class Wal implements AutoCloseable {
     }
 
     /// This start of the node.
-    public WalStart start() {
-        return new WalStart(node(), epoch());
+    public WalEpochStart start() {
+        return new WalEpochStart(node(), epoch());
     }
 
     /// Position behind the last durable group.
@@ -244,7 +244,7 @@ public final class Wal implements AutoCloseable {
 
     /// The longest frame that a batch can need. It needs that much if some of its rows are duplicates.
     public static long maxFrameBytes(BatchHeader header, int rowBytes) {
-        return GroupWriter.frameBytes(header, (header.rows() + 63) >>> 6, rowBytes);
+        return WalGroupWriter.frameBytes(header, (header.rows() + 63) >>> 6, rowBytes);
     }
 
     /// The longest frame that any group can hold.
@@ -267,7 +267,7 @@ public final class Wal implements AutoCloseable {
     /// @throws WalFullException there is no room; the entries count as not written, and the caller may append again
     /// @throws IOException the write failed; this WAL refuses all further writes
     public WalPosition append(WalClock.Stamp stamp, List<Entry> entries) throws IOException {
-        long position = writer.append(stamp, entries) + GroupHeader.BYTES;
+        long position = writer.append(stamp, entries) + WalGroupHeader.BYTES;
         for (Entry entry : entries) {
             long end = position + entry.bytes();
             onAppend.batch(position, end, entry.header.rows() - entry.duplicates, stamp.arrivalNanos());

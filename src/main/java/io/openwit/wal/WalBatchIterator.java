@@ -44,27 +44,28 @@ final class WalBatchIterator implements WalVerifier.Visit, SegmentVerifier.Visit
     }
 
     @Override
-    public boolean wants(GroupHeader group) {
-        if (group.kind() == GroupHeader.Kind.DATA) {
+    public boolean wants(WalGroupHeader group) {
+        if (group.kind() == WalGroupHeader.Kind.DATA) {
             met.clear();
         }
-        return group.count() > 0 && GroupHeader.aligned(group.first() + GroupHeader.BYTES + group.length()) > from;
+        return group.count() > 0
+                && WalGroupHeader.aligned(group.first() + WalGroupHeader.BYTES + group.length()) > from;
     }
 
     @Override
-    public boolean wantsRows(GroupHeader group, FrameHead head) {
+    public boolean wantsRows(WalGroupHeader group, FrameHeader head) {
         return isInRange(head) && !isRepeated(head) && reader.wants(batch(group, head));
     }
 
-    private boolean isInRange(FrameHead head) {
+    private boolean isInRange(FrameHeader head) {
         return head.position() >= from && head.position() < to;
     }
 
-    private boolean isRepeated(FrameHead head) {
+    private boolean isRepeated(FrameHeader head) {
         return head.copy() && (met.contains(head.original()) || head.original() < from);
     }
 
-    private StoredBatch batch(GroupHeader group, FrameHead head) {
+    private StoredBatch batch(WalGroupHeader group, FrameHeader head) {
         SegmentHeader file = Objects.requireNonNull(header);
         return new StoredBatch(
                 head.id(file.node()), head.header(), Segment.fileName(file.number()),
@@ -73,7 +74,7 @@ final class WalBatchIterator implements WalVerifier.Visit, SegmentVerifier.Visit
     }
 
     @Override
-    public void frame(GroupHeader group, FrameHead head, ByteBuffer rows) throws IOException {
+    public void frame(WalGroupHeader group, FrameHeader head, ByteBuffer rows) throws IOException {
         boolean given = isInRange(head) && !isRepeated(head);
         met.add(head.original());
         if (given) {

@@ -47,7 +47,7 @@ public final class WalCapacity {
         if (usable < segments.config().reserveBytes()) {
             return "the volume of the WAL has " + usable + " bytes left, less than processing.wal.reserve_bytes";
         }
-        if (GroupHeader.aligned(GroupHeader.BYTES + bytes) > openBytes && !canHaveSegment()) {
+        if (WalGroupHeader.aligned(WalGroupHeader.BYTES + bytes) > openBytes && !canHaveSegment()) {
             return "the WAL has reached processing.wal.max_bytes, and its readers still need all of it";
         }
         return null;

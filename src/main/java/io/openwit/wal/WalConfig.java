@@ -31,7 +31,7 @@ public record WalConfig(
         if (segmentBytes < MIN_SEGMENT_BYTES || segmentBytes > MAX_SEGMENT_BYTES) {
             throw new IllegalArgumentException("a segment has 64 KiB to 2 GiB: " + segmentBytes);
         }
-        segmentBytes &= -GroupHeader.ALIGNMENT;
+        segmentBytes &= -WalGroupHeader.ALIGNMENT;
         if (maxBytes < 2 * segmentBytes) {
             throw new IllegalArgumentException("max_bytes is less than two segments: " + maxBytes);
         }

@@ -68,19 +68,19 @@ final class WalFiles {
     }
 
     /// What each follower has stored, by its name. Empty if a position cannot be read.
-    private Map<String, Optional<PositionFile.Value>> stored() throws IOException {
-        Map<String, Optional<PositionFile.Value>> stored = new TreeMap<>();
+    private Map<String, Optional<FollowerPositionFile.Value>> stored() throws IOException {
+        Map<String, Optional<FollowerPositionFile.Value>> stored = new TreeMap<>();
         for (String file : disk.list(directory)) {
             if (file.endsWith(FollowerCursors.POSITION_SUFFIX)) {
                 String name = file.substring(0, file.length() - FollowerCursors.POSITION_SUFFIX.length());
-                stored.put(name, PositionFile.peek(disk, directory.resolve(file)));
+                stored.put(name, FollowerPositionFile.peek(disk, directory.resolve(file)));
             }
         }
         return stored;
     }
 
     /// The durable positions of all followers. A follower without a valid position is left out.
-    Stream<PositionFile.Value> positions() throws IOException {
+    Stream<FollowerPositionFile.Value> positions() throws IOException {
         return stored().values().stream().flatMap(Optional::stream);
     }
 
@@ -97,14 +97,14 @@ final class WalFiles {
 
     /// The names of the followers that were released.
     Set<String> released() throws IOException {
-        Map<String, Optional<PositionFile.Value>> released = stored();
+        Map<String, Optional<FollowerPositionFile.Value>> released = stored();
         released.values().removeIf(at -> at.filter(FollowerCursors::isReleased).isEmpty());
         return released.keySet();
     }
 
     /// The highest durable position of all followers, 0 if there is none.
     long farthestPosition() throws IOException {
-        return positions().mapToLong(PositionFile.Value::position).max().orElse(0);
+        return positions().mapToLong(FollowerPositionFile.Value::position).max().orElse(0);
     }
 
     Path directory() {

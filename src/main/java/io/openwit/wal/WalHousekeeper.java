@@ -6,8 +6,8 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.base.telemetry.LoopTimes.State;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.base.telemetry.ThreadLoopTimes.State;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -199,7 +199,7 @@ final class WalHousekeeper implements Stepper {
         for (Segment segment : segments.oldestFirst()) {
             if (segment.closed() && segment.hasRows() && !segment.hasHeads()) {
                 try {
-                    long bytes = HeadsFile.write(disk, config.directory(), segment, segments.quarantine());
+                    long bytes = HeadersOnlySegment.write(disk, config.directory(), segment, segments.quarantine());
                     telemetry.metrics().walHeadsBytesWritten.inc(bytes);
                 } catch (NoSuchFileException | DamagedSegmentException e) {
                     segments.quarantine().add(segment.first(), segment.end(), "the segment is lost: " + e.getMessage());

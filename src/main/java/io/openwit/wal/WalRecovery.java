@@ -56,7 +56,7 @@ final class WalRecovery {
     final List<Recovered> doubtful = new ArrayList<>();
 
     /// A frame with its rows in memory.
-    record Recovered(FrameHead head, ByteBuffer rows) {
+    record Recovered(FrameHeader head, ByteBuffer rows) {
         Wal.Entry entry() {
             return new Wal.Entry(head.header(), head.mask(), head.duplicates(), rows);
         }
@@ -153,7 +153,7 @@ final class WalRecovery {
     private void passOverUnreadable(long last) {
         long from = end;
         for (long bytes : unreadable.tailMap(last, false).values()) {
-            end += Math.max(GroupHeader.ALIGNMENT, GroupHeader.aligned(bytes));
+            end += Math.max(WalGroupHeader.ALIGNMENT, WalGroupHeader.aligned(bytes));
             lastEpoch++;
         }
         if (end > from) {
@@ -198,13 +198,13 @@ final class WalRecovery {
     /// Reads all groups of a segment to find its end.
     private void scan(Segment segment) throws IOException {
         try (FrameIterator walk =
-                new FrameIterator(GroupReader.open(disk, segment.path(), GroupReader.CHUNK_WITH_ROWS))) {
-            GroupReader in = walk.reader();
+                new FrameIterator(WalGroupReader.open(disk, segment.path(), WalGroupReader.CHUNK_WITH_ROWS))) {
+            WalGroupReader in = walk.reader();
             long limit = in.size();
-            GroupHeader last = null;
+            WalGroupHeader last = null;
             while (walk.nextGroupAt() < limit) {
                 long at = walk.nextGroupAt();
-                GroupHeader group = walk.nextGroup(limit);
+                WalGroupHeader group = walk.nextGroup(limit);
                 if (group != null && in.payloadIsWhole(at, group, limit)) {
                     last = group;
                     continue;
@@ -233,35 +233,37 @@ final class WalRecovery {
     /// @param group its header, or null if the header is damaged too
     /// @return offset at which the segment ends: before a torn tail, but behind lost sectors, so that followers find
     ///     the damage, report it, and deliver the frames around it
-    private long endOfLost(GroupReader in, long at, @Nullable GroupHeader group) throws IOException {
+    private long endOfLost(WalGroupReader in, long at, @Nullable WalGroupHeader group) throws IOException {
         long claimed = claimedBytes(in, at);
         long lostTo = at;
         // Includes the sector behind the group, in which the next group would begin.
-        long end = GroupHeader.aligned(at + Math.max(claimed, 1)) + GroupHeader.ALIGNMENT;
-        for (long sector = at; sector < end; sector += GroupHeader.ALIGNMENT) {
+        long end = WalGroupHeader.aligned(at + Math.max(claimed, 1)) + WalGroupHeader.ALIGNMENT;
+        for (long sector = at; sector < end; sector += WalGroupHeader.ALIGNMENT) {
             ByteBuffer start = in.bytes(sector, Long.BYTES, in.size());
             if (start != null && BadSectorDisk.isLost(start)) {
-                lostTo = sector + GroupHeader.ALIGNMENT;
-                end = Math.max(end, lostTo + GroupHeader.ALIGNMENT);
+                lostTo = sector + WalGroupHeader.ALIGNMENT;
+                end = Math.max(end, lostTo + WalGroupHeader.ALIGNMENT);
             }
         }
         if (lostTo == at) {
             discardTail(in, at, claimed);
             return at;
         }
-        return group == null ? lostTo : Math.max(lostTo, GroupHeader.aligned(at + GroupHeader.BYTES + group.length()));
+        return group == null ? lostTo
+                : Math.max(lostTo, WalGroupHeader.aligned(at + WalGroupHeader.BYTES + group.length()));
     }
 
     /// Bytes of the torn group according to its own header, or 0 if no header stands there.
-    private static long claimedBytes(GroupReader in, long at) throws IOException {
-        ByteBuffer start = in.bytes(at, GroupHeader.BYTES, in.size());
-        if (start == null || !GroupHeader.claims(start, in.header().epoch(), in.header().first() + at)) {
+    private static long claimedBytes(WalGroupReader in, long at) throws IOException {
+        ByteBuffer start = in.bytes(at, WalGroupHeader.BYTES, in.size());
+        if (start == null || !WalGroupHeader.claims(start, in.header().epoch(), in.header().first() + at)) {
             return 0;
         }
-        return GroupHeader.BYTES + Math.clamp(GroupHeader.claimedLength(start), 0, in.size() - at - GroupHeader.BYTES);
+        return WalGroupHeader.BYTES
+                + Math.clamp(WalGroupHeader.claimedLength(start), 0, in.size() - at - WalGroupHeader.BYTES);
     }
 
-    private void discardTail(GroupReader in, long at, long claimed) throws IOException {
+    private void discardTail(WalGroupReader in, long at, long claimed) throws IOException {
         // The tail of a recycled file holds bytes of an old segment, which must not be counted.
         long bytes = claimed > 0 || in.header().reused() ? claimed : in.usedBytesFrom(at);
         if (bytes > 0) {
@@ -283,7 +285,7 @@ final class WalRecovery {
             }
             try (FrameIterator walk = FrameIterator.overHeads(disk, segment.path())) {
                 long limit = segment.end() - segment.first();
-                GroupHeader last = walk.eachGroup(limit, FrameIterator.Skipped.UNREPORTED, _ -> {});
+                WalGroupHeader last = walk.eachGroup(limit, FrameIterator.Skipped.UNREPORTED, _ -> {});
                 if (last != null) {
                     lastStamp = later(last);
                     walk.moveTo(last.first() - segment.first());
@@ -306,7 +308,7 @@ final class WalRecovery {
         }
     }
 
-    private Stamp later(GroupHeader group) {
+    private Stamp later(WalGroupHeader group) {
         Stamp known = lastStamp == null ? new Stamp(0, 0) : lastStamp;
         return new Stamp(
                 Math.max(known.arrivalNanos(), group.arrival()), Math.max(known.logAgeNanos(), group.logAge()));
@@ -317,10 +319,10 @@ final class WalRecovery {
     private void keepFrames(FrameIterator walk, long limit) throws IOException {
         walk.nextGroup(limit);
         while (walk.hasFrames()) {
-            FrameHead head = walk.nextFrame(limit, GroupReader::copyOf);
+            FrameHeader head = walk.nextFrame(limit, WalGroupReader::copyOf);
             ByteBuffer rows = head == null ? null : walk.reader().rowsOf(head, limit);
             if (head != null && rows != null) {
-                doubtful.add(new Recovered(head, GroupReader.copyOf(rows)));
+                doubtful.add(new Recovered(head, WalGroupReader.copyOf(rows)));
             }
         }
     }

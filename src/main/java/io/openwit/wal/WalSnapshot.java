@@ -72,7 +72,7 @@ public final class WalSnapshot {
 
     /// Whether a position lies in a group behind the end of an [Extent] or of a heads file.
     public static boolean isBehind(long position, long end) {
-        return position > end && position > GroupHeader.aligned(end);
+        return position > end && position > WalGroupHeader.aligned(end);
     }
 
     /// Empty if the segment has been recycled. The result means nothing if it is recycled during the call.
@@ -80,7 +80,7 @@ public final class WalSnapshot {
         try (FrameIterator walk = FrameIterator.overHeads(disk, segment(number))) {
             long first = walk.reader().header().first();
             SegmentHeader next = headerOf(number + 1);
-            long end = next == null ? endOfGroups(walk) : GroupHeader.aligned(next.previousEnd() - first);
+            long end = next == null ? endOfGroups(walk) : WalGroupHeader.aligned(next.previousEnd() - first);
             long bytes = Math.min(Math.max(end, SegmentHeader.BLOCK_BYTES), walk.reader().size());
             return Optional.of(new Extent(bytes, first + bytes));
         } catch (DamagedSegmentException _) {
@@ -95,11 +95,11 @@ public final class WalSnapshot {
     /// @param from the length of an earlier extent, which is skipped
     /// @throws DamagedFileException names the original
     public void verify(Path original, Path copy, long from) throws IOException {
-        try (FrameIterator walk = new FrameIterator(GroupReader.open(disk, copy, GroupReader.CHUNK_WITH_ROWS))) {
+        try (FrameIterator walk = new FrameIterator(WalGroupReader.open(disk, copy, WalGroupReader.CHUNK_WITH_ROWS))) {
             long limit = walk.reader().size();
             walk.moveTo(Math.max(from, SegmentHeader.BLOCK_BYTES));
             for (long at = walk.nextGroupAt(); at < limit; at = walk.nextGroupAt()) {
-                GroupHeader group = walk.nextGroup(limit);
+                WalGroupHeader group = walk.nextGroup(limit);
                 if (group == null || !walk.reader().payloadIsWhole(at, group, limit)) {
                     throw new DamagedFileException(original + " is damaged at " + at + ": no whole group");
                 }
@@ -124,12 +124,12 @@ public final class WalSnapshot {
     /// before that group stays in the copy, whose node reports it.
     private static long endOfGroups(FrameIterator walk) throws IOException {
         long limit = walk.reader().size();
-        GroupHeader last = walk.eachGroup(limit, FrameIterator.Skipped.UNREPORTED, _ -> {});
+        WalGroupHeader last = walk.eachGroup(limit, FrameIterator.Skipped.UNREPORTED, _ -> {});
         if (last == null) {
             return SegmentHeader.BLOCK_BYTES;
         }
         long at = last.first() - walk.reader().header().first();
-        long end = GroupHeader.aligned(at + GroupHeader.BYTES + last.length());
+        long end = WalGroupHeader.aligned(at + WalGroupHeader.BYTES + last.length());
         return walk.reader().payloadIsWhole(at, last, limit) ? end : at;
     }
 

@@ -98,7 +98,7 @@ public final class WalStartupReplay {
             return;
         }
         AtomicLong next = new AtomicLong(position.bytes());
-        BiConsumer<GroupHeader, FrameHead> list = (group, head) -> {
+        BiConsumer<WalGroupHeader, FrameHeader> list = (group, head) -> {
             if (!head.copy() && head.position() >= next.get()) {
                 next.set(head.position() + head.logLength());
                 listener.batch(head.position(), next.get(), head.newRows(), group.arrival());
@@ -120,7 +120,8 @@ public final class WalStartupReplay {
     }
 
     /// Visits the frames that can be read in one of the segment's two files.
-    private void eachFrame(Segment segment, Path path, BiConsumer<GroupHeader, FrameHead> visitor) throws IOException {
+    private void eachFrame(Segment segment, Path path, BiConsumer<WalGroupHeader, FrameHeader> visitor)
+            throws IOException {
         try (FrameIterator in = FrameIterator.overHeads(disk, path)) {
             SegmentHeader header = in.reader().header();
             long limit = header.heads() ? header.summary().fileBytes() : segment.end() - segment.first();
@@ -138,7 +139,7 @@ public final class WalStartupReplay {
         AtomicLong rows = new AtomicLong();
         AtomicLong parts = new AtomicLong();
         eachFrame(segment, segment.path(), (_, head) -> {
-            rows.addAndGet(HeadsWriter.rowsMatchingAlone(head));
+            rows.addAndGet(HeadersOnlySegmentWriter.rowsMatchingAlone(head));
             parts.addAndGet(head.header().parts());
         });
         return new SegmentHeader.Summary(segment.end(), 0, 0, 0, 0, parts.get(), rows.get());

@@ -24,7 +24,7 @@ public final class WalTailReader implements Closeable {
 
     /// Passed from one file's reader to the next, and kept after [#close].
     private ByteBuffer buffer = ByteBuffer.allocate(0);
-    private @Nullable GroupReader open;
+    private @Nullable WalGroupReader open;
 
     /// A batch, as its head describes it.
     ///
@@ -102,7 +102,7 @@ public final class WalTailReader implements Closeable {
 
     /// @return the position of the first group that was not visited
     private long walk(Segment segment, Path path, long from, long until, Visitor visitor) throws IOException {
-        GroupReader reader = reader(segment, path, 0);
+        WalGroupReader reader = reader(segment, path, 0);
         if (reader == null) {
             return from;
         }
@@ -113,8 +113,8 @@ public final class WalTailReader implements Closeable {
             in.moveTo(reader.groupBefore(from - segment.first(), limit));
         }
         while (in.nextGroupAt() < limit) {
-            GroupHeader group = in.nextGroup(limit);
-            visitor.read(GroupHeader.BYTES);
+            WalGroupHeader group = in.nextGroup(limit);
+            visitor.read(WalGroupHeader.BYTES);
             if (group == null) {
                 // The groups of a heads file stand on no boundaries, so the position of this one is not known.
                 return isHeads ? from : Math.max(from, segment.first() + in.nextGroupAt());
@@ -122,14 +122,14 @@ public final class WalTailReader implements Closeable {
             if (group.first() >= until || group.first() > from && visitor.enough()) {
                 return Math.min(group.first(), until);
             }
-            if (group.first() >= from && group.kind() == GroupHeader.Kind.DATA) {
+            if (group.first() >= from && group.kind() == WalGroupHeader.Kind.DATA) {
                 visitFrames(segment, in, group, limit, visitor);
             }
         }
         return until;
     }
 
-    private void visitFrames(Segment segment, FrameIterator in, GroupHeader group, long limit, Visitor visitor)
+    private void visitFrames(Segment segment, FrameIterator in, WalGroupHeader group, long limit, Visitor visitor)
             throws IOException {
         in.eachFrame(limit, (_, _, _) -> visitor.lost(), head -> {
             visitor.read(head.headBytes());
@@ -154,12 +154,12 @@ public final class WalTailReader implements Closeable {
     }
 
     private Optional<Content> read(Segment segment, Seen batch) throws IOException {
-        GroupReader in = reader(segment, segment.path(), batch.rowBytes);
+        WalGroupReader in = reader(segment, segment.path(), batch.rowBytes);
         if (in == null) {
             return Optional.empty();
         }
         long limit = segment.end() - segment.first();
-        FrameHead head = in.headAt(batch.position - segment.first(), limit, limit, GroupReader::copyOf);
+        FrameHeader head = in.headAt(batch.position - segment.first(), limit, limit, WalGroupReader::copyOf);
         if (head == null) {
             return Optional.empty();
         }
@@ -168,17 +168,18 @@ public final class WalTailReader implements Closeable {
 
     /// @param bytes that the reader's buffer must hold
     /// @return null if the file is gone, or belongs to another segment
-    private @Nullable GroupReader reader(Segment segment, Path path, int bytes) throws IOException {
+    private @Nullable WalGroupReader reader(Segment segment, Path path, int bytes) throws IOException {
         if (open != null && open.path().equals(path) && open.buffer().capacity() >= bytes) {
             return open;
         }
         close();
         if (buffer.capacity() < bytes) {
             // The size doubles, because only the garbage collector frees the smaller buffers.
-            buffer = ByteBuffer.allocateDirect(Integer.highestOneBit(Math.max(bytes, GroupReader.CHUNK_HEADS) * 2 - 1));
+            buffer = ByteBuffer
+                    .allocateDirect(Integer.highestOneBit(Math.max(bytes, WalGroupReader.CHUNK_HEADS) * 2 - 1));
         }
         try {
-            open = GroupReader.open(segments.disk(), path, GroupReader.CHUNK_HEADS, buffer);
+            open = WalGroupReader.open(segments.disk(), path, WalGroupReader.CHUNK_HEADS, buffer);
         } catch (NoSuchFileException | DamagedSegmentException _) {
             return null;
         }
@@ -191,7 +192,7 @@ public final class WalTailReader implements Closeable {
     /// Closes the open file. The look can be used again.
     @Override
     public void close() throws IOException {
-        GroupReader in = open;
+        WalGroupReader in = open;
         open = null;
         if (in != null) {
             buffer = in.buffer();

@@ -5,7 +5,7 @@ import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.WalStart;
+import io.openwit.base.model.WalEpochStart;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// checksum and the chain from group to group, and takes the end of a segment from the header of the next one.
 public final class WalVerifier {
     private final WalFiles files;
-    private final LostSegments lost;
+    private final MissingSegmentFinder lost;
 
     /// One file of the WAL.
     ///
@@ -106,7 +106,7 @@ public final class WalVerifier {
 
         /// The rows that are no duplicates, as set bits.
         public BitSet keep() {
-            return FrameHead.keep(header.rows(), mask);
+            return FrameHeader.keep(header.rows(), mask);
         }
     }
 
@@ -136,7 +136,7 @@ public final class WalVerifier {
     public WalVerifier(Disk disk, Path directory) {
         Path folder = directory.resolve("wal");
         files = new WalFiles(new BadSectorDisk(disk), disk.exists(folder) ? folder : directory);
-        lost = new LostSegments(files);
+        lost = new MissingSegmentFinder(files);
     }
 
     /// The directory with the files of the WAL.
@@ -170,7 +170,7 @@ public final class WalVerifier {
 
     /// Whether a later start has written the bytes before a position that `start` had reached. The WAL of `start` was
     /// then lost, or restored from an older copy. False if that segment is recycled.
-    public boolean isReplaced(WalStart start, long position) throws IOException {
+    public boolean isReplaced(WalEpochStart start, long position) throws IOException {
         for (String name : files.segments().descendingMap().values()) {
             SegmentHeader header = files.headerOf(name);
             if (header != null && header.first() < position) {
@@ -259,7 +259,7 @@ public final class WalVerifier {
     }
 
     private static void findMissingEnd(long farthest, long end, long lastNumber, Consumer<Damage> damages) {
-        long aligned = GroupHeader.aligned(end);
+        long aligned = WalGroupHeader.aligned(end);
         if (farthest > aligned) {
             damages.accept(Damage.ofUnknownRows(
                     Segment.fileName(lastNumber + 1), 0, aligned,

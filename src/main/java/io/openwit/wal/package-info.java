@@ -3,9 +3,10 @@
 ///
 /// Read it from the bottom up:
 ///
-/// - format: [SegmentHeader], [GroupHeader], [FrameHead], [RequestFingerprintSection], [PositionFile]
-/// - reading a file: [GroupReader], [FrameIterator]
-/// - writing: [GroupWriter], [PendingWriteGroup], [SegmentWriter], and [HeadsFile] for the heads of a closed segment
+/// - format: [SegmentHeader], [WalGroupHeader], [FrameHeader], [RequestFingerprintSection], [FollowerPositionFile]
+/// - reading a file: [WalGroupReader], [FrameIterator]
+/// - writing: [WalGroupWriter], [PendingWriteGroup], [SegmentWriter], and [HeadersOnlySegment] for the heads of a
+///   closed segment
 /// - what an open WAL shares: [Segments], [TailCache], [WalCapacity], [SpareSegments], [WalClock]
 /// - on top: [WalRecovery], [FollowerCursors], [WalHousekeeper], and [Wal], which puts all of them together
 ///

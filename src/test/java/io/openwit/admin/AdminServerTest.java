@@ -7,14 +7,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.admin.api.BatchPages;
+import io.openwit.admin.api.BatchLookupPages;
 import io.openwit.admin.api.ClusterPage;
 import io.openwit.admin.api.DeadLetterCollection;
 import io.openwit.admin.api.DeadLetterContent;
 import io.openwit.admin.api.DeadLetterGroups;
 import io.openwit.admin.api.DeadLetterPages;
-import io.openwit.admin.api.KafkaPages;
-import io.openwit.admin.api.SchemaPage;
+import io.openwit.admin.api.KafkaStatusPages;
+import io.openwit.admin.api.SeenSchemaPage;
 import io.openwit.admin.api.SqlQueryPage;
 import io.openwit.admin.erase.ErasurePages;
 import io.openwit.admin.erase.ErasurePeers;
@@ -45,7 +45,7 @@ import io.openwit.source.kafka.KafkaStatus;
 import io.openwit.source.kafka.Partition;
 import io.openwit.source.kafka.PartitionStatus;
 import io.openwit.storage.sql.QueryFailedException;
-import io.openwit.storage.sql.RowSink;
+import io.openwit.storage.sql.QueryResultSink;
 import io.openwit.storage.sql.SqlQuery;
 import io.openwit.storage.sql.VisibleTenants;
 import java.io.IOException;
@@ -83,7 +83,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class AdminServerTest {
     private static final BatchId BATCH = BatchId.parse("n1-5e0f93aa-3-8192");
     private static final TenantId ACME = new TenantId("acme");
-    private static final List<RowSink.Column> COLUMNS = List.of(new RowSink.Column("c", "VARCHAR"));
+    private static final List<QueryResultSink.Column> COLUMNS = List.of(new QueryResultSink.Column("c", "VARCHAR"));
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final HttpClient http = HttpClient.newHttpClient();
@@ -145,7 +145,7 @@ class AdminServerTest {
     }
 
     private AdminServer starting(Optional<Supplier<String>> metricsToken) throws IOException {
-        AdminGuard.Viewers viewers = (_, header) -> switch (String.valueOf(header.apply("Authorization"))) {
+        AdminAccessGuard.Viewers viewers = (_, header) -> switch (String.valueOf(header.apply("Authorization"))) {
             case "Bearer acme" -> Optional.of(new AdminCaller(Optional.of(ACME)));
             case "Bearer other" -> Optional.of(new AdminCaller(Optional.of(new TenantId("other"))));
             case "Bearer root" -> Optional.of(AdminCaller.EVERYTHING);
@@ -153,7 +153,7 @@ class AdminServerTest {
         };
         AdminServer made = new AdminServer(
                 config,
-                new AdminGuard(config, Optional.empty(), metricsToken, viewers, telemetry.audit()),
+                new AdminAccessGuard(config, Optional.empty(), metricsToken, viewers, telemetry.audit()),
                 () -> new NodeStatus(
                         ready, "ready", Optional.empty(), "n1", "standalone", Map.of("grpc", "127.0.0.1:4317"), true,
                         NodeStatus.standing(telemetry.alarms())),
@@ -166,8 +166,8 @@ class AdminServerTest {
     private AdminServer server(Optional<Supplier<String>> metricsToken) throws IOException {
         AdminServer made = starting(metricsToken);
         made.add(AdminPath.QUERY, question -> new SqlQueryPage(queries, Optional::empty).answer(question));
-        made.add(AdminPath.KAFKA, new KafkaPages(config, () -> kafka));
-        new BatchPages(AdminServerTest::find, this::search).addTo(made);
+        made.add(AdminPath.KAFKA, new KafkaStatusPages(config, () -> kafka));
+        new BatchLookupPages(AdminServerTest::find, this::search).addTo(made);
         if (!letters.isEmpty()) {
             new DeadLetterPages(letters).addTo(made);
         }
@@ -450,7 +450,7 @@ class AdminServerTest {
 
     @Test
     void metadataThatCannotBeReachedIsSaidSo() throws Exception {
-        new BatchPages(_ -> {
+        new BatchLookupPages(_ -> {
             throw new IOException("Postgres is away");
         }, this::search).addTo(server);
 
@@ -657,7 +657,7 @@ class AdminServerTest {
     @Test
     void aTenantSeesTheAttributesOfItsOwnRows() throws Exception {
         assertThat(get("/api/schemas?tenant=acme&signal=logs", "root").statusCode()).isEqualTo(404);
-        server.add(AdminPath.SCHEMAS, new SchemaPage((tenant, _) -> new SeenSchemas.Schema(
+        server.add(AdminPath.SCHEMAS, new SeenSchemaPage((tenant, _) -> new SeenSchemas.Schema(
                 List.of(new SeenSchemas.Key("of-" + tenant, "int", Map.of("int", 2L), 0)), true)));
 
         assertThat(get("/api/schemas?tenant=acme&signal=logs").statusCode()).isEqualTo(401);

@@ -14,7 +14,7 @@ public final class PageFields {
     @SuppressWarnings("unchecked")
     public static Map<String, Object> of(Object page) {
         try {
-            return PageJson.read(new ByteArrayInputStream(PageJson.compact(page).getBytes(UTF_8)), Map.class);
+            return AdminPageJson.read(new ByteArrayInputStream(AdminPageJson.compact(page).getBytes(UTF_8)), Map.class);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

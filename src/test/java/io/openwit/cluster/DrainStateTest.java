@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.common.collect.Maps;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.DrainOrder;
+import io.openwit.base.model.DrainCommandRecord;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
@@ -92,17 +92,18 @@ class DrainStateTest {
         assertThat(refusals).containsExactly(true, false);
     }
 
-    private DrainOrder order(boolean drains) throws IOException {
-        return postgres.drain(N1, drains, DrainOrder.NONE);
+    private DrainCommandRecord order(boolean drains) throws IOException {
+        return postgres.drain(N1, drains, DrainCommandRecord.NONE);
     }
 
     @Test
     void neitherAMissingRowNorAnOlderCopyOfPostgresChangesTheDrain() throws IOException {
-        DrainOrder oldUndrain = order(false);
-        DrainOrder drained = order(true);
+        DrainCommandRecord oldUndrain = order(false);
+        DrainCommandRecord drained = order(true);
         start(Optional.of(postgres)).step();
 
-        for (Map<NodeId, DrainOrder> restored : List.of(Map.<NodeId, DrainOrder>of(), Map.of(N1, oldUndrain))) {
+        for (Map<NodeId, DrainCommandRecord> restored : List.of(Map.<NodeId, DrainCommandRecord>of(),
+                Map.of(N1, oldUndrain))) {
             postgres.orders.clear();
             postgres.orders.putAll(restored);
             start(Optional.of(postgres)).step();
@@ -143,7 +144,7 @@ class DrainStateTest {
     @Test
     void nodeWithoutPostgresDrainsUntilThePlanHasALaterUndrain() throws IOException {
         DrainState drain = start(Optional.empty());
-        DrainOrder oldUndrain = order(false);
+        DrainCommandRecord oldUndrain = order(false);
         order(true);
         ControlPlane leader = newLeader(drain);
         follow(leader, drain);
@@ -246,6 +247,6 @@ class DrainStateTest {
     }
 
     private Set<NodeId> storedDrains() throws IOException {
-        return Maps.filterValues(postgres.orders(), DrainOrder::drains).keySet();
+        return Maps.filterValues(postgres.orders(), DrainCommandRecord::drains).keySet();
     }
 }

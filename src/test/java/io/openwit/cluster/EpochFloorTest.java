@@ -6,7 +6,7 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
-import io.openwit.config.rules.ConfigRules;
+import io.openwit.config.rules.CrossKeyChecks;
 import io.openwit.wal.ManualClocks;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -33,7 +33,7 @@ class EpochFloorTest {
 
     @Test
     void floorIsTheHighestEpochThatPostgresOrAnEndpointKnows() throws Exception {
-        StartEpoch epoch = of(OTHER_STORAGE);
+        StartEpochFinder epoch = of(OTHER_STORAGE);
 
         assertThat(epoch.floor(true, known(7), () -> List.of(known(3), known(5)))).isEqualTo(7);
         assertThat(epoch.floor(true, known(4), () -> List.of(known(5), known(3)))).isEqualTo(5);
@@ -41,7 +41,7 @@ class EpochFloorTest {
 
     @Test
     void clockStandsInForPostgresOrAnEndpointThatDoesNotAnswer() throws Exception {
-        StartEpoch epoch = of(OTHER_STORAGE);
+        StartEpochFinder epoch = of(OTHER_STORAGE);
 
         assertThat(epoch.floor(true, NO_ANSWER, () -> List.of(known(3)))).isEqualTo(ofClock);
         assertThat(epoch.floor(true, known(7), () -> List.of(known(3), NO_ANSWER))).isEqualTo(ofClock);
@@ -79,9 +79,9 @@ class EpochFloorTest {
         assertThat(of().floor(true, known(2), List::of)).isEqualTo(ofClock);
     }
 
-    private StartEpoch of(String... settings) throws ConfigException {
-        Config config = ConfigRules.read(Optional.empty(), List.of(settings), Optional.empty(), _ -> null);
-        return new StartEpoch(config, disk, archive, clocks);
+    private StartEpochFinder of(String... settings) throws ConfigException {
+        Config config = CrossKeyChecks.read(Optional.empty(), List.of(settings), Optional.empty(), _ -> null);
+        return new StartEpochFinder(config, disk, archive, clocks);
     }
 
     private static OptionalLong known(long epoch) {

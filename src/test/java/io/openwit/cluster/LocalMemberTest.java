@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
-import io.openwit.config.rules.ConfigRules;
+import io.openwit.config.rules.CrossKeyChecks;
 import io.openwit.wal.ManualClocks;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,7 +26,7 @@ class LocalMemberTest {
 
     LocalMemberTest(@TempDir Path directory) throws Exception {
         ManualClocks clocks = new ManualClocks();
-        Config config = ConfigRules.read(Optional.empty(), List.of(), Optional.empty(), _ -> null);
+        Config config = CrossKeyChecks.read(Optional.empty(), List.of(), Optional.empty(), _ -> null);
         drain = new DrainState(new NodeId("n1"), directory.resolve("drain"), Duration.ZERO, clocks);
         state = new LocalMemberState(drain);
         member = new LocalMember(config, state, Map::of, clocks);
@@ -43,7 +43,7 @@ class LocalMemberTest {
     @Test
     void sourceOnAllAddressesIsAnnouncedWhereGossipListens() throws Exception {
         List<String> sets = List.of("networking.gossip.listen_addr=127.0.0.2:7946");
-        Config config = ConfigRules.read(Optional.empty(), sets, Optional.empty(), _ -> null);
+        Config config = CrossKeyChecks.read(Optional.empty(), sets, Optional.empty(), _ -> null);
 
         LocalMember own = new LocalMember(config, state, () -> Map.of("bulk", "0.0.0.0:50051"), new ManualClocks());
 

@@ -32,7 +32,7 @@ class IsolatedRunKeysTest {
     void neitherTheFileNorTheEnvironmentNorTheCommandLineLeadsOutside(@TempDir Path directory) throws Exception {
         String content = "archive: {url: \"s3://bucket/archive\", retention: {days: 3}}\n";
         ConfigOverrides overrides = new ConfigOverrides(
-                Map.of(SettingVariables.variableOf("lake.warehouse"), "s3://bucket/lake"),
+                Map.of(EnvironmentSettings.variableOf("lake.warehouse"), "s3://bucket/lake"),
                 List.of("handoff.enabled=true", "handoff.flight.endpoints=a=grpc://127.0.0.1:1"), Optional.empty(),
                 Optional.of("http://127.0.0.1:1"));
         Path file = Files.writeString(directory.resolve("openwit.yaml"), content);

@@ -7,7 +7,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.system.Volume;
+import io.openwit.base.system.FileSystemVolume;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.archive.Archive;
 import io.openwit.follower.archive.ArchiveConfig;
@@ -83,7 +83,7 @@ class VolumeTest {
         Needs.loopDevices();
         try (Mount memory = Mount.tmpfs(directory.resolve("memory"), REAL_BYTES);
                 Mount mount = Mount.ext4(memory.path().resolve("image"), directory.resolve("disk"), DISK_BYTES);
-                Volume volume = disk.volume(mount.path()).orElseThrow();
+                FileSystemVolume volume = disk.volume(mount.path()).orElseThrow();
                 DiskFile file = disk.create(mount.path().resolve("file"))) {
             ByteBuffer block = ByteBuffer.allocateDirect(BLOCK_BYTES);
             new Random(1).ints(BLOCK_BYTES / Integer.BYTES).forEach(block::putInt);

@@ -12,7 +12,7 @@ import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
 import io.opentelemetry.proto.resource.v1.Resource;
 import io.openwit.base.model.Signal;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import io.openwit.wire.encoding.MalformedRequestException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -119,11 +119,11 @@ record DrawnRequest(Form form, List<Entry> entries) {
         var reading = new io.openwit.wire.otlp.Reading(Signal.LOGS);
         reading.reader.checkTimes(false);
         ByteBuffer rows = reading.read(logs()).seal().rows();
-        byte[] schema = Schemas.schemaMessage(Signal.LOGS);
-        return ByteBuffer.allocate(schema.length + rows.remaining() + Schemas.endMark().length)
+        byte[] schema = ArrowSchemas.schemaMessage(Signal.LOGS);
+        return ByteBuffer.allocate(schema.length + rows.remaining() + ArrowSchemas.endMark().length)
                 .put(schema)
                 .put(rows)
-                .put(Schemas.endMark())
+                .put(ArrowSchemas.endMark())
                 .array();
     }
 

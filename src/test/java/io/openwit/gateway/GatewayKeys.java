@@ -1,6 +1,6 @@
 package io.openwit.gateway;
 
-import io.openwit.base.keys.Settings;
+import io.openwit.base.keys.ConfigValues;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -9,8 +9,8 @@ import java.util.Map;
 public final class GatewayKeys {
     private GatewayKeys() {}
 
-    public static Settings of(int batchRows, long batchBytes, Duration timeout, long bufferBytes, int requests) {
-        return new Settings(List.of(), Map.of())
+    public static ConfigValues of(int batchRows, long batchBytes, Duration timeout, long bufferBytes, int requests) {
+        return new ConfigValues(List.of(), Map.of())
                 .with(GatewaySettings.BATCH_SIZE, batchRows, "test")
                 .with(GatewaySettings.BATCH_BYTES, batchBytes, "test")
                 .with(GatewaySettings.BATCH_TIMEOUT_MS, (int) timeout.toMillis(), "test")

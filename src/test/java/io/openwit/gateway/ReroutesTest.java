@@ -154,14 +154,14 @@ class ReroutesTest {
         use(IntStream.range(0, 9).toArray());
 
         assertThat(refusedBy0()).isEqualTo(FULL);
-        assertThat(full.memory()).hasSize(DeliveryAttempts.MAX_REFUSALS - 1);
+        assertThat(full.memory()).hasSize(FailedDeliveryAttempts.MAX_REFUSALS - 1);
     }
 
     @Test
     void aLateRefusalGoesToTheClient() {
         Call call = sendTo0();
         Offer offer = at.nodes.get(0).next();
-        at.clocks.advance(DeliveryAttempts.LATE.plusMillis(1));
+        at.clocks.advance(FailedDeliveryAttempts.LATE.plusMillis(1));
         offer.answer(FULL);
 
         assertThat(call.outcome()).isEqualTo(FULL);

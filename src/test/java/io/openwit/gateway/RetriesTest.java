@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.BatchOrigin;
+import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Throttled;
@@ -85,7 +85,7 @@ class RetriesTest {
         assertThat(origins).hasSize(4);
         assertThat(origins.subList(0, 3)).containsOnly(origins.getFirst());
         assertThat(origins.getLast()).isNotEqualTo(origins.getFirst());
-        BatchId ofOtherGateway = new BatchId(BatchOrigin.GATEWAY, 0x12ab34cd, 77, 1);
+        BatchId ofOtherGateway = new BatchId(GatewayBatchName.GATEWAY, 0x12ab34cd, 77, 1);
         assertThat(origins).allMatch(at.gateway::hasNamed);
         assertThat(at.gateway.hasNamed(ofOtherGateway)).isFalse();
     }

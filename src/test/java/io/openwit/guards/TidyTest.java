@@ -159,7 +159,7 @@ class TidyTest {
                 "ArrowApiServiceTest.", "ArrowTranscoderTest.", "MessageSizeLimiterTest.", "EachSourceTest.a"),
         HTTP(Set.of(48, 49), "OtlpHttpServerTest.", "BadInputTest.", "EachSourceTest.a"),
         /// The broker deals with connections, compression and access.
-        KAFKA(Set.of(8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 20, 47), "KafkaSourceTest.", "TopicRuleTest.", "EachSourceTest.a");
+        KAFKA(Set.of(8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 20, 47), "KafkaSourceTest.", "TopicMappingTest.", "EachSourceTest.a");
 
         private final Set<Integer> unreachable;
         private final Set<String> tests;

@@ -22,7 +22,7 @@ import io.openwit.cluster.DrainState;
 import io.openwit.cluster.LocalMember;
 import io.openwit.cluster.LocalMemberState;
 import io.openwit.config.rules.CertificateLoader;
-import io.openwit.config.rules.ConfigRules;
+import io.openwit.config.rules.CrossKeyChecks;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -59,7 +59,7 @@ class GossipComponentTest {
     private Wiring wiring(String node, String... sets) throws Exception {
         List<String> all = new ArrayList<>(List.of(sets));
         all.add("node.id=" + node);
-        Config config = ConfigRules.read(Optional.empty(), all, Optional.empty(), _ -> null);
+        Config config = CrossKeyChecks.read(Optional.empty(), all, Optional.empty(), _ -> null);
         SystemClocks clocks = new SystemClocks();
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         return new Wiring(

@@ -8,7 +8,7 @@ import io.openwit.base.keys.ConfigException;
 import io.openwit.cli.Main;
 import io.openwit.config.AdminSettings;
 import io.openwit.config.ConfigOverrides;
-import io.openwit.config.rules.ConfigRules;
+import io.openwit.config.rules.CrossKeyChecks;
 import io.openwit.faults.Command;
 import io.openwit.faults.Needs;
 import io.openwit.guards.Effort;
@@ -106,7 +106,7 @@ class PackagingFilesTest {
 
     private static Config configOfImage(Map<String, String> variables) throws ConfigException {
         ConfigOverrides overrides = new ConfigOverrides(variables, List.of(), Optional.empty(), Optional.empty());
-        return ConfigRules.read(Optional.of(Path.of("packaging/docker/openwit.yaml")), overrides, variables::get);
+        return CrossKeyChecks.read(Optional.of(Path.of("packaging/docker/openwit.yaml")), overrides, variables::get);
     }
 
     @Test

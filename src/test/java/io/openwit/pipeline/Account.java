@@ -1,11 +1,11 @@
 package io.openwit.pipeline;
 
 import io.openwit.base.model.Signal;
+import io.openwit.cli.load.GeneratedRowRange;
 import io.openwit.cli.load.LoadReport;
-import io.openwit.cli.load.RowRange;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.sql.QueryFailedException;
-import io.openwit.storage.sql.RowSink;
+import io.openwit.storage.sql.QueryResultSink;
 import io.openwit.storage.sql.VisibleTenants;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -53,7 +53,7 @@ public record Account(long acknowledged, long stored, long lost, long twice, lon
         return new Account(acknowledged.cardinality(), count, lost.cardinality(), twice[0], stored.cardinality(), 0);
     }
 
-    private static BitSet bits(List<List<RowRange>> lists) {
+    private static BitSet bits(List<List<GeneratedRowRange>> lists) {
         BitSet bits = new BitSet();
         lists.forEach(list -> list.forEach(range -> bits.set((int) range.first(), (int) range.last() + 1)));
         return bits;
@@ -88,7 +88,7 @@ public record Account(long acknowledged, long stored, long lost, long twice, lon
 
     private static void each(RunningStorage storage, String sql, Row row) throws IOException {
         try {
-            storage.node.sql().query(sql, VisibleTenants.ALL, new RowSink() {
+            storage.node.sql().query(sql, VisibleTenants.ALL, new QueryResultSink() {
                 @Override
                 public void columns(List<Column> columns) {}
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.config.rules.ConfigRules;
+import io.openwit.config.rules.CrossKeyChecks;
 import io.openwit.guards.Effort;
 import io.openwit.node.NodeRuntime;
 import java.io.IOException;
@@ -75,7 +75,7 @@ class FailedStartTest {
                 .map(setting -> setting.getKey() + "=" + setting.getValue())
                 .toList();
         NodeRuntime waiting = new NodeRuntime(
-                ConfigRules.read(Optional.empty(), assignments, Optional.of("gateway"), _ -> null), _ -> {});
+                CrossKeyChecks.read(Optional.empty(), assignments, Optional.of("gateway"), _ -> null), _ -> {});
         try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
             try {
                 var _ = thread.submit(() -> {

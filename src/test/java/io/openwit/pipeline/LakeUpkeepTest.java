@@ -9,7 +9,7 @@ import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadRun;
 import io.openwit.guards.Effort;
 import io.openwit.storage.lake.TestLake;
-import io.openwit.storage.parquet.MergeChoice;
+import io.openwit.storage.parquet.MergeFileSelector;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -45,7 +45,7 @@ class LakeUpkeepTest {
                         .rowsPerSecond(50)
                         .requestTimeout(LIMIT));
                 await().atMost(LIMIT).pollInterval(Duration.ofSeconds(1))
-                        .until(() -> node.metric("openwit_lake_merged_files_total") >= MergeChoice.ENOUGH);
+                        .until(() -> node.metric("openwit_lake_merged_files_total") >= MergeFileSelector.ENOUGH);
                 loads.finish();
                 long rows = Objects.requireNonNull(load.report().signals().get(Signal.LOGS)).acknowledged().stream()
                         .mapToLong(range -> range.last() - range.first() + 1)

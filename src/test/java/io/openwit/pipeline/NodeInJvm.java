@@ -2,7 +2,7 @@ package io.openwit.pipeline;
 
 import io.openwit.base.keys.Config;
 import io.openwit.config.IsolatedRunKeys;
-import io.openwit.config.rules.ConfigRules;
+import io.openwit.config.rules.CrossKeyChecks;
 import io.openwit.node.NodeRuntime;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -56,8 +56,8 @@ public final class NodeInJvm extends RunningNode {
         captured = new Captured(log, log);
         try {
             ports.putAll(captured.call(() -> {
-                Config config = ConfigRules.read(file, assignments(), Optional.of(role), System::getenv);
-                ConfigRules.warnings(config, Instant.now()).forEach(LOG::warning);
+                Config config = CrossKeyChecks.read(file, assignments(), Optional.of(role), System::getenv);
+                CrossKeyChecks.warnings(config, Instant.now()).forEach(LOG::warning);
                 runtime = new NodeRuntime(isIsolated ? IsolatedRunKeys.of(config) : config, this::diskFailed);
                 runtime.start();
                 return runtime.ports();

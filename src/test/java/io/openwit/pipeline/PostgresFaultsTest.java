@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.openwit.base.postgres.EmbeddedPostgresServerTest;
 import io.openwit.base.postgres.MetadataDatabase;
-import io.openwit.follower.metastore.BatchFinder;
 import io.openwit.follower.metastore.BatchInfo.State;
 import io.openwit.follower.metastore.BatchSearch;
+import io.openwit.follower.metastore.PostgresBatchLookup;
 import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -125,7 +125,7 @@ class PostgresFaultsTest {
 
     private static void awaitRows(PostgresProcess postgres, ThrowingConsumer<List<String>> check) throws Exception {
         try (MetadataDatabase database = new MetadataDatabase(postgres.connectionString(), 1)) {
-            BatchFinder finder = new BatchFinder(database);
+            PostgresBatchLookup finder = new PostgresBatchLookup(database);
             await().atMost(LIMIT).ignoreExceptionsInstanceOf(IOException.class).untilAsserted(() -> {
                 List<BatchSearch.Found> known = finder.search(new BatchSearch(
                         Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), MAX_BATCHES));

@@ -2,7 +2,7 @@ package io.openwit.pipeline;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.openwit.base.reload.InvalidFileException;
+import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.base.tls.TlsFiles;
 import java.io.IOException;
@@ -25,7 +25,7 @@ public record Sql(URI admin, String token, HttpClient http) {
     }
 
     /// The same over TLS.
-    Sql encrypted(TlsFiles files) throws InvalidFileException {
+    Sql encrypted(TlsFiles files) throws InvalidConfigFileException {
         return new Sql(
                 URI.create(admin.toString().replace("http://", "https://")),
                 token,

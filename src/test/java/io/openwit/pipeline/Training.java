@@ -3,7 +3,7 @@ package io.openwit.pipeline;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.ProcessLog;
 import io.openwit.cli.Main;
-import io.openwit.config.rules.ConfigRules;
+import io.openwit.config.rules.CrossKeyChecks;
 import io.openwit.node.NodeRuntime;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -58,7 +58,7 @@ final class Training {
                 "networking.gossip.listen_addr=127.0.0.1:0"));
         settings.addAll(List.of(more));
         NodeRuntime node = new NodeRuntime(
-                ConfigRules.read(Optional.empty(), settings, Optional.of(role), System::getenv), ExitCode::poisoned);
+                CrossKeyChecks.read(Optional.empty(), settings, Optional.of(role), System::getenv), ExitCode::poisoned);
         nodes.add(node);
         node.start();
         return node;

@@ -7,7 +7,7 @@ import io.openwit.base.tls.Authority;
 import io.openwit.base.tls.Authority.Signed;
 import io.openwit.config.ConfigOverrides;
 import io.openwit.config.ConfigReader;
-import io.openwit.config.rules.ConfigRules;
+import io.openwit.config.rules.CrossKeyChecks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,8 +36,8 @@ class PageConfigurationsTest {
 
         assertThat(files).filteredOn(block -> !block.equals(common)).isNotEmpty().allSatisfy(role -> {
             Path file = write("networking.advertise_address: m1.example\n" + common.text() + role.text());
-            Config config = ConfigRules.read(Optional.of(file), List.of(), Optional.empty(), _ -> null);
-            assertThat(ConfigRules.warnings(config, Instant.now())).isEmpty();
+            Config config = CrossKeyChecks.read(Optional.of(file), List.of(), Optional.empty(), _ -> null);
+            assertThat(CrossKeyChecks.warnings(config, Instant.now())).isEmpty();
         });
     }
 

@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.openwit.base.model.Signal;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.sql.QueryFailedException;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.EnumMap;
@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/// The columns of the SQL views: their types from a running storage, and their meanings from [Schemas].
+/// The columns of the SQL views: their types from a running storage, and their meanings from [ArrowSchemas].
 final class ColumnsPage implements Page {
     /// The SQL type of each column, in the order of the view.
     private final Map<Signal, Map<String, String>> types = new EnumMap<>(Signal.class);
@@ -59,7 +59,7 @@ final class ColumnsPage implements Page {
                                 A capital letter marks a key that was repeated in its list, and is stored as `key#2`.
                                 """);
         types.forEach((signal, columns) -> {
-            Map<String, String> meanings = Schemas.meanings(signal);
+            Map<String, String> meanings = ArrowSchemas.meanings(signal);
             assertThat(meanings.keySet()).as("the columns with a meaning").containsExactlyElementsOf(columns.keySet());
             page.heading(2, signal.label())
                     .table(

@@ -5,7 +5,7 @@ import static io.openwit.reference.PageText.code;
 import io.openwit.admin.AdminPath;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.model.GrpcMethod;
-import io.openwit.base.model.HttpPath;
+import io.openwit.base.model.HttpPathDescription;
 import io.openwit.config.AdminSettings;
 import io.openwit.config.ConfigKeys;
 import io.openwit.source.SourceKeys;
@@ -20,9 +20,9 @@ import java.util.stream.Stream;
 final class HttpPage implements Page {
     private static final int MAX_REPEATED = 120;
 
-    private final List<HttpPath> otlp =
+    private final List<HttpPathDescription> otlp =
             HttpProtocol.all(SourceKeys.of()).stream().flatMap(protocol -> protocol.paths().stream()).toList();
-    private final List<HttpPath> admin = Stream.of(AdminPath.values()).map(AdminPath::definition).toList();
+    private final List<HttpPathDescription> admin = Stream.of(AdminPath.values()).map(AdminPath::definition).toList();
 
     @Override
     public Path path() {
@@ -74,20 +74,22 @@ final class HttpPage implements Page {
                 .toString();
     }
 
-    private static void describe(PageText page, List<HttpPath> paths) {
-        for (HttpPath path : paths) {
+    private static void describe(PageText page, List<HttpPathDescription> paths) {
+        for (HttpPathDescription path : paths) {
             page.heading(3, path.method() + " " + path.path())
                     .paragraph(path.purpose())
-                    .paragraph(item("Who", HttpPath::callers, path, paths)
-                            + item("Parameters", HttpPath::parameters, path, paths)
-                            + item("Answers", HttpPath::answers, path, paths));
+                    .paragraph(item("Who", HttpPathDescription::callers, path, paths)
+                            + item("Parameters", HttpPathDescription::parameters, path, paths)
+                            + item("Answers", HttpPathDescription::answers, path, paths));
         }
     }
 
     /// One line about a path. It refers to an earlier path instead of repeating a long text.
-    private static String item(String title, Function<HttpPath, String> part, HttpPath path, List<HttpPath> paths) {
+    private static String item(String title, Function<HttpPathDescription, String> part, HttpPathDescription path,
+            List<HttpPathDescription> paths) {
         String text = part.apply(path);
-        HttpPath first = paths.stream().filter(other -> part.apply(other).equals(text)).findFirst().orElseThrow();
+        HttpPathDescription first =
+                paths.stream().filter(other -> part.apply(other).equals(text)).findFirst().orElseThrow();
         String shown =
                 first.equals(path) || text.length() <= MAX_REPEATED ? text : "As for " + code(first.path()) + ".";
         return text.isEmpty() ? "" : "- **" + title + ":** " + shown + "\n";

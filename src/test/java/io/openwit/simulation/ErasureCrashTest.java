@@ -37,9 +37,9 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.StorageErasure;
-import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.files.StoredBatchIndex;
-import io.openwit.storage.files.StoredTenant;
+import io.openwit.storage.files.TenantStorageFiles;
 import io.openwit.storage.receive.StagingWriter;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.wal.Wal;
@@ -296,7 +296,7 @@ class ErasureCrashTest {
     }
 
     /// Stands in for the eraser of a storage that has threads.
-    private record OfStore(DiskStore store, TaskMailbox stagingWriter, TaskMailbox keeper) implements Eraser {
+    private record OfStore(StorageState store, TaskMailbox stagingWriter, TaskMailbox keeper) implements Eraser {
         @Override
         public ErasurePlace place() {
             return ErasurePlace.STORAGE;
@@ -309,7 +309,7 @@ class ErasureCrashTest {
 
         @Override
         public Work begin(Erasure erasure) {
-            return new StorageErasure(new StoredTenant(store, erasure.tenant()), stagingWriter, keeper)::advance;
+            return new StorageErasure(new TenantStorageFiles(store, erasure.tenant()), stagingWriter, keeper)::advance;
         }
     }
 }

@@ -4,7 +4,7 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.BatchOrigin;
+import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.TestBatches;
@@ -59,7 +59,7 @@ record Sent(long serial, TenantId tenant, Signal signal, List<Part> parts, Batch
     }
 
     private static Sent of(long serial, TenantId tenant, Signal signal, List<Part> parts, ByteBuffer rows) {
-        List<SourceRange> origin = List.of(SourceRange.ofOrigin(new BatchId(BatchOrigin.GATEWAY, 1, 1, serial)));
+        List<SourceRange> origin = List.of(SourceRange.ofOrigin(new BatchId(GatewayBatchName.GATEWAY, 1, 1, serial)));
         BatchHeader.Writer header =
                 new BatchHeader.Writer(signal, tenant, numbers(parts).length, parts.size(), origin);
         for (long row : numbers(parts)) {

@@ -43,7 +43,7 @@ import io.openwit.source.grpc.OtlpGrpcServer;
 import io.openwit.source.http.OtlpHttpServer;
 import io.openwit.source.kafka.PayloadFormat;
 import io.openwit.source.kafka.PlayedTopic;
-import io.openwit.source.kafka.TopicRule;
+import io.openwit.source.kafka.TopicMapping;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -218,7 +218,7 @@ public class EachSourceTest {
                     .isEqualTo(Status.Code.INVALID_ARGUMENT);
         }
         assertThatThrownBy(
-                () -> new TopicRule("otlp_{signal}_{tenant}", PayloadFormat.OTLP_PROTO, null, null, false, false)
+                () -> new TopicMapping("otlp_{signal}_{tenant}", PayloadFormat.OTLP_PROTO, null, null, false, false)
                         .streamOf("otlp_logs_.x", List.of()))
                 .isInstanceOf(IllegalArgumentException.class);
     }

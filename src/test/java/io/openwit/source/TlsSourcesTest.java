@@ -12,8 +12,8 @@ import io.opentelemetry.proto.collector.logs.v1.LogsServiceGrpc;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Signal;
 import io.openwit.base.tls.Authority;
-import io.openwit.base.tls.Certificates;
 import io.openwit.base.tls.ClientTls;
+import io.openwit.base.tls.NodeCertificates;
 import io.openwit.base.tls.ServerTls;
 import io.openwit.base.tls.ServerTls.ClientCertificates;
 import io.openwit.source.grpc.OtlpGrpcServer;
@@ -53,7 +53,7 @@ class TlsSourcesTest {
     @BeforeEach
     void open() throws Exception {
         Authority authority = new Authority(directory, "root");
-        ServerTls tls = new Certificates(behind.clocks, behind.telemetry)
+        ServerTls tls = new NodeCertificates(behind.clocks, behind.telemetry)
                 .server(authority.sign("door").trusting(authority), ClientCertificates.ASKED);
         client = ClientTls.of(authority.sign("acme").trusting(authority));
         grpc = new OtlpGrpcServer(

@@ -16,7 +16,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// Waits for the real deadline of heads. `Http2GuardTest` has the single cases, with a test clock.
+/// Waits for the real deadline of heads. `Http2FloodGuardTest` has the single cases, with a test clock.
 @Tag(Effort.NIGHTLY)
 class TricklingHeadsTest {
     private static final String HTTP1 = "GET / HTTP/1.1\r\nHost: a\r\n";

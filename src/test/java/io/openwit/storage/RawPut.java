@@ -12,7 +12,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.source.PlainBytes;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import io.openwit.wire.columnar.read.SealedMessages;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -59,7 +59,7 @@ public final class RawPut implements AutoCloseable {
     }
 
     public RawPut schema(Signal signal) {
-        byte[] message = Schemas.schemaMessage(signal);
+        byte[] message = ArrowSchemas.schemaMessage(signal);
         byte[] flatbuffer = new byte[message.length - 8];
         System.arraycopy(message, 8, flatbuffer, 0, flatbuffer.length);
         ByteArrayOutputStream descriptor = new ByteArrayOutputStream();

@@ -13,7 +13,7 @@ import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.Redrives;
 import io.openwit.follower.handoff.UsualWays;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -35,9 +35,9 @@ class RedriveTest {
                 Instant.EPOCH, "transfer",
                 "grpc://elsewhere:9401", "no such column", 0, 0);
         ByteBuffer[] stream = {
-            ByteBuffer.wrap(Schemas.schemaMessage(Signal.LOGS)),
+            ByteBuffer.wrap(ArrowSchemas.schemaMessage(Signal.LOGS)),
             SealedLogs.of("acme", ROWS, "a"),
-            ByteBuffer.wrap(Schemas.endMark())
+            ByteBuffer.wrap(ArrowSchemas.endMark())
         };
         for (int start = 1; start <= 2; start++) {
             try (RunningStorage storage = RunningStorage.start(RunningStorage.config(dir.resolve("storage")))) {

@@ -15,11 +15,11 @@ import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.LocalStorageConnection;
 import io.openwit.follower.handoff.UsualWays;
-import io.openwit.follower.handoff.flight.StorageLookup;
+import io.openwit.follower.handoff.flight.MissingBatchLookup;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryJson;
-import io.openwit.storage.sql.RowSink;
+import io.openwit.storage.sql.QueryResultSink;
 import io.openwit.storage.sql.VisibleTenants;
 import io.openwit.wire.columnar.Column;
 import io.openwit.wire.flight.BatchLookup;
@@ -183,7 +183,7 @@ public final class RunningStorage implements AutoCloseable {
     /// Those of the batches that storage reports as missing to a sender without a token.
     public Set<String> missing(LocalDate day, String... ids) throws IOException {
         HandoffConfig sender = UsualWays.flight(new FlightEndpoint("127.0.0.1", node.port(), false));
-        try (StorageLookup lookup = new StorageLookup(sender)) {
+        try (MissingBatchLookup lookup = new MissingBatchLookup(sender)) {
             TenantId tenant = new TenantId("acme");
             return lookup.ask(Stream.of(ids).map(id -> new BatchLookup.Wanted(BatchId.parse(id), day, tenant)).toList())
                     .orElseThrow()
@@ -223,7 +223,7 @@ public final class RunningStorage implements AutoCloseable {
     public long number(String sql, VisibleTenants visible) throws QueryFailedException {
         long[] number = new long[1];
         try {
-            node.sql().query(sql, visible, new RowSink() {
+            node.sql().query(sql, visible, new QueryResultSink() {
                 @Override
                 public void columns(List<Column> columns) {}
 

@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.Columns;
-import io.openwit.wire.columnar.EnvelopeColumns;
 import io.openwit.wire.columnar.LogColumns;
 import io.openwit.wire.columnar.OneMap;
 import io.openwit.wire.columnar.OneRow;
+import io.openwit.wire.columnar.ResourceScopeColumns;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
@@ -35,7 +35,7 @@ public final class SealedLogs {
     }
 
     private static ByteBuffer of(String tenant, int rows, String prefix, long time, BatchSealer sealer) {
-        LogColumns logs = (LogColumns) Columns.of(Signal.LOGS);
+        LogColumns logs = (LogColumns) BatchColumns.of(Signal.LOGS);
         logs.reset(new TenantId(tenant));
         logs.beginPart();
         for (int i = 0; i < rows; i++) {
@@ -60,7 +60,7 @@ public final class SealedLogs {
             logs.droppedAttributes.append(0);
             OneMap.append(logs.attributes, "code", "" + (200 + i % 2), prefix, "yes");
             logs.attributesTypes.appendNull();
-            EnvelopeColumns envelope = logs.envelope();
+            ResourceScopeColumns envelope = logs.envelope();
             byte[] service = slack("service-" + tenant);
             envelope.serviceName.append(service, 0, service.length - 8);
             OneMap.append(envelope.resource);

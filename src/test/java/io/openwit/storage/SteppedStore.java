@@ -12,9 +12,9 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.TestClocks;
-import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.StagingFile.Arrival;
-import io.openwit.storage.maintenance.LocalConversion;
+import io.openwit.storage.files.StorageState;
+import io.openwit.storage.maintenance.LocalParquetConversion;
 import io.openwit.storage.maintenance.ParquetConverter;
 import io.openwit.storage.maintenance.ParquetHousekeeper;
 import io.openwit.storage.maintenance.ParquetScrubber;
@@ -26,7 +26,7 @@ import io.openwit.storage.sql.QuerySnapshot;
 import io.openwit.storage.sql.QueryTimeRange;
 import io.openwit.storage.sql.StagedRowCopies;
 import io.openwit.storage.sql.VisibleTenants;
-import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.FlightBatchMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ public final class SteppedStore {
     public static final Path ROOT = Path.of("/simulated/storage");
 
     public final Telemetry telemetry;
-    public final DiskStore store;
+    public final StorageState store;
     final StagedRowCopies copies;
     public final StagingWriter stagingWriter;
     public final ParquetConverter converter;
@@ -81,7 +81,7 @@ public final class SteppedStore {
             byte[] json = text.getBytes(UTF_8);
             try {
                 ByteBuffer sealed = SealedLogs.of(tenant, count, "" + name, time);
-                return new Arrival(BatchMetadata.parse(json), json, sealed, time);
+                return new Arrival(FlightBatchMetadata.parse(json), json, sealed, time);
             } catch (MalformedBatchException e) {
                 throw new AssertionError(e);
             }
@@ -90,10 +90,10 @@ public final class SteppedStore {
 
     public SteppedStore(Disk disk, StorageSetup config, Clocks clocks, long seed) throws IOException {
         telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-        store = DiskStore.open(disk, config.read(), clocks, telemetry);
+        store = StorageState.open(disk, config.read(), clocks, telemetry);
         copies = new StagedRowCopies(store);
         stagingWriter = new StagingWriter(store, new Random(seed));
-        converter = new ParquetConverter(store, new LocalConversion(store), copies::converted);
+        converter = new ParquetConverter(store, new LocalParquetConversion(store), copies::converted);
         housekeeper = new ParquetHousekeeper(store);
         scrub = new ParquetScrubber(store);
     }

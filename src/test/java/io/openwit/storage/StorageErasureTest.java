@@ -13,7 +13,7 @@ import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.files.StagedBatch;
 import io.openwit.storage.files.StagingFileSnapshot;
 import io.openwit.storage.files.StoredBatchIndex;
-import io.openwit.storage.files.StoredTenant;
+import io.openwit.storage.files.TenantStorageFiles;
 import io.openwit.storage.receive.StagingWriter;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QuerySnapshot;
@@ -44,7 +44,8 @@ class StorageErasureTest {
         process = new SteppedStore(disk, RunningStorage.eager(SteppedStore.ROOT), clocks, 1);
         stagingWriter = new TaskMailbox("lander", process.stagingWriter);
         keeper = new TaskMailbox("keeper", process.housekeeper);
-        erasure = new StorageErasure(new StoredTenant(process.store, new TenantId("acme")), stagingWriter, keeper);
+        erasure =
+                new StorageErasure(new TenantStorageFiles(process.store, new TenantId("acme")), stagingWriter, keeper);
     }
 
     @Test

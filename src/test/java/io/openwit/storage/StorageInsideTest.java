@@ -9,8 +9,8 @@ import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.BatchOrigin;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
@@ -101,7 +101,7 @@ class StorageInsideTest {
                 Resender delivery =
                         new FlightResender(storage.inside(_ -> true, Compression.LZ4), RunningStorage.CLOCKS)) {
             List<String> refusals = new ArrayList<>();
-            Optional<BatchOrigin> origin = Optional.of(new BatchOrigin(TestBatches.origin(1), 0));
+            Optional<GatewayBatchName> origin = Optional.of(new GatewayBatchName(TestBatches.origin(1), 0));
 
             BatchToResend kept = new BatchToResend(
                     BatchId.parse(StorageNodeTest.id(1)), origin, ACME, Signal.LOGS, 1,

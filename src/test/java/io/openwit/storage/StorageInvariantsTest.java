@@ -98,7 +98,7 @@ class StorageInvariantsTest {
             }
         };
 
-        assertThat(runWith("maintenance.LocalConversion", "write", withoutPartitions)).isEqualTo(
+        assertThat(runWith("maintenance.LocalParquetConversion", "write", withoutPartitions)).isEqualTo(
                 "1 batches of staging file 1 are neither stored nor set aside; answers=1 staging=1 parquet=0");
     }
 

@@ -13,9 +13,9 @@ import io.openwit.simulation.SimulatedDisk.Failure;
 import io.openwit.simulation.SimulatedDisk.Operation;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.config.RetentionConfig;
-import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.MissingRowGaps;
 import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.files.StoredBatchIndex;
 import io.openwit.storage.parquet.StoredBodies;
 import io.openwit.storage.receive.StagingWriter;
@@ -198,7 +198,7 @@ final class StorageSimulation implements SimulatedDisk.Watcher {
     }
 
     private boolean holdsLockOfQueries() {
-        DiskStore store = process.store;
+        StorageState store = process.store;
         return Stream.of(store.gaps, store.quarantine, store.checks, process.copies).anyMatch(Thread::holdsLock);
     }
 

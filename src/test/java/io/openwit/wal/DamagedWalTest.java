@@ -235,7 +235,7 @@ class DamagedWalTest {
                 List<String> names = new ArrayList<>();
                 while (in.hasFrames()) {
                     frames.add(in.nextFrameAt());
-                    FrameHead head = requireNonNull(in.nextFrame(limit, GroupReader::copyOf));
+                    FrameHeader head = requireNonNull(in.nextFrame(limit, WalGroupReader::copyOf));
                     names.add(name(new Batch(head.header(), requireNonNull(in.reader().rowsOf(head, limit)))));
                 }
                 groups.add(new Placed(at, in.framesEnd(), frames, names));
@@ -282,13 +282,13 @@ class DamagedWalTest {
     }
 
     private static int headBytes(Placed group, int frame) {
-        return FrameHead.FIXED_BYTES + TestBatches.of(group.names().get(frame)).header().encodedBytes();
+        return FrameHeader.FIXED_BYTES + TestBatches.of(group.names().get(frame)).header().encodedBytes();
     }
 
     @Test
     void aFlippedByteInAFrameCountsTheRowsOfAllThatAreLostWithIt() throws IOException {
         Placed group = groups(2).get(1);
-        harmed(folder -> flip(folder.resolve("000002.wal"), group.frames().getFirst() + FrameHead.FIXED_BYTES + 60));
+        harmed(folder -> flip(folder.resolve("000002.wal"), group.frames().getFirst() + FrameHeader.FIXED_BYTES + 60));
 
         assertThat(verify().damages()).singleElement().satisfies(damage -> {
             assertThat(damage.rows()).isEqualTo(2);

@@ -104,7 +104,7 @@ class FrameBookmarkTest {
         Frame inFirstGroup = frames.get(2);
         try (FileChannel file = FileChannel.open(
                 dir.resolve(Segment.fileName(inFirstGroup.segment())), StandardOpenOption.WRITE)) {
-            file.write(ByteBuffer.allocate(GroupHeader.BYTES), frames.getFirst().offset() - GroupHeader.BYTES);
+            file.write(ByteBuffer.allocate(WalGroupHeader.BYTES), frames.getFirst().offset() - WalGroupHeader.BYTES);
         }
 
         follower.rewind(inFirstGroup.bookmark());

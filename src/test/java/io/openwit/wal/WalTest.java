@@ -214,7 +214,7 @@ class WalTest {
         assertThat(frame.keep().stream()).containsExactly(0, 2);
         assertThat(frame.arrivalNanos()).isEqualTo(clocks.wallNanos());
         assertThat(frame.segment()).isEqualTo(1);
-        assertThat(frame.offset()).isEqualTo(4096 + GroupHeader.BYTES);
+        assertThat(frame.offset()).isEqualTo(4096 + WalGroupHeader.BYTES);
         Frame last = requireNonNull(follower.next());
         assertThat(last.hasDuplicates()).isFalse();
         assertThat(text(last)).isEqualTo("d");
@@ -247,7 +247,7 @@ class WalTest {
         assertThat(frame.rows().remaining()).isZero();
         assertThat(frame.keep().isEmpty()).isTrue();
         assertThat(frame.end().bytes() - frame.position().bytes())
-                .isEqualTo(FrameHead.FIXED_BYTES + 8 + batch.header().encodedBytes());
+                .isEqualTo(FrameHeader.FIXED_BYTES + 8 + batch.header().encodedBytes());
     }
 
     @Test
@@ -302,7 +302,7 @@ class WalTest {
     void aBatchAsLargeAsASegmentAllowsFits() throws IOException {
         open();
         int header = TestBatches.of("x").header().encodedBytes();
-        int bytes = (int) wal.maxFrameBytes() - FrameHead.FIXED_BYTES - 8 - header;
+        int bytes = (int) wal.maxFrameBytes() - FrameHeader.FIXED_BYTES - 8 - header;
         append(TestBatches.ofBytes("x", bytes));
         append(TestBatches.ofBytes("y", bytes));
 
@@ -380,7 +380,7 @@ class WalTest {
 
         // The original is lost, so the copy is delivered instead, with the same id.
         crash();
-        damage(file(1), lastGroupOf(file(1)) + GroupHeader.BYTES + 20);
+        damage(file(1), lastGroupOf(file(1)) + WalGroupHeader.BYTES + 20);
         open();
         List<Frame> frames = all(wal.follower("handoff", true));
         assertThat(frames).hasSize(2);
@@ -396,7 +396,7 @@ class WalTest {
         crash();
         open();
         crash();
-        damage(file(1), lastGroupOf(file(1)) + GroupHeader.BYTES + 20);
+        damage(file(1), lastGroupOf(file(1)) + WalGroupHeader.BYTES + 20);
         open();
         FollowerCursor follower = wal.follower("handoff", true);
         Frame copy = follower.next();
@@ -429,17 +429,17 @@ class WalTest {
     }
 
     private long lastGroupOf(Path file) throws IOException {
-        try (GroupReader in = GroupReader.open(disk, file, 4096)) {
+        try (WalGroupReader in = WalGroupReader.open(disk, file, 4096)) {
             long last = -1;
             for (long at = 4096;;) {
-                GroupHeader group = in.groupAt(at, in.size());
+                WalGroupHeader group = in.groupAt(at, in.size());
                 if (group == null) {
                     return last;
                 }
                 if (group.count() > 0) {
                     last = at;
                 }
-                at = GroupHeader.aligned(at + GroupHeader.BYTES + group.length());
+                at = WalGroupHeader.aligned(at + WalGroupHeader.BYTES + group.length());
             }
         }
     }
@@ -538,8 +538,8 @@ class WalTest {
         crash();
         Files.copy(file(1), saved.resolve("wal"));
         long end;
-        try (GroupReader in = GroupReader.open(disk, file(1), 4096)) {
-            end = from + GroupHeader.BYTES + in.groupAt(from, in.size()).length();
+        try (WalGroupReader in = WalGroupReader.open(disk, file(1), 4096)) {
+            end = from + WalGroupHeader.BYTES + in.groupAt(from, in.size()).length();
         }
         assertThat(end).isLessThan(from + length);
 
@@ -595,7 +595,8 @@ class WalTest {
 
     @Test
     void aDamagedGroupIsQuarantinedAndTheOthersAreDelivered() throws IOException {
-        for (int place : new int[] {3, 40, GroupHeader.BYTES + 5, GroupHeader.BYTES + 100, GroupHeader.BYTES + 2_000}) {
+        for (int place : new int[] {3, 40, WalGroupHeader.BYTES + 5, WalGroupHeader.BYTES + 100,
+            WalGroupHeader.BYTES + 2_000}) {
             for (Path file : files()) {
                 Files.delete(file);
             }
@@ -626,7 +627,7 @@ class WalTest {
         append(TestBatches.of("b"));
         append(TestBatches.of("c"));
         crash();
-        damage(file(1), 8192 + GroupHeader.BYTES + 90);
+        damage(file(1), 8192 + WalGroupHeader.BYTES + 90);
 
         open();
 
@@ -845,7 +846,7 @@ class WalTest {
         append(TestBatches.of("a"));
         append(TestBatches.of("b"));
         append(TestBatches.of("c"));
-        disk.readTooEarly(SegmentHeader.BLOCK_BYTES + GroupHeader.ALIGNMENT);
+        disk.readTooEarly(SegmentHeader.BLOCK_BYTES + WalGroupHeader.ALIGNMENT);
 
         WalVerifier.Report report = new WalVerifier(disk, dir).verify();
 
@@ -1354,14 +1355,14 @@ class WalTest {
         append(TestBatches.ofBytes("b", 9_000));
         append(TestBatches.of("c"));
         wal.close();
-        damage(file(1), 8192 + GroupHeader.BYTES + 2_000);
+        damage(file(1), 8192 + WalGroupHeader.BYTES + 2_000);
 
         WalVerifier.Report report = new WalVerifier(disk, dir).verify();
 
         assertThat(report.damages()).hasSize(1);
         WalVerifier.Damage damage = report.damages().getFirst();
         assertThat(damage.file()).isEqualTo("000001.wal");
-        assertThat(damage.offset()).isEqualTo(8192 + GroupHeader.BYTES);
+        assertThat(damage.offset()).isEqualTo(8192 + WalGroupHeader.BYTES);
         assertThat(damage.rows()).isEqualTo(1);
         assertThat(report.segments().getFirst().batches()).isEqualTo(2);
     }

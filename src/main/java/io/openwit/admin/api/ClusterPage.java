@@ -5,7 +5,7 @@ import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminServer;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.SeenMember;
-import io.openwit.base.model.DrainOrder;
+import io.openwit.base.model.DrainCommandRecord;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
@@ -121,7 +121,7 @@ public record ClusterPage(
         if (chosen.equals(node)) {
             drain.command(wanted);
         } else if (store.isPresent()) {
-            store.get().drain(chosen, wanted, DrainOrder.NONE);
+            store.get().drain(chosen, wanted, DrainCommandRecord.NONE);
         } else {
             throw new IllegalArgumentException(node + " can drain only itself: call this with --url of " + chosen
                     + ", of a control node or of an ingest node");

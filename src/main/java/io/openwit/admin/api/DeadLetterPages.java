@@ -3,8 +3,8 @@ package io.openwit.admin.api;
 import io.openwit.admin.AdminPath;
 import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminRoute;
+import io.openwit.admin.AdminRouteException;
 import io.openwit.admin.AdminServer;
-import io.openwit.admin.RouteException;
 import io.openwit.base.deadletter.RedriveResult;
 import io.openwit.base.model.FailureText;
 import java.io.IOException;
@@ -36,7 +36,7 @@ public record DeadLetterPages(List<DeadLetterCollection> all) {
         routes.add(AdminPath.REDRIVE, this::redrive);
     }
 
-    private Listing list(AdminRequest request) throws IOException, RouteException {
+    private Listing list(AdminRequest request) throws IOException, AdminRouteException {
         List<DeadLetterCollection> kinds = kinds(request);
         String text = request.given("limit").orElse(DEFAULT_LETTERS);
         int limit = text.matches("\\d{1,4}") ? Integer.parseInt(text) : 0;
@@ -59,7 +59,7 @@ public record DeadLetterPages(List<DeadLetterCollection> all) {
     }
 
     /// Moves a batch to the dead letters of each recipient that it waits for. Succeeds if the batch is there already.
-    private Moved setAside(AdminRequest request) throws IOException, InterruptedException, RouteException {
+    private Moved setAside(AdminRequest request) throws IOException, InterruptedException, AdminRouteException {
         String id = request.body().strip();
         String batch = id.split("@", -1)[0];
         List<String> moved = new ArrayList<>();
@@ -78,14 +78,14 @@ public record DeadLetterPages(List<DeadLetterCollection> all) {
             throw new IOException(String.join("; ", failures));
         }
         if (moved.isEmpty()) {
-            throw RouteException.unknown("batch " + id
+            throw AdminRouteException.unknown("batch " + id
                     + " is not waiting to be delivered from this node: see `openwit batch " + batch + "`");
         }
         return new Moved(id, moved.equals(List.of(id)) ? Optional.empty() : Optional.of(moved));
     }
 
     /// Sends dead letters again. Sends none if one of the ids does not exist.
-    private RedriveResult redrive(AdminRequest request) throws IOException, InterruptedException, RouteException {
+    private RedriveResult redrive(AdminRequest request) throws IOException, InterruptedException, AdminRouteException {
         Map<DeadLetterCollection, List<String>> chosen = new LinkedHashMap<>();
         if (request.body().isBlank()) {
             kinds(request).forEach(kind -> chosen.put(kind, List.of()));
@@ -108,18 +108,19 @@ public record DeadLetterPages(List<DeadLetterCollection> all) {
     }
 
     /// All kinds, or that of the output which the request names.
-    private List<DeadLetterCollection> kinds(AdminRequest request) throws RouteException {
+    private List<DeadLetterCollection> kinds(AdminRequest request) throws AdminRouteException {
         Optional<String> output = request.given("output");
         List<DeadLetterCollection> kinds =
                 all.stream().filter(kind -> output.isEmpty() || kind.output().equals(output)).toList();
         if (kinds.isEmpty()) {
-            throw RouteException.unknown("this node has no output " + output.orElseThrow());
+            throw AdminRouteException.unknown("this node has no output " + output.orElseThrow());
         }
         return kinds;
     }
 
     /// A batch can have a dead letter for storage, and one for each output.
-    private List<DeadLetterCollection> kindsOf(String id, AdminRequest request) throws IOException, RouteException {
+    private List<DeadLetterCollection> kindsOf(String id, AdminRequest request)
+            throws IOException, AdminRouteException {
         List<DeadLetterCollection> found = new ArrayList<>();
         for (DeadLetterCollection kind : kinds(request)) {
             if (kind.has(id, request.caller())) {
@@ -127,7 +128,7 @@ public record DeadLetterPages(List<DeadLetterCollection> all) {
             }
         }
         if (found.isEmpty()) {
-            throw RouteException.unknown("no dead letter " + id);
+            throw AdminRouteException.unknown("no dead letter " + id);
         }
         return found;
     }

@@ -11,7 +11,7 @@ import io.openwit.wire.columnar.read.SealedRows;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.write.OtlpWriter;
-import io.openwit.wire.otlp.write.RowJson;
+import io.openwit.wire.otlp.write.RowJsonWriter;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Arrays;
@@ -40,7 +40,7 @@ public final class DeadLetterPrinter {
             throws IOException {
         String head =
                 "{\"batch_id\":\"" + deadLetter.batch() + output.map(name -> "\",\"output\":\"" + name).orElse("");
-        RowJson json = new RowJson();
+        RowJsonWriter json = new RowJsonWriter();
         open(deadLetters, deadLetter, rows -> {
             OtlpWriter writer = new OtlpWriter(rows);
             for (int row = 0; row < rows.rows(); row++) {

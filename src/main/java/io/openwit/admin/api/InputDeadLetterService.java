@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.openwit.admin.AdminCaller;
-import io.openwit.admin.PageJson;
+import io.openwit.admin.AdminPageJson;
 import io.openwit.base.deadletter.InputDeadLetter;
 import io.openwit.base.deadletter.InputDeadLetterStore;
 import io.openwit.base.deadletter.InputDeadLetterStore.Kept;
@@ -138,7 +138,7 @@ final class InputDeadLetterService implements DeadLetterCollection {
         InputDeadLetter.Payload payload = kept.letter().payload();
         try (JsonGenerator json = JSON.createGenerator(out).disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET)) {
             json.writeStartObject();
-            PageJson.writeFields(json, listed(kept));
+            AdminPageJson.writeFields(json, listed(kept));
             if (payload.encoding() == null) {
                 writeBytes(json, "key", payload.key());
                 json.writeArrayFieldStart("headers");

@@ -16,7 +16,7 @@ import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.source.BodyReader;
 import io.openwit.source.kafka.KafkaRecord;
-import io.openwit.source.kafka.TopicRule;
+import io.openwit.source.kafka.TopicMapping;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -31,11 +31,11 @@ final class InputRedrive {
     /// The prefix of the dead letters' names. A client cannot send such a name, because no header can contain a NUL.
     private static final String LETTER = "\0\0letter ";
 
-    private final List<TopicRule> topics;
+    private final List<TopicMapping> topics;
     private volatile @Nullable Gateway gateway;
 
     /// @param topics as configured at present; a record may have come under other rules
-    InputRedrive(List<TopicRule> topics) {
+    InputRedrive(List<TopicMapping> topics) {
         this.topics = topics;
     }
 
@@ -89,13 +89,13 @@ final class InputRedrive {
         SourceRange record = deadLetter.record();
         String encoding = deadLetter.payload().encoding();
         if (record != null && (encoding == null || deadLetter.rows() == 0)) {
-            TopicRule rule = ruleOf(record)
+            TopicMapping rule = ruleOf(record)
                     .orElseThrow(() -> new IllegalArgumentException(
                             "no pattern in ingestion.kafka.topics matches " + record.topic()));
             List<KafkaRecord.Header> headers = deadLetter.payload().headers().stream()
                     .map(header -> new KafkaRecord.Header(header.getKey(), header.getValue()))
                     .toList();
-            TopicRule.Stream stream = rule.streamOf(record.topic(), headers);
+            TopicMapping.Stream stream = rule.streamOf(record.topic(), headers);
             return body -> {
                 ExportRequest request = rule.request(stream, body, record, deadLetter.recordMillis(), false);
                 return encoding == null ? request : request.in(encodingOf(encoding, record));
@@ -118,7 +118,7 @@ final class InputRedrive {
                 deadLetter.source());
     }
 
-    private Optional<TopicRule> ruleOf(SourceRange record) {
+    private Optional<TopicMapping> ruleOf(SourceRange record) {
         return topics.stream().filter(each -> each.matches(record.topic())).findFirst();
     }
 
@@ -128,7 +128,7 @@ final class InputRedrive {
         Encoding kept = Stream.of(Encoding.values()).filter(each -> each.name().equalsIgnoreCase(label)).findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("unknown encoding " + label));
         boolean isLines = kept == Encoding.NDJSON || kept == Encoding.NDJSON_REDACTED;
-        if (isLines && record != null && ruleOf(record).filter(TopicRule::isText).isPresent()) {
+        if (isLines && record != null && ruleOf(record).filter(TopicMapping::isText).isPresent()) {
             return kept.isRedacted() ? Encoding.TEXT_REDACTED : Encoding.TEXT;
         }
         return kept;

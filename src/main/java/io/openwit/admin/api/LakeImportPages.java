@@ -1,8 +1,8 @@
 package io.openwit.admin.api;
 
 import io.openwit.admin.AdminPath;
+import io.openwit.admin.AdminRouteException;
 import io.openwit.admin.AdminServer;
-import io.openwit.admin.RouteException;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.files.TenantDiskUsage;
@@ -31,7 +31,7 @@ public record LakeImportPages(Optional<LakeImport> importer, Telemetry telemetry
         });
     }
 
-    private State state() throws RouteException {
+    private State state() throws AdminRouteException {
         ImportProgress progress = found().progress();
         TenantDiskUsage.Held left = found().left();
         return new State(
@@ -40,8 +40,8 @@ public record LakeImportPages(Optional<LakeImport> importer, Telemetry telemetry
                 progress.refusals(), telemetry.alarms().standing().get(Alarm.STORAGE_PARQUET_DAMAGED.label()));
     }
 
-    private LakeImport found() throws RouteException {
+    private LakeImport found() throws AdminRouteException {
         return importer.orElseThrow(
-                () -> RouteException.unknown("this node has no lake: set lake.warehouse and restart it"));
+                () -> AdminRouteException.unknown("this node has no lake: set lake.warehouse and restart it"));
     }
 }

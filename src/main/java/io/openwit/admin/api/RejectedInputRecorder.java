@@ -6,12 +6,12 @@ import io.openwit.base.deadletter.InputDeadLetter;
 import io.openwit.base.deadletter.InputDeadLetterStore;
 import io.openwit.base.deadletter.InputDeadLetterStore.Kind;
 import io.openwit.base.disk.FileDisk;
-import io.openwit.base.disk.PacedScrub;
+import io.openwit.base.disk.ScrubPacer;
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.config.rules.KafkaRules;
+import io.openwit.config.rules.KafkaConfigCheck;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.RejectedRowSink;
@@ -56,12 +56,12 @@ public final class RejectedInputRecorder implements RejectedRowSink {
         recordsQueue = new DeadLetterQueue(records, clocks, telemetry);
         rowsQueue = new DeadLetterQueue(rows, clocks, telemetry);
         redrive = new InputRedrive(
-                config.get(SourceSettings.KAFKA_ENABLED) ? KafkaRules.topics(config) : List.of());
+                config.get(SourceSettings.KAFKA_ENABLED) ? KafkaConfigCheck.topics(config) : List.of());
         loops.start("dead-records", recordsQueue);
         loops.start("dead-rows", rowsQueue);
         LongConsumer scrubbed = telemetry.metrics().deadLetterBytesScrubbed::inc;
-        loops.start("dead-records-scrub", new PacedScrub(records, clocks, scrubbed));
-        loops.start("dead-rows-scrub", new PacedScrub(rows, clocks, scrubbed));
+        loops.start("dead-records-scrub", new ScrubPacer(records, clocks, scrubbed));
+        loops.start("dead-rows-scrub", new ScrubPacer(rows, clocks, scrubbed));
     }
 
     /// The dead letters of Kafka records.

@@ -7,14 +7,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminRoute;
-import io.openwit.admin.RouteException;
+import io.openwit.admin.AdminRouteException;
 import io.openwit.storage.sql.QueryCsv;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryJson;
+import io.openwit.storage.sql.QueryResultSink;
 import io.openwit.storage.sql.QuerySpreadsheet;
 import io.openwit.storage.sql.QueryTable;
 import io.openwit.storage.sql.QueryVertical;
-import io.openwit.storage.sql.RowSink;
 import io.openwit.storage.sql.SqlQuery;
 import io.openwit.storage.sql.VisibleTenants;
 import io.openwit.wire.columnar.Column;
@@ -47,16 +47,16 @@ public record SqlQueryPage(SqlQuery store, Supplier<Optional<String>> otherStora
         };
     }
 
-    private Streamed streamed(AdminRequest request, String contentType, Function<Appendable, RowSink> format) {
+    private Streamed streamed(AdminRequest request, String contentType, Function<Appendable, QueryResultSink> format) {
         VisibleTenants visible = request.caller().tenant().map(VisibleTenants::only).orElse(VisibleTenants.ALL);
         return new Streamed(contentType, (out, warnings) -> {
             Writer text = new OutputStreamWriter(out, UTF_8);
-            RowSink rows = format.apply(text);
+            QueryResultSink rows = format.apply(text);
             List<String> found = new ArrayList<>(otherStorage.get().stream().toList());
             try {
                 store.query(request.body(), visible, new Warned(rows, found, warnings));
             } catch (QueryFailedException e) {
-                throw new RouteException(status(e), String.valueOf(e.getMessage()));
+                throw new AdminRouteException(status(e), String.valueOf(e.getMessage()));
             }
             rows.finish();
             text.flush();
@@ -66,7 +66,8 @@ public record SqlQueryPage(SqlQuery store, Supplier<Optional<String>> otherStora
     /// Passes a result to its format, and all warnings as one text to the caller.
     ///
     /// @param found the warnings so far; the engine adds its own before the columns
-    private record Warned(RowSink rows, List<String> found, Consumer<String> warnings) implements RowSink {
+    private record Warned(QueryResultSink rows, List<String> found,
+            Consumer<String> warnings) implements QueryResultSink {
         @Override
         public void warning(String text) {
             found.add(text);

@@ -2,19 +2,19 @@ package io.openwit.admin.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.admin.AdminAccessGuard;
 import io.openwit.admin.AdminCaller;
-import io.openwit.admin.AdminGuard;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ProcessSettings;
 import io.openwit.base.process.Wiring;
-import io.openwit.base.reload.InvalidFileException;
+import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.config.AdminSettings;
-import io.openwit.config.rules.TlsRules;
-import io.openwit.config.rules.TokenRules;
+import io.openwit.config.rules.TlsConfigCheck;
+import io.openwit.config.rules.TokenConfigCheck;
 import io.openwit.gateway.access.AccessSettings;
 import io.openwit.gateway.access.PresentedToken;
 import io.openwit.gateway.access.Token;
@@ -22,7 +22,7 @@ import io.openwit.gateway.access.TokenFile;
 import io.openwit.gateway.access.Tokens;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.storage.config.StorageSettings;
-import io.openwit.wire.bulk.BulkSettings;
+import io.openwit.wire.bulk.IngestLinkSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -66,7 +66,7 @@ public final class TokenFileWatch {
     ///
     /// @throws CommandException the tokens file has a mistake
     public Supplier<Map<TenantId, Quota>> quotas() throws CommandException {
-        return TokenRules.hasQuotas(config)
+        return TokenConfigCheck.hasQuotas(config)
                 ? watch(AccessSettings.TOKENS_FILE, config.get(AccessSettings.TOKENS_FILE).orElseThrow())::quotas
                 : Map::of;
     }
@@ -76,13 +76,13 @@ public final class TokenFileWatch {
     ///
     /// @throws CommandException the tokens file has a mistake
     public Predicate<String> ofGateways() throws CommandException {
-        Optional<Path> file = config.get(BulkSettings.INGEST_TOKENS);
+        Optional<Path> file = config.get(IngestLinkSettings.INGEST_TOKENS);
         if (file.isPresent()) {
-            Tokens tokens = watch(BulkSettings.INGEST_TOKENS, file.get());
+            Tokens tokens = watch(IngestLinkSettings.INGEST_TOKENS, file.get());
             return presented -> tokens.find(presented).isPresent();
         }
         boolean anybody = !config.get(AccessSettings.AUTHENTICATION)
-                && !TlsRules.takesCertificates(config, BulkSettings.INGEST_TLS);
+                && !TlsConfigCheck.takesCertificates(config, IngestLinkSettings.INGEST_TLS);
         return _ -> anybody;
     }
 
@@ -93,7 +93,7 @@ public final class TokenFileWatch {
     public Optional<Predicate<String>> ofSenders(Optional<String> own) throws CommandException {
         Optional<Path> file = config.get(StorageSettings.STORAGE_TOKENS);
         if (file.isEmpty() && own.isEmpty()) {
-            return TlsRules.takesCertificates(config, StorageSettings.STORAGE_TLS)
+            return TlsConfigCheck.takesCertificates(config, StorageSettings.STORAGE_TLS)
                     ? Optional.of(_ -> false)
                     : Optional.empty();
         }
@@ -112,7 +112,7 @@ public final class TokenFileWatch {
     /// one. Empty if the storage requires no token.
     public Optional<String> drawOwn() {
         if (!config.get(AccessSettings.AUTHENTICATION) && config.get(StorageSettings.STORAGE_TOKENS).isEmpty()
-                && !TlsRules.takesCertificates(config, StorageSettings.STORAGE_TLS)) {
+                && !TlsConfigCheck.takesCertificates(config, StorageSettings.STORAGE_TLS)) {
             return Optional.empty();
         }
         byte[] secret = new byte[TOKEN_BYTES];
@@ -131,11 +131,11 @@ public final class TokenFileWatch {
     /// Knows the tokens of clients, of operators and of `/metrics`.
     ///
     /// @throws CommandException a file cannot be read or is empty
-    public AdminGuard ofAdminPort() throws CommandException {
+    public AdminAccessGuard ofAdminPort() throws CommandException {
         Optional<Tokens> clients = ofClients();
         Optional<Supplier<String>> operators =
                 token(AdminSettings.ADMIN_TOKEN_FILE, "admin-token", Alarm.ADMIN_TOKEN_FILE);
-        return new AdminGuard(
+        return new AdminAccessGuard(
                 config,
                 wiring.tls().server(AdminSettings.ADMIN_TLS),
                 token(ProcessSettings.PROMETHEUS_TOKEN_FILE, "metrics-token", Alarm.METRICS_TOKEN_FILE),
@@ -153,16 +153,16 @@ public final class TokenFileWatch {
             return Optional.of(wiring.watch(loop, alarm, file.get(), (contents, _) -> {
                 String text = new String(contents.getFirst(), UTF_8).strip();
                 if (text.isEmpty()) {
-                    throw new InvalidFileException(file.get() + ": has no token");
+                    throw new InvalidConfigFileException(file.get() + ": has no token");
                 }
                 return text;
             }));
-        } catch (InvalidFileException e) {
+        } catch (InvalidConfigFileException e) {
             throw CommandException.usage(key.name() + ": " + e.getMessage(), e).see("docs/security.md#tokens");
         }
     }
 
-    /// See [AdminGuard.Viewers#find].
+    /// See [AdminAccessGuard.Viewers#find].
     private Optional<AdminCaller> caller(
             Optional<Tokens> clients,
             Optional<Supplier<String>> operators,
@@ -170,7 +170,7 @@ public final class TokenFileWatch {
             Function<String, @Nullable String> header) {
         if (clients.isEmpty()) {
             boolean isKnown = certificateName.isPresent()
-                    || !TlsRules.takesCertificates(config, AdminSettings.ADMIN_TLS);
+                    || !TlsConfigCheck.takesCertificates(config, AdminSettings.ADMIN_TLS);
             return isKnown ? Optional.of(AdminCaller.EVERYTHING) : Optional.empty();
         }
         PresentedToken presented = PresentedToken.in(header, config.get(AccessSettings.TOKEN_HEADER));
@@ -198,7 +198,7 @@ public final class TokenFileWatch {
             files.put(file, opened);
             wiring.loops().start("tokens-" + files.size(), opened.watcher());
             return opened;
-        } catch (InvalidFileException e) {
+        } catch (InvalidConfigFileException e) {
             throw CommandException.usage(key.name() + ": " + e.getMessage(), e).see("docs/security.md#tokens");
         }
     }

@@ -76,7 +76,7 @@ public record Backup(Disk disk, Clocks clocks, boolean acceptsDamage, int maxOpe
     private Summary replace(Path data, BackupDirectory backup, BackupManifest present, BackupManifest next)
             throws IOException {
         backup.begin();
-        try (FileCopy bytes = new FileCopy(disk, backup.root(), progress);
+        try (BackupFileCopier bytes = new BackupFileCopier(disk, backup.root(), progress);
                 BackupFileCollector collector =
                         new BackupFileCollector(disk, clocks, data, backup, present, next, bytes, maxOpenFiles)) {
             takeAll(data, collector);
@@ -113,7 +113,7 @@ public record Backup(Disk disk, Clocks clocks, boolean acceptsDamage, int maxOpe
 
     /// Changes with each start of a node, which writes its process id to the lock file.
     private static Optional<String> lastStart(Path data) throws IOException {
-        return FileStatus.of(data.resolve(DataDirectory.LOCK)).map(FileStatus::stamp);
+        return BackupFileStatus.of(data.resolve(DataDirectory.LOCK)).map(BackupFileStatus::stamp);
     }
 
     private void refuseWrongDirectories(Path data, Path backup) throws IOException {

@@ -37,7 +37,7 @@ public record BackupCheck(Instant began, int files, long bytes, List<String> dam
     }
 
     private static BackupCheck compare(Disk disk, Path directory, BackupManifest manifest, LongConsumer progress) {
-        ByteBuffer buffer = ByteBuffer.allocateDirect(FileCopy.CHUNK_BYTES);
+        ByteBuffer buffer = ByteBuffer.allocateDirect(BackupFileCopier.CHUNK_BYTES);
         List<String> damages = new ArrayList<>();
         long bytes = 0;
         for (Map.Entry<String, Entry> file : manifest.files().entrySet()) {

@@ -6,7 +6,7 @@ import io.openwit.admin.backup.BackupManifest.Entry;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Clocks;
-import io.openwit.wal.PositionFile;
+import io.openwit.wal.FollowerPositionFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Collects the files of the next backup. All paths are those of the node.
 ///
-/// To *take* a file is quick: either the present backup has it, or it is pinned ([PinnedFile]). The pinned files are
-/// copied by [#flush], and earlier if too many are open. Used by one thread.
+/// To *take* a file is quick: either the present backup has it, or it is pinned ([OpenBackupSource]). The pinned files
+/// are copied by [#flush], and earlier if too many are open. Used by one thread.
 final class BackupFileCollector implements Closeable {
     /// Limits how often the backup looks again at something that the node has just changed. Then the backup fails.
     static final int MAX_ATTEMPTS = 1_000;
@@ -44,7 +44,7 @@ final class BackupFileCollector implements Closeable {
     private final BackupDirectory backup;
     private final BackupManifest present;
     private final BackupManifest next;
-    private final FileCopy bytes;
+    private final BackupFileCopier bytes;
     private final int maxPinned;
     private final SequencedMap<String, Waiting> pinned = new LinkedHashMap<>();
     private final Set<String> damages = new LinkedHashSet<>();
@@ -54,7 +54,8 @@ final class BackupFileCollector implements Closeable {
 
     private long bytesKept;
 
-    private record Waiting(PinnedFile file, String stamp, int mode, boolean isAppendOnly, BackupChecksumCheck check) {}
+    private record Waiting(OpenBackupSource file, String stamp, int mode, boolean isAppendOnly,
+            BackupChecksumCheck check) {}
 
     /// Creates and forces a file.
     interface Writer {
@@ -64,7 +65,7 @@ final class BackupFileCollector implements Closeable {
     /// @param next receives the files and directories
     /// @param bytes borrowed
     BackupFileCollector(Disk disk, Clocks clocks, Path data, BackupDirectory backup, BackupManifest present,
-            BackupManifest next, FileCopy bytes,
+            BackupManifest next, BackupFileCopier bytes,
             int maxPinned) {
         this.disk = disk;
         this.clocks = clocks;
@@ -109,7 +110,7 @@ final class BackupFileCollector implements Closeable {
     /// @return false if there is no such file, or if it is shorter
     boolean takePrefix(Path file, long length, boolean isAppendOnly, BackupChecksumCheck check) throws IOException {
         forget(file);
-        return FileStatus.of(file).filter(status -> status.size() >= length).isPresent()
+        return BackupFileStatus.of(file).filter(status -> status.size() >= length).isPresent()
                 && take(file, length, isAppendOnly, check);
     }
 
@@ -117,7 +118,7 @@ final class BackupFileCollector implements Closeable {
             throws IOException {
         // The stamp is read before the bytes. If the file changes in between, the next backup finds another stamp.
         long now = clocks.wallNanos();
-        FileStatus status = FileStatus.of(file).filter(FileStatus::isFile).orElse(null);
+        BackupFileStatus status = BackupFileStatus.of(file).filter(BackupFileStatus::isFile).orElse(null);
         if (status == null) {
             return false;
         }
@@ -130,7 +131,7 @@ final class BackupFileCollector implements Closeable {
         }
         String stamp = now - status.changedNanos() < STAMP_TICK_NANOS ? Entry.NO_STAMP : status.stamp();
         try {
-            PinnedFile open = PinnedFile.open(disk, file, maxLength);
+            OpenBackupSource open = OpenBackupSource.open(disk, file, maxLength);
             pinned.put(name, new Waiting(open, stamp, status.mode(), isAppendOnly, check));
         } catch (NoSuchFileException _) {
             return false;
@@ -160,14 +161,14 @@ final class BackupFileCollector implements Closeable {
 
     /// Whether the path is a directory, or a link to one.
     static boolean isDirectory(Path path) throws IOException {
-        return FileStatus.of(path).filter(FileStatus::isDirectory).isPresent();
+        return BackupFileStatus.of(path).filter(BackupFileStatus::isDirectory).isPresent();
     }
 
     /// Takes a directory, which the backup then has even if it is empty.
     void takeDirectory(Path directory) throws IOException {
         String name = nameOf(directory);
         if (!directory.equals(data) && !next.directories().containsKey(name)) {
-            next.directories().put(name, FileStatus.of(directory).map(FileStatus::mode).orElse(0));
+            next.directories().put(name, BackupFileStatus.of(directory).map(BackupFileStatus::mode).orElse(0));
             takeDirectory(requireNonNull(directory.getParent()));
         }
     }
@@ -180,9 +181,9 @@ final class BackupFileCollector implements Closeable {
         next.files().put(name, bytes.describe(backup.staged(name)));
     }
 
-    void writePosition(Path file, PositionFile.Value value) throws IOException {
+    void writePosition(Path file, FollowerPositionFile.Value value) throws IOException {
         write(file, staged -> {
-            try (PositionFile position = PositionFile.open(disk, staged)) {
+            try (FollowerPositionFile position = FollowerPositionFile.open(disk, staged)) {
                 position.write(value.position(), value.note());
             }
         });
@@ -221,7 +222,7 @@ final class BackupFileCollector implements Closeable {
     void flush() throws IOException {
         while (!pinned.isEmpty()) {
             Map.Entry<String, Waiting> first = pinned.pollFirstEntry();
-            try (PinnedFile _ = first.getValue().file) {
+            try (OpenBackupSource _ = first.getValue().file) {
                 copy(first.getKey(), first.getValue());
             }
         }
@@ -239,15 +240,15 @@ final class BackupFileCollector implements Closeable {
         } else {
             Path staged = backup.staged(name);
             next.files().put(name, bytes.copy(source.file, staged, source.stamp));
-            FileStatus.setMode(staged, source.mode | OWNER_WRITES);
+            BackupFileStatus.setMode(staged, source.mode | OWNER_WRITES);
             verify(name, source.check, staged, 0);
         }
     }
 
     /// A copy with a second name is not continued, because that name may belong to an older backup.
-    private boolean canContinue(PinnedFile source, Path copy, long length) throws IOException {
+    private boolean canContinue(OpenBackupSource source, Path copy, long length) throws IOException {
         return length <= source.length()
-                && FileStatus.of(copy).filter(status -> status.links() == 1).isPresent()
+                && BackupFileStatus.of(copy).filter(status -> status.links() == 1).isPresent()
                 && bytes.isEqual(source, copy, 0, Math.min(length, COMPARED_BYTES))
                 && bytes.isEqual(source, copy, Math.max(0, length - COMPARED_BYTES), length);
     }
@@ -263,7 +264,8 @@ final class BackupFileCollector implements Closeable {
     /// Null if the present backup does not have the file, or has lost it.
     private @Nullable Entry presentCopy(String name) throws IOException {
         Entry entry = present.files().get(name);
-        Optional<FileStatus> copy = entry == null ? Optional.empty() : FileStatus.of(backup.root().resolve(name));
+        Optional<BackupFileStatus> copy =
+                entry == null ? Optional.empty() : BackupFileStatus.of(backup.root().resolve(name));
         return entry != null && copy.isPresent() && copy.get().size() >= entry.length() ? entry : null;
     }
 

@@ -25,7 +25,7 @@ final class StorageBackup {
     private final Disk disk;
     private final BackupFileCollector collector;
     private final StorageLayout layout;
-    private final ByteBuffer chunk = ByteBuffer.allocateDirect(FileCopy.CHUNK_BYTES);
+    private final ByteBuffer chunk = ByteBuffer.allocateDirect(BackupFileCopier.CHUNK_BYTES);
 
     StorageBackup(Disk disk, BackupFileCollector collector, Path directory) {
         this.disk = disk;

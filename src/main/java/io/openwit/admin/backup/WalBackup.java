@@ -3,7 +3,7 @@ package io.openwit.admin.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.wal.PositionFile;
+import io.openwit.wal.FollowerPositionFile;
 import io.openwit.wal.WalSnapshot;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -132,9 +132,9 @@ final class WalBackup {
     /// A follower that has passed the end of the copy is moved back to it. The restored node uses the positions behind
     /// that end for new batches.
     private void takePosition(Path file, long end) throws IOException {
-        Optional<PositionFile.Value> value;
+        Optional<FollowerPositionFile.Value> value;
         try {
-            value = PositionFile.peek(disk, file);
+            value = FollowerPositionFile.peek(disk, file);
         } catch (NoSuchFileException _) {
             return;
         }
@@ -144,6 +144,6 @@ final class WalBackup {
             return;
         }
         collector.writePosition(file,
-                new PositionFile.Value(Math.min(end, value.get().position()), value.get().note()));
+                new FollowerPositionFile.Value(Math.min(end, value.get().position()), value.get().note()));
     }
 }

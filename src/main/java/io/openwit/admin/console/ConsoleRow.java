@@ -2,7 +2,7 @@ package io.openwit.admin.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.admin.PageJson;
+import io.openwit.admin.AdminPageJson;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -168,7 +168,7 @@ public final class ConsoleRow {
     }
 
     private @Nullable String time(String column) {
-        return has(column) ? PageJson.time(number(column)) : null;
+        return has(column) ? AdminPageJson.time(number(column)) : null;
     }
 
     private @Nullable String id(String name) {

@@ -3,12 +3,12 @@ package io.openwit.admin.erase;
 import io.openwit.admin.backup.BackupRestore;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileDisk;
+import io.openwit.base.erase.BucketErasureRecords;
+import io.openwit.base.erase.BucketErasureRecords.Note;
+import io.openwit.base.erase.BucketUsageRecord;
 import io.openwit.base.erase.ErasureBucket;
 import io.openwit.base.erase.ErasureBucket.Kind;
-import io.openwit.base.erase.ErasureNotes;
-import io.openwit.base.erase.ErasureNotes.Note;
 import io.openwit.base.erase.ErasureRunner;
-import io.openwit.base.erase.UsedBuckets;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.NodeSettings;
@@ -17,7 +17,7 @@ import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Wiring;
-import io.openwit.config.rules.LakeRules;
+import io.openwit.config.rules.LakeConfigCheck;
 import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.archive.bucket.UploadedPositions;
 import io.openwit.follower.archive.run.ArchiveService;
@@ -51,7 +51,7 @@ public final class ErasureBuckets {
     private final Disk disk = new FileDisk();
     private final Path data;
     private final ErasureRunner erasures;
-    private final UsedBuckets buckets;
+    private final BucketUsageRecord buckets;
 
     /// Opens the store that a key names, and probes it.
     public interface Stores {
@@ -79,7 +79,7 @@ public final class ErasureBuckets {
     private Optional<ErasureBucket> configured(Kind kind) {
         Config config = wiring.config().beforeIsolation();
         return config.get(keyOf(kind))
-                .filter(_ -> kind == Kind.LAKE ? LakeRules.isOn(config) : wiring.role().hasIngest())
+                .filter(_ -> kind == Kind.LAKE ? LakeConfigCheck.isOn(config) : wiring.role().hasIngest())
                 .map(url -> new ErasureBucket(kind, String.valueOf(kind == Kind.LAKE ? new LakeConfig(config) : url)));
     }
 
@@ -106,9 +106,11 @@ public final class ErasureBuckets {
     }
 
     public void turnOn(Kind kind, ObjectStore store) {
-        ObjectUrl notes = wiring.get(keyOf(kind)).orElseThrow().resolve(ErasureNotes.DIRECTORY + "/" + buckets.id());
+        ObjectUrl notes =
+                wiring.get(keyOf(kind)).orElseThrow().resolve(BucketErasureRecords.DIRECTORY + "/" + buckets.id());
         buckets.turnOn(
-                configured(kind).orElseThrow(), new ErasureNotes(store, notes, wiring.get(NodeSettings.NODE_ID_KEY)));
+                configured(kind).orElseThrow(),
+                new BucketErasureRecords(store, notes, wiring.get(NodeSettings.NODE_ID_KEY)));
     }
 
     /// Repeats the erasures that a restored backup lacks. Call this before the WAL is opened.
@@ -116,7 +118,7 @@ public final class ErasureBuckets {
     /// @throws CommandException the node would send erased rows out, and cannot delete them without later ones
     public void obeyNotes() throws CommandException, IOException, InterruptedException {
         boolean isRestored = BackupRestore.isFirstStart(disk, data);
-        for (ErasureNotes notes : buckets.notes()) {
+        for (BucketErasureRecords notes : buckets.notes()) {
             for (Note note : read(notes, isRestored)) {
                 if (isRestored) {
                     erasures.repeat(note.erasure(), notes.node());
@@ -130,7 +132,8 @@ public final class ErasureBuckets {
         }
     }
 
-    private List<Note> read(ErasureNotes notes, boolean isRestored) throws CommandException, InterruptedException {
+    private List<Note> read(BucketErasureRecords notes, boolean isRestored)
+            throws CommandException, InterruptedException {
         FutureTask<List<Note>> task = new FutureTask<>(() -> notes.readUnknown(erasures));
         wiring.virtualThreads().execute(task);
         try {

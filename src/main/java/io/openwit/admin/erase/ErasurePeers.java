@@ -3,7 +3,7 @@ package io.openwit.admin.erase;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.NodeId;
 import io.openwit.follower.handoff.HandoffConfig;
-import io.openwit.follower.handoff.flight.StorageLookup;
+import io.openwit.follower.handoff.flight.MissingBatchLookup;
 import io.openwit.storage.StorageNode;
 import java.io.IOException;
 import java.util.List;
@@ -30,7 +30,7 @@ public record ErasurePeers(
     /// Nodes reach a storage under any address, so only its name tells whether two of them mean the same.
     static Endpoint identify(HandoffConfig endpoint) {
         String address = endpoint.endpoint().toString();
-        try (StorageLookup lookup = new StorageLookup(endpoint)) {
+        try (MissingBatchLookup lookup = new MissingBatchLookup(endpoint)) {
             Optional<String> name = lookup.ask(List.of()).map(answer -> answer.start());
             return new Endpoint(address, name, name.isPresent()
                     ? Optional.empty()

@@ -5,7 +5,7 @@ import io.openwit.base.erase.Erasure;
 import io.openwit.base.erase.ErasurePlace;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.StorageNode;
-import io.openwit.storage.files.StoredTenant;
+import io.openwit.storage.files.TenantStorageFiles;
 import java.io.IOException;
 import java.util.Optional;
 
@@ -18,7 +18,7 @@ public record StorageEraser(StorageNode storage) implements Eraser {
 
     @Override
     public Optional<String> describe(TenantId tenant) throws IOException {
-        StoredTenant.Size size = storage.sizeOf(tenant);
+        TenantStorageFiles.Size size = storage.sizeOf(tenant);
         return size.files() + size.stagedRows() == 0
                 ? Optional.empty()
                 : Optional.of("Parquet files: " + size.files() + ", bytes: " + size.bytes()

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.BatchOrigin;
+import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import java.nio.ByteBuffer;
@@ -27,7 +27,7 @@ import java.util.Optional;
 /// @param checksum CRC32C of that file
 public record BatchDeadLetter(
         BatchId batch,
-        Optional<BatchOrigin> origin,
+        Optional<GatewayBatchName> origin,
         TenantId tenant,
         Signal signal,
         int rows,
@@ -97,7 +97,7 @@ public record BatchDeadLetter(
         try {
             return new BatchDeadLetter(
                     BatchId.parse(field(fields, "batch")),
-                    Optional.ofNullable(fields.get("origin")).map(BatchOrigin::parse),
+                    Optional.ofNullable(fields.get("origin")).map(GatewayBatchName::parse),
                     new TenantId(field(fields, "tenant")),
                     Signal.ofLabel(field(fields, "signal")),
                     Integer.parseInt(field(fields, "rows")),

@@ -3,7 +3,7 @@ package io.openwit.base.deadletter;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.PacedScrub;
+import io.openwit.base.disk.ScrubPacer;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.telemetry.Alarm;
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 /// Alarm `dead-letters` is active while there are any. If a note is damaged, the tenant of the rows is unknown. Such a
 /// dead letter is kept but cannot be sent, and alarm `dead-letters-damaged` names the file. The same holds for damaged
 /// rows.
-public final class BatchDeadLetterStore implements PacedScrub.Check {
+public final class BatchDeadLetterStore implements ScrubPacer.Check {
     private static final Logger LOG = Logger.getLogger(BatchDeadLetterStore.class.getName());
     private static final String HANDOFF = "handoff";
     private static final String NOTE = ".txt";

@@ -1,16 +1,16 @@
 package io.openwit.base.deadletter;
 
-import static io.openwit.base.keys.ValueType.GIB;
-import static io.openwit.base.keys.ValueType.MIB;
-import static io.openwit.base.keys.ValueType.TIB;
-import static io.openwit.base.keys.ValueType.size;
+import static io.openwit.base.keys.ConfigValueType.GIB;
+import static io.openwit.base.keys.ConfigValueType.MIB;
+import static io.openwit.base.keys.ConfigValueType.TIB;
+import static io.openwit.base.keys.ConfigValueType.size;
 
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.KeySection;
+import io.openwit.base.keys.ConfigKeySection;
 
 /// The keys for the dead letters.
 public final class DeadLetterSettings {
-    public static final KeySection SECTION = new KeySection();
+    public static final ConfigKeySection SECTION = new ConfigKeySection();
 
     public static final ConfigKey<Long> DEADLETTER_MAX_BYTES = SECTION.key(
             "deadletter.max_bytes", size(MIB, TIB), GIB,

@@ -2,7 +2,7 @@ package io.openwit.base.deadletter;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.PacedScrub;
+import io.openwit.base.disk.ScrubPacer;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarm;
@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A damaged dead letter is kept but never sent, and alarm `dead-letters-damaged` names its file. A file that becomes
 /// shorter while the node runs gets a line break at its end, so that its last line counts as damaged after a start too.
-public final class InputDeadLetterStore implements PacedScrub.Check {
+public final class InputDeadLetterStore implements ScrubPacer.Check {
     private static final long FILE_BYTES = 1 << 20;
 
     /// A file counts as at least this many bytes, which also limits the number of files.

@@ -108,7 +108,7 @@ public final class CrashCounter implements Closeable {
 
     /// Runs the work. It counts as a death unless it returns or throws an [IOException]. Earlier deaths are
     /// forgotten when it returns.
-    public <T> T run(String work, IoWork<T> steps) throws IOException {
+    public <T> T run(String work, IoTask<T> steps) throws IOException {
         Long name = hash(work);
         if (deathsAt(name) < POSTPONED_AT) {
             return run(name, steps);
@@ -123,7 +123,7 @@ public final class CrashCounter implements Closeable {
         return deaths.getOrDefault(work, 0);
     }
 
-    private <T> T run(Long name, IoWork<T> steps) throws IOException {
+    private <T> T run(Long name, IoTask<T> steps) throws IOException {
         begin(name);
         boolean hasEnded = false;
         try {

@@ -1,6 +1,6 @@
 package io.openwit.base.disk;
 
-import io.openwit.base.system.Volume;
+import io.openwit.base.system.FileSystemVolume;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -76,7 +76,7 @@ public abstract class DelegatingDisk implements Disk {
     }
 
     @Override
-    public Optional<Volume> volume(Path directory) {
+    public Optional<FileSystemVolume> volume(Path directory) {
         return disk.volume(directory);
     }
 

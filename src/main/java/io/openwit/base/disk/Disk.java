@@ -3,7 +3,7 @@ package io.openwit.base.disk;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
-import io.openwit.base.system.Volume;
+import io.openwit.base.system.FileSystemVolume;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -157,7 +157,7 @@ public interface Disk {
     void syncDirectory(Path directory) throws IOException;
 
     /// The file system of a directory, to force many files with one call. Empty if files must be forced one by one.
-    default Optional<Volume> volume(Path directory) {
+    default Optional<FileSystemVolume> volume(Path directory) {
         return Optional.empty();
     }
 

@@ -8,8 +8,8 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.openwit.base.system.FileSystemVolume;
 import io.openwit.base.system.OperatingSystem;
-import io.openwit.base.system.Volume;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -119,7 +119,7 @@ public final class FileDisk implements Disk {
     }
 
     @Override
-    public Optional<Volume> volume(Path directory) {
+    public Optional<FileSystemVolume> volume(Path directory) {
         return OperatingSystem.CURRENT.volume(directory);
     }
 

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// An order pauses the tenant, takes the id of the WAL's last batch as its *cut*, and is forced to a file. From then on
 /// all followers, the dead letters and storage drop the tenant's batches up to the cut ([ErasedTenants]). Each [Eraser]
 /// then deletes what its place already has, and the file notes that. A start repeats the places that the file lacks.
-/// An order is also pending for each of the [UsedBuckets], until a start that has it turned on has erased it.
+/// An order is also pending for each of the [BucketUsageRecord], until a start that has it turned on has erased it.
 ///
 /// The pause ends when the file notes all of [ErasurePlace#WITH_PAUSE], and no command holds it for another node.
 public final class ErasureRunner implements ErasedTenants, IdleStepper {
@@ -61,7 +61,7 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
     private static final Logger LOG = Logger.getLogger(ErasureRunner.class.getName());
 
     private final ErasureFiles files;
-    private final UsedBuckets buckets;
+    private final BucketUsageRecord buckets;
     private final Clocks clocks;
     private final Telemetry telemetry;
     private final Wakeup wakeup = new Wakeup();
@@ -128,7 +128,7 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
     /// Reads the erasures of earlier starts.
     public ErasureRunner(Disk disk, Path directory, Clocks clocks, Telemetry telemetry) throws IOException {
         this.clocks = clocks;
-        buckets = new UsedBuckets(disk, directory.resolveSibling("buckets"));
+        buckets = new BucketUsageRecord(disk, directory.resolveSibling("buckets"));
         this.telemetry = telemetry;
         files = new ErasureFiles(disk, directory, telemetry.alarms());
         for (Erasure erasure : files.all()) {
@@ -151,7 +151,7 @@ public final class ErasureRunner implements ErasedTenants, IdleStepper {
         intake = Optional.of(own);
     }
 
-    public UsedBuckets buckets() {
+    public BucketUsageRecord buckets() {
         return buckets;
     }
 

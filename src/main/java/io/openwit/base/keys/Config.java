@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// The values of all keys, with the place where each one was set. Immutable; made by `ConfigReader`.
-public final class Config extends Settings {
+public final class Config extends ConfigValues {
     public static final String DEFAULT = "default";
 
     /// The keys that the first release knew. Some later checks only warn about a configuration that has no other keys,
@@ -50,12 +50,13 @@ public final class Config extends Settings {
     }
 
     /// @param file the configuration file
-    public Config(Settings settings, Optional<Path> file, boolean fileHasKeys, Rereader rereader) {
+    public Config(ConfigValues settings, Optional<Path> file, boolean fileHasKeys, Rereader rereader) {
         this(settings, file, fileHasKeys, rereader, Optional.empty());
     }
 
     private Config(
-            Settings settings, Optional<Path> file, boolean fileHasKeys, Rereader rereader, Optional<Config> whole) {
+            ConfigValues settings, Optional<Path> file, boolean fileHasKeys, Rereader rereader,
+            Optional<Config> whole) {
         super(settings);
         this.whole = whole;
         this.file = file;
@@ -84,7 +85,7 @@ public final class Config extends Settings {
     ///
     /// @param stored gives the name for a data directory
     public Config withStoredNodeId(Function<Path, Optional<NodeId>> stored) {
-        if (!HostName.isDefault(get(NodeSettings.NODE_ID_KEY))) {
+        if (!DefaultNodeName.isDefault(get(NodeSettings.NODE_ID_KEY))) {
             return this;
         }
         Optional<NodeId> node = stored.apply(get(NodeSettings.DATA_DIR));
@@ -98,7 +99,7 @@ public final class Config extends Settings {
     /// This configuration without the keys that lead outside the node, for `run --isolated`.
     ///
     /// @param cutOff removes those keys
-    public Config isolated(UnaryOperator<Settings> cutOff) {
+    public Config isolated(UnaryOperator<ConfigValues> cutOff) {
         return new Config(
                 cutOff.apply(this), file, fileHasKeys, content -> rereader.read(content).isolated(cutOff),
                 Optional.of(this));
@@ -116,7 +117,7 @@ public final class Config extends Settings {
     }
 
     @Override
-    public Config withValuesOf(Settings other, Predicate<ConfigKey<?>> chosen) {
+    public Config withValuesOf(ConfigValues other, Predicate<ConfigKey<?>> chosen) {
         return new Config(super.withValuesOf(other, chosen), file, fileHasKeys, rereader, whole);
     }
 

@@ -1,10 +1,10 @@
 package io.openwit.base.keys;
 
-import io.openwit.base.reload.InvalidFileException;
+import io.openwit.base.reload.InvalidConfigFileException;
 import java.util.List;
 
 /// A configuration that cannot be used. The program ends with exit code 2.
-public final class ConfigException extends InvalidFileException {
+public final class ConfigException extends InvalidConfigFileException {
     private final List<ConfigMistake> withKeys;
     private final Config readable;
 

@@ -1,9 +1,9 @@
 package io.openwit.base.keys;
 
-import static io.openwit.base.keys.ValueType.NODE_ID;
-import static io.openwit.base.keys.ValueType.PATH;
-import static io.openwit.base.keys.ValueType.choice;
-import static io.openwit.base.keys.ValueType.optional;
+import static io.openwit.base.keys.ConfigValueType.NODE_ID;
+import static io.openwit.base.keys.ConfigValueType.PATH;
+import static io.openwit.base.keys.ConfigValueType.choice;
+import static io.openwit.base.keys.ConfigValueType.optional;
 
 import io.openwit.base.model.NodeId;
 import java.nio.file.Path;
@@ -11,7 +11,7 @@ import java.util.Optional;
 
 /// The keys for a node's role, name and directory.
 public final class NodeSettings {
-    public static final KeySection SECTION = new KeySection();
+    public static final ConfigKeySection SECTION = new ConfigKeySection();
 
     public static final ConfigKey<Optional<Mode>> DEPLOYMENT_MODE = SECTION.key(
             "deployment.mode", optional(choice(Mode.class)), Optional.empty(),
@@ -22,7 +22,7 @@ public final class NodeSettings {
                     + " overrides it");
 
     public static final ConfigKey<NodeId> NODE_ID_KEY = SECTION.key(
-            "node.id", NODE_ID, HostName.NODE_ID,
+            "node.id", NODE_ID, DefaultNodeName.NODE_ID,
             "the node's name, which must stay the same over restarts; by default the name that the data directory has"
                     + " stored, and for a new directory the host's name");
     public static final ConfigKey<Path> DATA_DIR = SECTION.key(

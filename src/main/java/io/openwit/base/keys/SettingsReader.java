@@ -27,8 +27,8 @@ public final class SettingsReader {
     }
 
     /// The values that were read so far.
-    public Settings settings() {
-        return new Settings(keys, written);
+    public ConfigValues settings() {
+        return new ConfigValues(keys, written);
     }
 
     /// @param origin returns the place of a line: `FILE:LINE`, or `--set`
@@ -68,7 +68,7 @@ public final class SettingsReader {
             }
         }
         String shown = withoutValue(name);
-        String nearest = NearestName.of(shown, candidates).orElseThrow();
+        String nearest = NameSuggester.of(shown, candidates).orElseThrow();
         wrong(nearest, origin + ": unknown key " + shown + "; the nearest known one is " + nearest);
     }
 
@@ -110,7 +110,7 @@ public final class SettingsReader {
             wrong(name, origin + ": " + name + " is set twice, first at " + before.origin());
             return;
         }
-        YamlForm form = new YamlForm(part -> places.apply(part) + ": " + name);
+        YamlStructureReader form = new YamlStructureReader(part -> places.apply(part) + ": " + name);
         try {
             written.put(name, new Setting<>(name, key, key.type().read(value, form), origin));
             form.mistakes().forEach(text -> wrong(name, text));

@@ -1,5 +1,5 @@
 /// Keys of the configuration, the types of their values, and the readers of YAML. A package declares its own keys in a
-/// [KeySection], and reads them from a [Config].
+/// [ConfigKeySection], and reads them from a [Config].
 @NullMarked
 package io.openwit.base.keys;
 

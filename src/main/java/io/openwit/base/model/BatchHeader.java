@@ -75,7 +75,7 @@ public final class BatchHeader {
     public record SourceRange(String topic, int partition, long first, long last) {
         /// The entry that stores the name of a batch in its header. It must be the first of the sources.
         ///
-        /// @param name the node in it is [BatchOrigin#GATEWAY]
+        /// @param name the node in it is [GatewayBatchName#GATEWAY]
         public static SourceRange ofOrigin(BatchId name) {
             return new SourceRange("", name.incarnation(), name.epoch(), name.sequence());
         }
@@ -260,7 +260,7 @@ public final class BatchHeader {
         }
         int incarnation = bytes.getInt(originAt);
         return Optional.of(new BatchId(
-                BatchOrigin.GATEWAY, incarnation, bytes.getLong(originAt + 8), bytes.getLong(originAt + 16)));
+                GatewayBatchName.GATEWAY, incarnation, bytes.getLong(originAt + 8), bytes.getLong(originAt + 16)));
     }
 
     public int encodedBytes() {

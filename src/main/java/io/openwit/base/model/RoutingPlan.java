@@ -14,7 +14,7 @@ import java.util.Set;
 /// @param overloaded nodes that are too full, until they have room again
 /// @param orders the timed orders of the nodes in `draining`, and of nodes that still drain after an `undrain`
 public record RoutingPlan(
-        long term, long revision, Set<NodeId> draining, Set<NodeId> overloaded, Map<NodeId, DrainOrder> orders)
+        long term, long revision, Set<NodeId> draining, Set<NodeId> overloaded, Map<NodeId, DrainCommandRecord> orders)
         implements
             Comparable<RoutingPlan> {
     /// The plan without a control plane.
@@ -32,9 +32,9 @@ public record RoutingPlan(
     }
 
     /// What the plan says about the drain of a node; empty if it says nothing.
-    public Optional<DrainOrder> order(NodeId node) {
+    public Optional<DrainCommandRecord> order(NodeId node) {
         return Optional.ofNullable(orders.get(node))
-                .or(() -> draining.contains(node) ? Optional.of(DrainOrder.UNTIMED_DRAIN) : Optional.empty());
+                .or(() -> draining.contains(node) ? Optional.of(DrainCommandRecord.UNTIMED_DRAIN) : Optional.empty());
     }
 
     /// Orders plans by age, the oldest first.

@@ -31,7 +31,7 @@ public final class GrpcServerLimits {
 
     private GrpcServerLimits() {}
 
-    /// A server whose connections have a [RequestHeadDeadline] and an [Http2Guard].
+    /// A server whose connections have a [RequestHeadDeadline] and an [Http2FloodGuard].
     public static NettyServerBuilder builder(InetSocketAddress address, ServerCredentials credentials) {
         return NettyServerBuilder.forAddress(address, atFirstBytes(credentials, GrpcServerLimits::guard))
                 .maxInboundMetadataSize(HeaderSizeLimiter.ANNOUNCED_BYTES)
@@ -104,7 +104,7 @@ public final class GrpcServerLimits {
         first.pipeline().addBefore(first.name(), null, deadline);
         return () -> {
             ChannelHandlerContext tls = first.pipeline().context(SslHandler.class);
-            Http2Guard guard = new Http2Guard(http2, deadline, GrpcServerLimits::tooLarge, false);
+            Http2FloodGuard guard = new Http2FloodGuard(http2, deadline, GrpcServerLimits::tooLarge, false);
             first.pipeline().addAfter((tls == null ? first : tls).name(), null, guard);
         };
     }

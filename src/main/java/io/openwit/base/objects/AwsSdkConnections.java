@@ -45,7 +45,7 @@ public final class AwsSdkConnections implements SdkHttpService {
                 HttpURLConnection connection = open(uri);
                 connection.setConnectTimeout((int) CONNECT_TIMEOUT.toMillis());
                 connection.setReadTimeout((int) SILENCE_TIMEOUT.toMillis());
-                return new BufferedConnection(connection);
+                return new BufferedHttpConnection(connection);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

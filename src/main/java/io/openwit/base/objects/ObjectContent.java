@@ -1,6 +1,6 @@
 package io.openwit.base.objects;
 
-import io.openwit.base.disk.BlockInput;
+import io.openwit.base.disk.BlockInputStream;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import java.io.ByteArrayInputStream;
@@ -26,7 +26,7 @@ public record ObjectContent(long bytes, Source source) {
         return new ObjectContent(bytes, () -> new FileBytes(disk.openForReading(file), bytes));
     }
 
-    private static final class FileBytes extends BlockInput {
+    private static final class FileBytes extends BlockInputStream {
         private final DiskFile file;
         private final long end;
         private long at;

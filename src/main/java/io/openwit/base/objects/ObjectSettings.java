@@ -1,24 +1,24 @@
 package io.openwit.base.objects;
 
-import static io.openwit.base.keys.ValueType.BOOLEAN;
-import static io.openwit.base.keys.ValueType.HTTP_URL;
-import static io.openwit.base.keys.ValueType.PATH;
-import static io.openwit.base.keys.ValueType.TEXT;
-import static io.openwit.base.keys.ValueType.optional;
+import static io.openwit.base.keys.ConfigValueType.BOOLEAN;
+import static io.openwit.base.keys.ConfigValueType.HTTP_URL;
+import static io.openwit.base.keys.ConfigValueType.PATH;
+import static io.openwit.base.keys.ConfigValueType.TEXT;
+import static io.openwit.base.keys.ConfigValueType.optional;
 
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.KeySection;
-import io.openwit.base.keys.ValueType;
+import io.openwit.base.keys.ConfigKeySection;
+import io.openwit.base.keys.ConfigValueType;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.Optional;
 
 /// The keys for the object store.
 public final class ObjectSettings {
-    public static final ValueType<ObjectUrl> OBJECT_URL =
-            ValueType.ofText("s3://BUCKET/PATH or file:///PATH", ObjectUrl::parse, ObjectUrl::toString);
+    public static final ConfigValueType<ObjectUrl> OBJECT_URL =
+            ConfigValueType.ofText("s3://BUCKET/PATH or file:///PATH", ObjectUrl::parse, ObjectUrl::toString);
 
-    public static final KeySection SECTION = new KeySection();
+    public static final ConfigKeySection SECTION = new ConfigKeySection();
 
     public static final ConfigKey<Optional<URI>> OBJECTS_ENDPOINT = SECTION.key(
             "object_store.endpoint", optional(HTTP_URL), Optional.empty(),

@@ -1,6 +1,6 @@
 package io.openwit.base.objects;
 
-import io.openwit.base.disk.BlockInput;
+import io.openwit.base.disk.BlockInputStream;
 import io.openwit.base.net.HostParser;
 import java.io.IOException;
 import java.io.InputStream;
@@ -93,7 +93,7 @@ final class S3ObjectStore implements ObjectStore {
     }
 
     /// The JDK's HTTP client reports a body that was cut off as one that has ended, so this counts the bytes.
-    private static final class Download extends BlockInput {
+    private static final class Download extends BlockInputStream {
         private final ObjectUrl url;
         private final ResponseInputStream<GetObjectResponse> body;
         private long left;

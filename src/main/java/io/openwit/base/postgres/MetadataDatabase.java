@@ -3,8 +3,8 @@ package io.openwit.base.postgres;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.postgres.address.AddressException;
 import io.openwit.base.postgres.address.PostgresAddress;
+import io.openwit.base.postgres.address.PostgresAddressException;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/// The connection to the Postgres that holds OpenWit's metadata, used by [BatchTables], [BatchFinder] and
+/// The connection to the Postgres that holds OpenWit's metadata, used by [BatchTables], [PostgresBatchLookup] and
 /// [ArchiveTables]. Thread-safe.
 ///
 /// The constructor does not connect. Every call waits at most [#CONNECT_SECONDS] for a connection and [#ANSWER_SECONDS]
@@ -89,7 +89,7 @@ public final class MetadataDatabase implements AutoCloseable {
     private static PostgresAddress parse(String connectionString) throws MetastoreConfigException {
         try {
             return PostgresAddress.parse(connectionString, Optional.empty());
-        } catch (AddressException e) {
+        } catch (PostgresAddressException e) {
             throw MetastoreConfigException.ofKey(String.valueOf(e.getMessage()));
         }
     }
@@ -199,7 +199,7 @@ public final class MetadataDatabase implements AutoCloseable {
         pool.getHikariPoolMXBean().softEvictConnections();
         // A connection outside the pool. The pool reports a time-out where Postgres has given the reason for a refusal.
         try (OpenPostgresCalls.Call call = calls.begin(); Connection connection = logIn(server, call)) {
-            new Migrations(connection, shown()).run();
+            new PostgresMigrations(connection, shown()).run();
             connection.commit();
         } catch (SQLException e) {
             if (PostgresPrivileges.INSUFFICIENT_PRIVILEGE.equals(e.getSQLState())) {
@@ -317,7 +317,7 @@ public final class MetadataDatabase implements AutoCloseable {
         try (PreparedStatement set = connection.prepareStatement("set transaction isolation level read committed;"
                 + " select " + String.join(", ", Collections.nCopies(settings.size(), "set_config(?, ?, true)")))) {
             Stream<String> pairs = settings.keySet().stream().flatMap(name -> Stream.of(name, settings.get(name)));
-            Sql.bind(set, pairs.toArray()).execute();
+            SqlWithParameters.bind(set, pairs.toArray()).execute();
         }
     }
 

@@ -172,6 +172,6 @@ public final class PostgresPrivileges {
     }
 
     private String text(String expression) throws SQLException {
-        return Sql.of(connection, "select " + expression).one(row -> row.getString(1));
+        return SqlWithParameters.of(connection, "select " + expression).one(row -> row.getString(1));
     }
 }

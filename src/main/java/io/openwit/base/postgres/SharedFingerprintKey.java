@@ -16,9 +16,10 @@ public final class SharedFingerprintKey {
     /// @throws IOException Postgres cannot be reached, or failed
     public FingerprintKey agree(FingerprintKey drawn) throws IOException {
         return database.changeAndAsk(connection -> {
-            Sql.of(connection, "insert into openwit_fingerprint_key (high, low) values (?, ?) on conflict do nothing",
+            SqlWithParameters.of(connection,
+                    "insert into openwit_fingerprint_key (high, low) values (?, ?) on conflict do nothing",
                     drawn.high(), drawn.low()).update();
-            return Sql.of(connection, "select high, low from openwit_fingerprint_key")
+            return SqlWithParameters.of(connection, "select high, low from openwit_fingerprint_key")
                     .one(row -> new FingerprintKey(row.getLong(1), row.getLong(2)));
         });
     }

@@ -7,7 +7,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.natives.UnpackedLibraries;
+import io.openwit.base.natives.NativeLibraryCleanup;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -51,7 +51,7 @@ public final class DataDirectory implements AutoCloseable {
             }
             file.truncate(0);
             file.write(ByteBuffer.wrap(Long.toString(ProcessHandle.current().pid()).getBytes(US_ASCII)), 0);
-            new UnpackedLibraries(temporary(path)).removeAll();
+            new NativeLibraryCleanup(temporary(path)).removeAll();
             return new DataDirectory(path, file);
         } catch (AccessDeniedException e) {
             throw CommandException.usage("node.data_dir: " + path + " cannot be written: permission denied; "

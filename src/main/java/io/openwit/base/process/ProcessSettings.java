@@ -1,21 +1,21 @@
 package io.openwit.base.process;
 
-import static io.openwit.base.keys.ValueType.BOOLEAN;
-import static io.openwit.base.keys.ValueType.PATH;
-import static io.openwit.base.keys.ValueType.TEXT;
-import static io.openwit.base.keys.ValueType.choice;
-import static io.openwit.base.keys.ValueType.decimal;
-import static io.openwit.base.keys.ValueType.integer;
-import static io.openwit.base.keys.ValueType.optional;
+import static io.openwit.base.keys.ConfigValueType.BOOLEAN;
+import static io.openwit.base.keys.ConfigValueType.PATH;
+import static io.openwit.base.keys.ConfigValueType.TEXT;
+import static io.openwit.base.keys.ConfigValueType.choice;
+import static io.openwit.base.keys.ConfigValueType.decimal;
+import static io.openwit.base.keys.ConfigValueType.integer;
+import static io.openwit.base.keys.ConfigValueType.optional;
 
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.KeySection;
+import io.openwit.base.keys.ConfigKeySection;
 import java.nio.file.Path;
 import java.util.Optional;
 
 /// The keys for the process: its memory, log, metrics, spans and stop.
 public final class ProcessSettings {
-    public static final KeySection MEMORY = new KeySection();
+    public static final ConfigKeySection MEMORY = new ConfigKeySection();
 
     public static final ConfigKey<Optional<Integer>> MEMORY_GB = MEMORY.key(
             "memory.max_memory_gb", optional(integer(1, 1024)), Optional.empty(),
@@ -23,7 +23,7 @@ public final class ProcessSettings {
                     + " default the limit of the container, or else 1, or 2 with storage inside, and more if many"
                     + " outputs need it");
 
-    public static final KeySection OPERATION = new KeySection();
+    public static final ConfigKeySection OPERATION = new ConfigKeySection();
 
     public static final ConfigKey<LogFormat> LOG_FORMAT = OPERATION.key(
             "observability.log_format", choice(LogFormat.class), LogFormat.TEXT,

@@ -7,9 +7,9 @@ import io.openwit.base.stepper.IdleStepper.Rest;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
-import io.openwit.base.telemetry.LoopTimes;
-import io.openwit.base.telemetry.LoopTimes.State;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.base.telemetry.ThreadLoopTimes;
+import io.openwit.base.telemetry.ThreadLoopTimes.State;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -42,7 +42,7 @@ public final class StepperThreads {
     private static final Logger LOG = Logger.getLogger(StepperThreads.class.getName());
 
     private final Alarms alarms;
-    private final LoopTimes times;
+    private final ThreadLoopTimes times;
     private final Duration pause;
     private final Consumer<String> fatal;
     private final Map<String, Loop> running = new ConcurrentHashMap<>();
@@ -251,7 +251,7 @@ public final class StepperThreads {
         }
 
         private void failed(Throwable thrown) {
-            // The failure of an errand reaches the thread that has asked for it as a cause.
+            // The failure of a task reaches the thread that has asked for it as a cause.
             boolean isFatal = isCritical || thrown instanceof Invariant.Broken
                     || thrown.getCause() instanceof Invariant.Broken;
             if (isFatal || !isFailing) {

@@ -1,7 +1,7 @@
 package io.openwit.base.process;
 
+import io.openwit.base.natives.NativeLibraryCleanup;
 import io.openwit.base.natives.NativeLibraryDirectory;
-import io.openwit.base.natives.UnpackedLibraries;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -43,7 +43,7 @@ public final class TemporaryDirectory {
     public static <E extends Exception> Optional<String> settle(InData<E> inData)
             throws CommandException, InterruptedException, E {
         NativeLibraryDirectory current = NativeLibraryDirectory.existing(Path.of(System.getProperty(PROPERTY)));
-        new UnpackedLibraries(current.path()).removeAbandoned(Instant.now());
+        new NativeLibraryCleanup(current.path()).removeAbandoned(Instant.now());
         if (current.problem(WANTED_BYTES.getFirst()).isEmpty()) {
             return Optional.empty();
         }

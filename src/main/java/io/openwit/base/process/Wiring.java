@@ -5,8 +5,8 @@ import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.keys.Role;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.reload.InvalidFileException;
-import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.reload.InvalidConfigFileException;
+import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.NodeTls;
@@ -61,9 +61,9 @@ public record Wiring(
     }
 
     /// Reads a file of the operator, and starts a thread that reads it again when it changes, until the node stops.
-    public <T> Supplier<T> watch(String thread, Alarm alarm, Path file, ReloadedFiles.Loader<T> loader)
-            throws InvalidFileException {
-        ReloadedFiles<T> content = ReloadedFiles.open(alarm, List.of(file), loader, clocks, telemetry);
+    public <T> Supplier<T> watch(String thread, Alarm alarm, Path file, WatchedConfigFiles.Loader<T> loader)
+            throws InvalidConfigFileException {
+        WatchedConfigFiles<T> content = WatchedConfigFiles.open(alarm, List.of(file), loader, clocks, telemetry);
         loops.start(thread, content);
         return content::current;
     }

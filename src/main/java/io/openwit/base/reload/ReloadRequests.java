@@ -3,7 +3,8 @@ package io.openwit.base.reload;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.logging.Logger;
 
-/// Counts the operator's requests to read all [ReloadedFiles] again, whether they seem changed or not. Thread-safe.
+/// Counts the operator's requests to read all [WatchedConfigFiles] again, whether they seem changed or not.
+/// Thread-safe.
 ///
 /// Design note: static, because a signal addresses the whole process.
 public final class ReloadRequests {
@@ -12,7 +13,7 @@ public final class ReloadRequests {
 
     private ReloadRequests() {}
 
-    /// Makes each [ReloadedFiles] read its files at its next check.
+    /// Makes each [WatchedConfigFiles] read its files at its next check.
     public static void add() {
         LOG.info("SIGHUP: tokens, rules and certificates are read again");
         COUNT.incrementAndGet();

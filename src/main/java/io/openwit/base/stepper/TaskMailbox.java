@@ -44,13 +44,13 @@ public final class TaskMailbox implements Stepper {
         if (Thread.currentThread().equals(stepping)) {
             return task.run(); // a simulation steps all components on one thread
         }
-        FutureTask<T> errand = new FutureTask<>(task::run);
-        waiting.add(errand);
+        FutureTask<T> queued = new FutureTask<>(task::run);
+        waiting.add(queued);
         LockSupport.unpark(stepping);
         try {
-            return await(errand);
+            return await(queued);
         } catch (InterruptedException _) {
-            waiting.remove(errand);
+            waiting.remove(queued);
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the wait for " + owner + " was interrupted");
         } catch (ExecutionException e) {
@@ -61,25 +61,25 @@ public final class TaskMailbox implements Stepper {
         }
     }
 
-    private <T> T await(FutureTask<T> errand) throws IOException, InterruptedException, ExecutionException {
+    private <T> T await(FutureTask<T> queued) throws IOException, InterruptedException, ExecutionException {
         try {
-            return errand.get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
+            return queued.get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
         } catch (TimeoutException e) {
-            if (waiting.remove(errand)) {
+            if (waiting.remove(queued)) {
                 throw new IOException(owner + " has been busy for " + MAX_WAIT_SECONDS + " seconds", e);
             }
-            return errand.get();
+            return queued.get();
         }
     }
 
     @Override
     public boolean step() {
         stepping = Thread.currentThread();
-        FutureTask<?> errand = waiting.poll();
-        if (errand != null) {
-            errand.run();
+        FutureTask<?> queued = waiting.poll();
+        if (queued != null) {
+            queued.run();
         }
-        return stepper.step() || errand != null;
+        return stepper.step() || queued != null;
     }
 
     @Override

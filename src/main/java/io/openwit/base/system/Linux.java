@@ -50,7 +50,7 @@ final class Linux implements OperatingSystem {
     }
 
     @Override
-    public Optional<Volume> volume(Path directory) {
+    public Optional<FileSystemVolume> volume(Path directory) {
         return LinuxVolume.of(directory);
     }
 
@@ -65,7 +65,7 @@ final class Linux implements OperatingSystem {
     @Override
     public Held<Long> memory(long bytes) {
         if (bytes < HUGE_PAGE_BYTES) {
-            return new PlainJdk().memory(bytes);
+            return new PortableOperatingSystem().memory(bytes);
         }
         long mappedBytes = bytes + HUGE_PAGE_BYTES; // one page more, to align the address
         long mapped = (long) Libc.MMAP.call(0L, mappedBytes, READ_AND_WRITE, PRIVATE_AND_ANONYMOUS, -1, 0L);

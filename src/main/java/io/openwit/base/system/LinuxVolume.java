@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 ///
 /// It is used only where `syncfs` reports bytes that could not be written: from Linux 5.8 on (syncfs(2)), and not on an
 /// overlay, which does not see the errors of the file system below it.
-final class LinuxVolume implements Volume {
+final class LinuxVolume implements FileSystemVolume {
     /// The magic numbers of ext4 and XFS, the first field of `struct statfs`. Source: Linux,
     /// `include/uapi/linux/magic.h`.
     private static final Set<Long> FILE_SYSTEMS = Set.of(0xef53L, 0x58465342L);
@@ -51,7 +51,7 @@ final class LinuxVolume implements Volume {
     }
 
     /// @return empty if files must be forced one by one
-    static Optional<Volume> of(Path directory) {
+    static Optional<FileSystemVolume> of(Path directory) {
         if (!tellsOfErrors()) {
             return Optional.empty();
         }

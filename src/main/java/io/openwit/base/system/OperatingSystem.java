@@ -5,14 +5,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// What OpenWit takes from Linux beyond the JDK. [PlainJdk] does without it, as on macOS. Thread-safe.
+/// What OpenWit takes from Linux beyond the JDK. [PortableOperatingSystem] does without it, as on macOS. Thread-safe.
 ///
 /// Netty itself chooses between epoll and the JDK's selector.
-public sealed interface OperatingSystem permits Linux, PlainJdk {
+public sealed interface OperatingSystem permits Linux, PortableOperatingSystem {
     /// With the property `openwit.portable`, Linux runs the code of other systems.
     OperatingSystem CURRENT = System.getProperty("os.name").equals("Linux") && !Boolean.getBoolean("openwit.portable")
             ? new Linux()
-            : new PlainJdk();
+            : new PortableOperatingSystem();
 
     /// Something that has to be freed.
     record Held<T>(T value, Runnable free) {}
@@ -32,7 +32,7 @@ public sealed interface OperatingSystem permits Linux, PlainJdk {
     void uncache(Path path, long bytes);
 
     /// Empty if the files of a directory must be forced one by one.
-    Optional<Volume> volume(Path directory);
+    Optional<FileSystemVolume> volume(Path directory);
 
     /// An empty file that takes no room on a disk.
     Held<Path> fileInMemory() throws IOException;

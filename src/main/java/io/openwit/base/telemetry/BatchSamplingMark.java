@@ -1,7 +1,7 @@
 package io.openwit.base.telemetry;
 
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.BatchOrigin;
+import io.openwit.base.model.GatewayBatchName;
 
 /// A gateway's decision whether a batch is traced. It is a bit in the epoch of the batch's origin, so it reaches every
 /// process, and survives restarts, without a field in any format.
@@ -20,7 +20,7 @@ public enum BatchSamplingMark {
     }
 
     public static BatchSamplingMark of(BatchId origin) {
-        if (!origin.node().equals(BatchOrigin.GATEWAY)) {
+        if (!origin.node().equals(GatewayBatchName.GATEWAY)) {
             return NONE;
         }
         return (origin.epoch() & TRACED.bit) != 0 ? TRACED : (origin.epoch() & UNTRACED.bit) != 0 ? UNTRACED : NONE;

@@ -61,7 +61,7 @@ public final class SpanExport implements AutoCloseable {
 
     /// Switches the tracing of `telemetry` on.
     ///
-    /// @param ratio the share of the requests that are traced, 0 to 1; empty for a [TraceBudget]
+    /// @param ratio the share of the requests that are traced, 0 to 1; empty for a [TraceRateLimit]
     public SpanExport(Backend backend, NodeId node, Optional<Double> ratio, Telemetry telemetry) {
         URI url = URI.create(tracesUrl(backend.url));
         SpanExporter exporter = new ResolvingExporter(() -> HostParser.resolved(url), to -> exporter(backend, to));
@@ -70,11 +70,11 @@ public final class SpanExport implements AutoCloseable {
                         AttributeKey.stringKey("service.name"), "openwit",
                         AttributeKey.stringKey("service.instance.id"), node.value())))
                 .setSampler(Sampler.alwaysOn()) // Spans starts only the spans that it has sampled.
-                .setIdGenerator(Spans.IDS)
+                .setIdGenerator(SpanSampler.IDS)
                 .addSpanProcessor(new SpanQueue(exporter, MAX_QUEUE, EXPORT_TIMEOUT, telemetry.metrics()))
                 .build();
         sdk = OpenTelemetrySdk.builder().setTracerProvider(provider).build();
-        Spans spans = telemetry.spans();
+        SpanSampler spans = telemetry.spans();
         ratio.ifPresentOrElse(share -> spans.sendTo(sdk, share), () -> spans.sendWithinBudgetTo(sdk));
     }
 
@@ -83,7 +83,7 @@ public final class SpanExport implements AutoCloseable {
                 .setEndpoint(url.toString())
                 .setComponentLoader(SpanExport::loadWithJdkSender)
                 .setTimeout(EXPORT_TIMEOUT)
-                .addHeader(Spans.OWN_HEADER, "1");
+                .addHeader(SpanSampler.OWN_HEADER, "1");
         backend.token.ifPresent(token -> {
             exporter.setHeaders(() -> Map.of("Authorization", "Bearer " + token.get()));
             EXPORTER_LOG.setFilter(SpanExport::cutBackendsWords);

@@ -19,8 +19,8 @@ public final class Telemetry {
     private final Alarms alarms = new Alarms(metrics);
     private final Clocks clocks;
     private final Audit audit;
-    private final LoopTimes loopTimes;
-    private final Spans spans;
+    private final ThreadLoopTimes loopTimes;
+    private final SpanSampler spans;
 
     /// Histogram of each stage, by ordinal. Looked up only once, because some stages are recorded hundreds of thousands
     /// of times a second.
@@ -28,12 +28,13 @@ public final class Telemetry {
 
     private final Map<String, Lag> lags = new ConcurrentHashMap<>();
 
-    /// @param receiver gets the spans of all requests; [OpenTelemetry#noop] for none, until [Spans#sendTo] is called
+    /// @param receiver gets the spans of all requests; [OpenTelemetry#noop] for none, until [SpanSampler#sendTo] is
+    ///     called
     public Telemetry(Clocks clocks, OpenTelemetry receiver) {
         this.clocks = clocks;
         audit = new Audit(clocks, metrics);
-        loopTimes = new LoopTimes(clocks, metrics);
-        spans = new Spans(clocks);
+        loopTimes = new ThreadLoopTimes(clocks, metrics);
+        spans = new SpanSampler(clocks);
         spans.sendTo(receiver, receiver == OpenTelemetry.noop() ? 0 : 1);
         stages = Arrays.stream(Stage.values())
                 .map(stage -> metrics.stageSeconds.labelValues(stage.label()))
@@ -48,7 +49,7 @@ public final class Telemetry {
         return alarms;
     }
 
-    public LoopTimes loopTimes() {
+    public ThreadLoopTimes loopTimes() {
         return loopTimes;
     }
 
@@ -56,7 +57,7 @@ public final class Telemetry {
         return audit;
     }
 
-    public Spans spans() {
+    public SpanSampler spans() {
         return spans;
     }
 
@@ -150,7 +151,8 @@ public final class Telemetry {
             if (trace.isSampled()) {
                 span = spans.root(stage, startNanos, trace);
                 name(trace);
-                requests.stream().limit(Spans.MAX_LINKS).forEach(each -> span.addLink(each.span.getSpanContext()));
+                requests.stream().limit(SpanSampler.MAX_LINKS)
+                        .forEach(each -> span.addLink(each.span.getSpanContext()));
                 requests.forEach(each -> each.link(trace));
             }
             return this;

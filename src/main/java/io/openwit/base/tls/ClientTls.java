@@ -11,7 +11,7 @@ import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import io.openwit.base.model.FailureText;
-import io.openwit.base.reload.InvalidFileException;
+import io.openwit.base.reload.InvalidConfigFileException;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -28,7 +28,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
 
 /// The TLS of one client. The server's certificate has to name the host that the client connects to. Thread-safe.
 ///
-/// @param context takes new certificates over by itself if [Certificates] has made it
+/// @param context takes new certificates over by itself if [NodeCertificates] has made it
 public record ClientTls(SSLContext context) {
     static final ApplicationProtocolConfig HTTP2 = new ApplicationProtocolConfig(
             Protocol.ALPN,
@@ -41,24 +41,24 @@ public record ClientTls(SSLContext context) {
 
     /// Reads the files once, for a command.
     ///
-    /// @throws InvalidFileException the files have mistakes
-    public static ClientTls of(TlsFiles files) throws InvalidFileException {
+    /// @throws InvalidConfigFileException the files have mistakes
+    public static ClientTls of(TlsFiles files) throws InvalidConfigFileException {
         List<String> mistakes = files.mistakes();
         if (!mistakes.isEmpty()) {
-            throw new InvalidFileException(mistakes);
+            throw new InvalidConfigFileException(mistakes);
         }
         return new ClientTls(context(
-                files.identity().map(Certificates::keys), files.trusted().map(Certificates::check)));
+                files.identity().map(NodeCertificates::keys), files.trusted().map(NodeCertificates::check)));
     }
 
     /// For a command on the machine of a node: trusts only the node's own certificate, whatever names it has.
     ///
     /// @param certificate the file from which the node reads its certificate
     /// @param own the certificate and key to show, if any
-    /// @throws InvalidFileException the files have mistakes
-    public static ClientTls pinned(Path certificate, TlsFiles own) throws InvalidFileException {
+    /// @throws InvalidConfigFileException the files have mistakes
+    public static ClientTls pinned(Path certificate, TlsFiles own) throws InvalidConfigFileException {
         return new ClientTls(context(
-                own.identity().map(Certificates::keys),
+                own.identity().map(NodeCertificates::keys),
                 Optional.of(new PinnedCertificates(PemFile.read(certificate).certificates()))));
     }
 

@@ -9,12 +9,12 @@ import java.util.Optional;
 /// @param toIngestNodes empty if the gateway of this process uses none
 /// @param toStorage for the endpoints of the handoff that use TLS
 public record NodeTls(
-        Certificates certificates,
-        Map<TlsKeys, ServerTls> ports,
+        NodeCertificates certificates,
+        Map<TlsConfigKeys, ServerTls> ports,
         Optional<ClientTls> toIngestNodes,
         Optional<ClientTls> toStorage) {
     /// The TLS of a port; empty if it uses none.
-    public Optional<ServerTls> server(TlsKeys keys) {
+    public Optional<ServerTls> server(TlsConfigKeys keys) {
         return Optional.ofNullable(ports.get(keys));
     }
 }

@@ -2,8 +2,8 @@ package io.openwit.base.tls;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.openwit.base.reload.InvalidFileException;
-import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.reload.InvalidConfigFileException;
+import io.openwit.base.reload.WatchedConfigFiles;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
 import java.security.PrivateKey;
@@ -52,9 +52,9 @@ final class PemFile {
         }
     }
 
-    /// @throws InvalidFileException the file cannot be read
-    static PemFile read(Path file) throws InvalidFileException {
-        return new PemFile(file, ReloadedFiles.read(file));
+    /// @throws InvalidConfigFileException the file cannot be read
+    static PemFile read(Path file) throws InvalidConfigFileException {
+        return new PemFile(file, WatchedConfigFiles.read(file));
     }
 
     Path file() {
@@ -63,8 +63,8 @@ final class PemFile {
 
     /// All certificates in the file, in their order; at least one.
     ///
-    /// @throws InvalidFileException there is none, or one is damaged
-    List<X509Certificate> certificates() throws InvalidFileException {
+    /// @throws InvalidConfigFileException there is none, or one is damaged
+    List<X509Certificate> certificates() throws InvalidConfigFileException {
         List<X509Certificate> certificates = new ArrayList<>();
         List<String> mistakes = new ArrayList<>();
         for (Block block : blocks) {
@@ -80,7 +80,7 @@ final class PemFile {
             mistakes.add(file + ": has no certificate" + instead("x509"));
         }
         if (!mistakes.isEmpty()) {
-            throw new InvalidFileException(mistakes);
+            throw new InvalidConfigFileException(mistakes);
         }
         return certificates;
     }
@@ -92,25 +92,25 @@ final class PemFile {
 
     /// The first private key in the file.
     ///
-    /// @throws InvalidFileException there is none, or it is encrypted, damaged or of an unknown kind
-    PrivateKey privateKey() throws InvalidFileException {
+    /// @throws InvalidConfigFileException there is none, or it is encrypted, damaged or of an unknown kind
+    PrivateKey privateKey() throws InvalidConfigFileException {
         for (Block block : blocks) {
             if (!block.label.endsWith("PRIVATE KEY")) {
                 continue;
             }
             // OpenSSL writes "Proc-Type: 4,ENCRYPTED" into blocks of its older formats.
             if (block.label.startsWith("ENCRYPTED") || block.text.contains("ENCRYPTED")) {
-                throw new InvalidFileException(place(block)
+                throw new InvalidConfigFileException(place(block)
                         + "the key is encrypted: write it without a passphrase, with openssl pkey -in " + file
                         + " -out NEW_FILE");
             }
             try {
                 return PrivateKeyFormat.decode(block.label, Base64.getMimeDecoder().decode(block.text));
             } catch (IllegalArgumentException e) {
-                throw new InvalidFileException(place(block) + e.getMessage());
+                throw new InvalidConfigFileException(place(block) + e.getMessage());
             }
         }
-        throw new InvalidFileException(file + ": has no private key" + instead("pkey"));
+        throw new InvalidConfigFileException(file + ": has no private key" + instead("pkey"));
     }
 
     private String place(Block block) {

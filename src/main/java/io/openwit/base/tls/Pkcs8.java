@@ -2,7 +2,7 @@ package io.openwit.base.tls;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.base.reload.InvalidFileException;
+import io.openwit.base.reload.InvalidConfigFileException;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.regex.Pattern;
@@ -16,8 +16,8 @@ public final class Pkcs8 {
     /// Converts a key in PKCS #1 or SEC 1, the older formats of OpenSSL. Returns any other text as it is.
     ///
     /// @param origin names the key in messages
-    /// @throws InvalidFileException the key has an older format, and is damaged or encrypted
-    public static String of(String pem, Path origin) throws InvalidFileException {
+    /// @throws InvalidConfigFileException the key has an older format, and is damaged or encrypted
+    public static String of(String pem, Path origin) throws InvalidConfigFileException {
         if (!OLDER.matcher(pem).find()) {
             return pem;
         }

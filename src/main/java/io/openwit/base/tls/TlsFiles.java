@@ -1,8 +1,8 @@
 package io.openwit.base.tls;
 
-import static io.openwit.base.reload.InvalidFileException.collect;
+import static io.openwit.base.reload.InvalidConfigFileException.collect;
 
-import io.openwit.base.reload.InvalidFileException;
+import io.openwit.base.reload.InvalidConfigFileException;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -28,9 +28,9 @@ public record TlsFiles(Optional<Path> certificate, Optional<Path> key, Optional<
 
     /// Shows a certificate, for a client whose library makes the connections. Reads the files once.
     ///
-    /// @throws InvalidFileException the files have mistakes
-    public static KeyManager keyManager(Path certificate, Path key) throws InvalidFileException {
-        return Certificates.keys(TlsIdentity.of(() -> PemFile.read(certificate), () -> PemFile.read(key)));
+    /// @throws InvalidConfigFileException the files have mistakes
+    public static KeyManager keyManager(Path certificate, Path key) throws InvalidConfigFileException {
+        return NodeCertificates.keys(TlsIdentity.of(() -> PemFile.read(certificate), () -> PemFile.read(key)));
     }
 
     /// One line about a certificate of the chain that ends soon, or has ended; empty if there is none.
@@ -47,12 +47,12 @@ public record TlsFiles(Optional<Path> certificate, Optional<Path> key, Optional<
     private Optional<String> finding(Function<CertificateChain, Optional<String>> check) {
         try {
             return identity().map(TlsIdentity::chain).flatMap(check).map(words -> certificate.get() + ": " + words);
-        } catch (InvalidFileException e) {
+        } catch (InvalidConfigFileException e) {
             return Optional.empty(); // reported by [#mistakes]
         }
     }
 
-    Optional<TlsIdentity> identity() throws InvalidFileException {
+    Optional<TlsIdentity> identity() throws InvalidConfigFileException {
         if (certificate.isEmpty() || key.isEmpty()) {
             return Optional.empty();
         }
@@ -60,7 +60,7 @@ public record TlsFiles(Optional<Path> certificate, Optional<Path> key, Optional<
                 TlsIdentity.of(() -> PemFile.read(certificate.get()), () -> PemFile.read(key.get())));
     }
 
-    Optional<List<X509Certificate>> trusted() throws InvalidFileException {
+    Optional<List<X509Certificate>> trusted() throws InvalidConfigFileException {
         return authorities.isEmpty()
                 ? Optional.empty()
                 : Optional.of(PemFile.read(authorities.get()).certificates());

@@ -1,9 +1,9 @@
 package io.openwit.base.tls;
 
-import static io.openwit.base.reload.InvalidFileException.collect;
+import static io.openwit.base.reload.InvalidConfigFileException.collect;
 
-import io.openwit.base.reload.InvalidFileException;
-import io.openwit.base.reload.InvalidFileException.Attempt;
+import io.openwit.base.reload.InvalidConfigFileException;
+import io.openwit.base.reload.InvalidConfigFileException.Attempt;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
@@ -18,8 +18,8 @@ import java.util.Optional;
 record TlsIdentity(CertificateChain chain, PrivateKey key) {
     /// Reads both files even if the first has a mistake.
     ///
-    /// @throws InvalidFileException a file has a mistake, or the key belongs to no certificate
-    static TlsIdentity of(Attempt<PemFile> certificates, Attempt<PemFile> key) throws InvalidFileException {
+    /// @throws InvalidConfigFileException a file has a mistake, or the key belongs to no certificate
+    static TlsIdentity of(Attempt<PemFile> certificates, Attempt<PemFile> key) throws InvalidConfigFileException {
         List<String> mistakes = new ArrayList<>();
         Optional<PemFile> certificateFile = collect(certificates, mistakes::add);
         Optional<PemFile> keyFile = collect(key, mistakes::add);
@@ -27,12 +27,12 @@ record TlsIdentity(CertificateChain chain, PrivateKey key) {
                 certificateFile.flatMap(file -> collect(file::certificates, mistakes::add)).orElse(List.of());
         Optional<PrivateKey> ownKey = keyFile.flatMap(file -> collect(file::privateKey, mistakes::add));
         if (!mistakes.isEmpty()) {
-            throw new InvalidFileException(mistakes);
+            throw new InvalidConfigFileException(mistakes);
         }
         PrivateKey present = ownKey.orElseThrow();
         X509Certificate own = CertificateChain.best(
                 found.stream().filter(certificate -> belongs(present, certificate.getPublicKey())))
-                .orElseThrow(() -> new InvalidFileException(keyFile.orElseThrow().file()
+                .orElseThrow(() -> new InvalidConfigFileException(keyFile.orElseThrow().file()
                         + ": the key does not belong to the certificate in " + certificateFile.orElseThrow().file()));
         return new TlsIdentity(CertificateChain.of(own, found), present);
     }

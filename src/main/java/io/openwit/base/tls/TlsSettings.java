@@ -1,17 +1,17 @@
 package io.openwit.base.tls;
 
-import static io.openwit.base.keys.ValueType.BOOLEAN;
-import static io.openwit.base.keys.ValueType.PATH;
-import static io.openwit.base.keys.ValueType.optional;
+import static io.openwit.base.keys.ConfigValueType.BOOLEAN;
+import static io.openwit.base.keys.ConfigValueType.PATH;
+import static io.openwit.base.keys.ConfigValueType.optional;
 
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.KeySection;
+import io.openwit.base.keys.ConfigKeySection;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// The keys for the section `tls`, which stands in for the [TlsKeys] of each port and client.
+/// The keys for the section `tls`, which stands in for the [TlsConfigKeys] of each port and client.
 public final class TlsSettings {
-    public static final KeySection SECTION = new KeySection();
+    public static final ConfigKeySection SECTION = new ConfigKeySection();
 
     public static final ConfigKey<Boolean> TLS_ENABLED = SECTION.key(
             "tls.enabled", BOOLEAN, false,
@@ -30,7 +30,7 @@ public final class TlsSettings {
     public static final ConfigKey<Optional<Path>> TLS_TENANT_AUTHORITIES = SECTION.key(
             "tls.client_ca_path", optional(PATH), Optional.empty(),
             "PEM file with the CAs of client certificates at the OTLP ports and the admin address, but not at the ports"
-                    + " for nodes; read again when it changes" + TlsKeys.AS_TENANT);
+                    + " for nodes; read again when it changes" + TlsConfigKeys.AS_TENANT);
 
     private TlsSettings() {}
 }

@@ -6,13 +6,13 @@ import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.cli.load.OtlpGenerator;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.otlp.ColumnsProvider;
 import io.openwit.wire.otlp.OtlpReader;
-import io.openwit.wire.otlp.PartTarget;
-import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.otlp.answer.RequestReadResult;
 import io.openwit.wire.rules.ReaderLimits;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.SeenKeys;
@@ -33,14 +33,14 @@ public final class BenchBatches {
     private BenchBatches() {}
 
     /// Puts all rows of all requests into one batch.
-    private record OneBatch(Columns columns) implements PartTarget {
+    private record OneBatch(BatchColumns columns) implements ColumnsProvider {
         @Override
-        public Columns columnsFor(long resourceHash) {
+        public BatchColumns columnsFor(long resourceHash) {
             return columns;
         }
 
         @Override
-        public Columns nextPiece(Columns full, long resourceHash) {
+        public BatchColumns nextPiece(BatchColumns full, long resourceHash) {
             return full;
         }
 
@@ -58,15 +58,15 @@ public final class BenchBatches {
 
         private final Signal signal;
         private final OtlpReader reader = new OtlpReader(ReaderLimits.DEFAULT, KEY);
-        private final ReadResult result = new ReadResult();
+        private final RequestReadResult result = new RequestReadResult();
         private final BatchSealer sealer = new BatchSealer();
-        private final Columns columns;
-        private final PartTarget target;
+        private final BatchColumns columns;
+        private final ColumnsProvider target;
 
         Decoder(Signal signal, RowRules rules) {
             this.signal = signal;
             reader.rules(rules, seen);
-            columns = Columns.of(signal);
+            columns = BatchColumns.of(signal);
             target = new OneBatch(columns);
         }
 

@@ -6,7 +6,7 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
-import io.openwit.config.rules.ConfigRules;
+import io.openwit.config.rules.CrossKeyChecks;
 import io.openwit.node.NodeRuntime;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
@@ -35,7 +35,7 @@ public final class BenchNode implements AutoCloseable {
     public BenchNode(String id, Path dataDirectory, int adminPort, List<String> settings) throws ConfigException {
         List<String> all = new ArrayList<>(settings);
         all.addAll(place(id, dataDirectory, new BenchedProgram.Ports(0, 0, adminPort, 0)));
-        config = ConfigRules.read(Optional.empty(), all, Optional.empty(), System::getenv);
+        config = CrossKeyChecks.read(Optional.empty(), all, Optional.empty(), System::getenv);
         runtime = new NodeRuntime(config, ExitCode::poisoned);
     }
 

@@ -7,7 +7,7 @@ import io.openwit.base.system.OperatingSystem;
 import io.openwit.cli.bench.BenchedProgram.Ports;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
-import io.openwit.config.SettingVariables;
+import io.openwit.config.EnvironmentSettings;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -54,7 +54,7 @@ final class BenchedProcess implements AutoCloseable {
                 .redirectErrorStream(true)
                 .redirectOutput(log().toFile());
         // The settings of the user's own node must not change the node that is measured.
-        builder.environment().keySet().removeAll(SettingVariables.in(System.getenv()).keySet());
+        builder.environment().keySet().removeAll(EnvironmentSettings.in(System.getenv()).keySet());
         startedNanos = System.nanoTime();
         process = builder.start();
     }
@@ -109,19 +109,19 @@ final class BenchedProcess implements AutoCloseable {
 
     CpuTime cpuTime() {
         List<ProcessHandle> postgres = postgres();
-        long postgresNanos = postgres.stream().mapToLong(LinuxProcess::cpuNanos).sum();
+        long postgresNanos = postgres.stream().mapToLong(LinuxProcessStats::cpuNanos).sum();
         // Postgres is a descendant only while it starts.
         long ownNanos = family(process.toHandle())
                 .filter(each -> !postgres.contains(each))
-                .mapToLong(LinuxProcess::cpuNanos)
+                .mapToLong(LinuxProcessStats::cpuNanos)
                 .sum();
         return new CpuTime(ownNanos + postgresNanos, postgresNanos);
     }
 
     /// The most memory that the process and its children have occupied since the start, and what Postgres has now.
     long peakResidentBytes() {
-        return family(process.toHandle()).mapToLong(LinuxProcess::peakResidentBytes).sum()
-                + postgres().stream().mapToLong(LinuxProcess::proportionalBytes).sum();
+        return family(process.toHandle()).mapToLong(LinuxProcessStats::peakResidentBytes).sum()
+                + postgres().stream().mapToLong(LinuxProcessStats::proportionalBytes).sum();
     }
 
     private static Stream<ProcessHandle> family(ProcessHandle parent) {

@@ -7,6 +7,7 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.redact.SensitiveKind;
+import io.openwit.wire.rules.AttributeTypeCounts;
 import io.openwit.wire.rules.Normalisation;
 import io.openwit.wire.rules.Redaction;
 import io.openwit.wire.rules.RowRules;
@@ -14,7 +15,6 @@ import io.openwit.wire.rules.RowSchema;
 import io.openwit.wire.rules.RowSchema.Declared;
 import io.openwit.wire.rules.RowSchema.Type;
 import io.openwit.wire.rules.RowSchema.Unknown;
-import io.openwit.wire.rules.SeenKey;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.HashMap;
@@ -97,7 +97,7 @@ public record DecodeBench(Duration time, Consumer<String> progress) {
     /// because the speed of a shared machine changes from second to second.
     ///
     /// @param requests of the load generator
-    private double nanosOfRules(Signal signal, byte[][] requests, Function<List<SeenKey>, RowRules> rules) {
+    private double nanosOfRules(Signal signal, byte[][] requests, Function<List<AttributeTypeCounts>, RowRules> rules) {
         BenchBatches.Decoder plain = new BenchBatches.Decoder(signal, RowRules.NONE);
         plain.read(requests);
         BenchBatches.Decoder ruled = new BenchBatches.Decoder(signal, rules.apply(plain.seen.keys()));
@@ -120,10 +120,10 @@ public record DecodeBench(Duration time, Consumer<String> progress) {
     }
 
     /// Declares and renames all attributes that the rows have, and others up to [#RULES].
-    private static RowRules rules(List<SeenKey> keys) {
+    private static RowRules rules(List<AttributeTypeCounts> keys) {
         Map<String, Declared> declared = new HashMap<>();
         Map<String, String> rename = new HashMap<>();
-        for (SeenKey key : keys) {
+        for (AttributeTypeCounts key : keys) {
             if (key.types().size() == 1 && declared.size() < RULES) {
                 Type type = Type.valueOf(key.firstType().toUpperCase(Locale.ROOT));
                 declared.put(key.name(), new Declared(type, false, List.of()));

@@ -15,7 +15,7 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.FlightBatchMetadata;
 import io.openwit.wire.flight.FlightMessage;
 import io.openwit.wire.flight.FlightPut;
 import io.openwit.wire.flight.PutMessage;
@@ -53,7 +53,7 @@ public final class DiscardingFlightServer implements AutoCloseable {
                 .addService(ServerServiceDefinition.builder(FlightPut.SERVICE)
                         .addMethod(FlightPut.METHOD, (call, _) -> answering(call))
                         .build())
-                .addServices(Stream.of(Signal.values()).map(each -> ExportCounter.service(each, rows::add)).toList())
+                .addServices(Stream.of(Signal.values()).map(each -> OtlpRowCounter.service(each, rows::add)).toList())
                 .build()
                 .start();
     }
@@ -87,7 +87,7 @@ public final class DiscardingFlightServer implements AutoCloseable {
                 try (message) {
                     // Only record batches have metadata.
                     if (message instanceof FlightMessage flight && flight.appMetadata().length > 0) {
-                        BatchMetadata metadata = BatchMetadata.parse(flight.appMetadata());
+                        FlightBatchMetadata metadata = FlightBatchMetadata.parse(flight.appMetadata());
                         rows.add(metadata.rows());
                         call.sendMessage(metadata.id().toString().getBytes(UTF_8));
                     }

@@ -10,7 +10,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.telemetry.JvmMetrics;
 import io.openwit.cli.demo.BrokerProcess;
-import io.openwit.cli.demo.RandomLoad;
+import io.openwit.cli.demo.DemoLoad;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.LoadRun;
@@ -75,7 +75,7 @@ public final class KafkaBench extends Benchmark {
         static Reading now(long rows, long nanos) {
             return new Reading(
                     rows, nanos, (long) JvmMetrics.cpuNanos(), THREADS.getTotalThreadAllocatedBytes(),
-                    LinuxProcess.allocatedBy(KafkaComponent.LOOP));
+                    LinuxProcessStats.allocatedBy(KafkaComponent.LOOP));
         }
 
         Reading since(Reading begin) {
@@ -181,7 +181,7 @@ public final class KafkaBench extends Benchmark {
                 .connections(CONNECTIONS)
                 .maxRequests(ROWS_IN_TOPIC / ROWS_PER_REQUEST)
                 .duration(LIMIT);
-        try (LoadRun load = RandomLoad.start(options)) {
+        try (LoadRun load = DemoLoad.start(options)) {
             load.await(LIMIT);
         }
     }

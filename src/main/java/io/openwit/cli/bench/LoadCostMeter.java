@@ -5,8 +5,8 @@ import static io.openwit.cli.bench.BenchTable.format;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.bench.BenchedProcess.CpuTime;
 import io.openwit.cli.bench.BenchedProgram.RowCounter;
-import io.openwit.cli.bench.PeerFigures.Sample;
-import io.openwit.cli.demo.RandomLoad;
+import io.openwit.cli.bench.PeerBenchResults.Sample;
+import io.openwit.cli.demo.DemoLoad;
 import io.openwit.cli.load.LoadCounts;
 import io.openwit.cli.load.LoadReport;
 import io.openwit.cli.load.LoadRun;
@@ -38,7 +38,7 @@ final class LoadCostMeter {
     private static final Duration LOOK = Duration.ofMillis(50);
 
     private final BenchedProcess process;
-    private final PeersPlan plan;
+    private final PeerBenchPlan plan;
     private final LongSupplier sinkRows;
     private final Duration stallLimit;
 
@@ -47,7 +47,7 @@ final class LoadCostMeter {
 
     /// @param process has not got any rows yet
     /// @param stallLimit rows count as lost if none arrives for this long
-    LoadCostMeter(BenchedProcess process, PeersPlan plan, LongSupplier sinkRows, Duration stallLimit) {
+    LoadCostMeter(BenchedProcess process, PeerBenchPlan plan, LongSupplier sinkRows, Duration stallLimit) {
         this.process = process;
         this.plan = plan;
         this.stallLimit = stallLimit;
@@ -72,7 +72,7 @@ final class LoadCostMeter {
     }
 
     private LoadReport send(LoadShape shape, Duration time) throws CommandException, IOException, InterruptedException {
-        try (LoadRun load = RandomLoad.start(
+        try (LoadRun load = DemoLoad.start(
                 shape.applyTo(process.loadOver(plan.protocolOf(shape))).signals(plan.signal()).duration(time))) {
             while (!load.await(LOOK)) {
                 process.requireAlive();

@@ -21,7 +21,7 @@ enum NodeMeasurement {
     ZERO_BYTES(node -> node.metrics().walBytesPrewritten.get()),
     ARCHIVE_BYTES(node -> node.metrics().archiveBytesWritten.get() + node.metrics().archiveBytesCompacted.get()),
     /// Bytes that this process wrote to disks, as Linux counts them.
-    WRITTEN_BYTES(_ -> LinuxProcess.writtenBytes()),
+    WRITTEN_BYTES(_ -> LinuxProcessStats.writtenBytes()),
     CPU_NANOS(_ -> JvmMetrics.cpuNanos()),
 
     // The figures above count since the start. Those below describe the moment.

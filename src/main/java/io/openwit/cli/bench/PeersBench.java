@@ -4,7 +4,7 @@ import static io.openwit.cli.bench.BenchTable.format;
 import static io.openwit.cli.bench.PeersReport.number;
 
 import io.openwit.base.process.CommandException;
-import io.openwit.cli.bench.PeerFigures.Sample;
+import io.openwit.cli.bench.PeerBenchResults.Sample;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,17 +22,17 @@ public final class PeersBench extends Benchmark {
     /// A generous estimate of how fast the files of a node grow.
     static final long BYTES_PER_SECOND = 64 << 20;
 
-    private final PeersPlan plan;
+    private final PeerBenchPlan plan;
     private final Path script;
 
-    private record Entry(BenchedProgram program, PeerFigures figures) {
+    private record Entry(BenchedProgram program, PeerBenchResults figures) {
         Entry(BenchedProgram program) {
-            this(program, new PeerFigures(program.name()));
+            this(program, new PeerBenchResults(program.name()));
         }
     }
 
     /// @param script see [#findScript]
-    public PeersBench(Setup setup, PeersPlan plan, Path script) {
+    public PeersBench(Setup setup, PeerBenchPlan plan, Path script) {
         super(setup);
         this.plan = plan;
         this.script = script;
@@ -81,7 +81,7 @@ public final class PeersBench extends Benchmark {
     }
 
     private void measure(BenchedProgram program, List<LoadShape> shapes, DiscardingFlightServer sink,
-            PeerFigures figures)
+            PeerBenchResults figures)
             throws CommandException, IOException, InterruptedException {
         try (BenchedProcess process = start(program, sink)) {
             figures.addStart(process.awaitPort(plan.protocol()));

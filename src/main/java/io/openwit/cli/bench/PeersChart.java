@@ -2,7 +2,7 @@ package io.openwit.cli.bench;
 
 import static io.openwit.cli.bench.BenchTable.format;
 
-import io.openwit.cli.bench.PeerFigures.Sample;
+import io.openwit.cli.bench.PeerBenchResults.Sample;
 import java.util.List;
 import java.util.Optional;
 
@@ -28,7 +28,7 @@ final class PeersChart {
     private PeersChart() {}
 
     /// @param conditions plain text without `<` and `&`
-    static String svg(String conditions, PeerFigures openWit, Optional<PeerFigures> peer) {
+    static String svg(String conditions, PeerBenchResults openWit, Optional<PeerBenchResults> peer) {
         List<LoadShape> shapes = peer.orElse(openWit).shapes();
         PeersChart chart = new PeersChart();
         chart.text(0, 16, 15, "bold", "CPU time for a row, in µs: shorter is better");
@@ -42,7 +42,7 @@ final class PeersChart {
                 + "<title>CPU time for a row</title>\n%s</svg>\n", WIDTH, height, TEXT, chart.svg);
     }
 
-    private void pair(int top, LoadShape shape, PeerFigures openWit, Optional<PeerFigures> peer) {
+    private void pair(int top, LoadShape shape, PeerBenchResults openWit, Optional<PeerBenchResults> peer) {
         double ours = cpuMicros(openWit, shape);
         double longest = Math.max(ours, peer.map(other -> cpuMicros(other, shape)).orElse(0.0));
         text(0, top + 13, 14, "bold", shape.label());
@@ -51,7 +51,7 @@ final class PeersChart {
         peer.ifPresent(other -> bar(top + BAR_STEP, THEIRS, other.name(), cpuMicros(other, shape), longest));
     }
 
-    private static double cpuMicros(PeerFigures figures, LoadShape shape) {
+    private static double cpuMicros(PeerBenchResults figures, LoadShape shape) {
         return figures.median(shape, Sample::cpuMicros).orElseThrow();
     }
 

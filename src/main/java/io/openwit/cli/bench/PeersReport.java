@@ -2,7 +2,7 @@ package io.openwit.cli.bench;
 
 import static io.openwit.cli.bench.BenchTable.format;
 
-import io.openwit.cli.bench.PeerFigures.Sample;
+import io.openwit.cli.bench.PeerBenchResults.Sample;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.ArrayList;
@@ -15,7 +15,7 @@ import java.util.function.ToDoubleFunction;
 /// The result of `bench peers`, as a table and as a chart.
 ///
 /// @param conditions a few words on the load and the machine
-public record PeersReport(String conditions, PeerFigures openWit, Optional<PeerFigures> peer) {
+public record PeersReport(String conditions, PeerBenchResults openWit, Optional<PeerBenchResults> peer) {
     private static final List<Figure> FIGURES = List.of(
             new Figure("CPU time for a row, µs", Sample::cpuMicros, true),
             new Figure("rows/s", Sample::rowsPerSecond, false),
@@ -43,7 +43,7 @@ public record PeersReport(String conditions, PeerFigures openWit, Optional<PeerF
                 title = "";
             }
         }
-        return out.append(row("from the command to open ports, s", "", PeerFigures::medianStartSeconds, ""))
+        return out.append(row("from the command to open ports, s", "", PeerBenchResults::medianStartSeconds, ""))
                 .toString();
     }
 
@@ -52,7 +52,7 @@ public record PeersReport(String conditions, PeerFigures openWit, Optional<PeerF
         return PeersChart.svg(conditions, openWit, peer);
     }
 
-    private String row(String title, String shape, Function<PeerFigures, OptionalDouble> median, String postgres) {
+    private String row(String title, String shape, Function<PeerBenchResults, OptionalDouble> median, String postgres) {
         OptionalDouble ours = median.apply(openWit);
         List<String> cells = new ArrayList<>(List.of(title, shape, number(ours), postgres));
         peer.map(median).ifPresent(theirs -> cells.addAll(List.of(number(theirs), ratio(ours, theirs))));

@@ -5,7 +5,7 @@ import static io.openwit.cli.bench.BenchTable.format;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
-import io.openwit.cli.demo.RandomLoad;
+import io.openwit.cli.demo.DemoLoad;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.LoadReport;
@@ -101,7 +101,7 @@ public final class PipelineBench extends Benchmark implements AutoCloseable {
                 steady.applyTo(node.loadOver(Protocol.HTTP)).signals(Signal.LOGS).duration(length.multipliedBy(2));
         long began = System.nanoTime();
         try (ExecutorService threads = Executors.newCachedThreadPool();
-                LoadRun load = RandomLoad.start(options, threads)) {
+                LoadRun load = DemoLoad.start(options, threads)) {
             Duration settling = length.dividedBy(SETTLING_PART);
             await(load, steady, settling.compareTo(MAX_SETTLING) < 0 ? settling : MAX_SETTLING);
             NodeMeasurements readings = new NodeMeasurements();
@@ -139,7 +139,7 @@ public final class PipelineBench extends Benchmark implements AutoCloseable {
                 .rowsPerRequest(ROWS_PER_REQUEST)
                 .connections(CONNECTIONS)
                 .duration(time);
-        try (LoadRun load = RandomLoad.start(options)) {
+        try (LoadRun load = DemoLoad.start(options)) {
             return load.awaitReport();
         }
     }

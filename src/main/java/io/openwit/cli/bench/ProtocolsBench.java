@@ -56,7 +56,7 @@ public final class ProtocolsBench extends Benchmark {
             }
         }
         directory.require(PeersBench.BYTES_PER_SECOND * loads.size() * (WARM_ROUNDS + ROUNDS) * time.toSeconds());
-        PeersPlan plan = new PeersPlan(
+        PeerBenchPlan plan = new PeerBenchPlan(
                 Optional.empty(), false, List.of(LoadShape.LARGE), Protocol.HTTP, Signal.LOGS, ROUNDS, time, time);
         BenchedProgram openWit = new BenchedProgram.OpenWit(script, plan);
         try (DiscardingFlightServer sink = new DiscardingFlightServer();

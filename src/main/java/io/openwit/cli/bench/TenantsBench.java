@@ -5,7 +5,7 @@ import static io.openwit.cli.bench.BenchTable.format;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
-import io.openwit.cli.demo.RandomLoad;
+import io.openwit.cli.demo.DemoLoad;
 import io.openwit.cli.load.Latency;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
@@ -123,7 +123,7 @@ public final class TenantsBench extends Benchmark implements AutoCloseable {
         long stored = node.runtime().storedRows(STEADY_SIGNAL);
         long began = System.nanoTime();
         try (ExecutorService threads = Executors.newCachedThreadPool();
-                LoadRun load = RandomLoad.start(options, threads)) {
+                LoadRun load = DemoLoad.start(options, threads)) {
             List<Long> untilStored = watch();
             double seconds = (System.nanoTime() - began) / 1e9;
             double floodRowsPerSecond = (node.runtime().acceptedRows(Signal.LOGS) - rows) / seconds;

@@ -66,7 +66,7 @@ public final class WalBench extends Benchmark {
             // The warm-up is longer than elsewhere. Otherwise the CPU time of the compiler would count as that of the
             // answers.
             node.send(PRODUCERS, small, ONE_TENANT, time.multipliedBy(3), 1L << 24);
-            long allocated = LinuxProcess.allocatedBy(BenchIngestNode.WRITER);
+            long allocated = LinuxProcessStats.allocatedBy(BenchIngestNode.WRITER);
             long forces = node.disk().appends.sum();
             long cpu = (long) JvmMetrics.cpuNanos();
             Throughput result = node.send(PRODUCERS, small, ONE_TENANT, time.multipliedBy(2), Long.MAX_VALUE).checked();
@@ -108,7 +108,7 @@ public final class WalBench extends Benchmark {
                 new BenchIngestNode(directory.resolve("tenants"), Behind.ARCHIVING, 3 * GIB, true)) {
             node.send(PRODUCERS, ten, names, time, TENANTS * 10L);
             node.awaitFollower(FOLLOWER_LIMIT);
-            long allocated = LinuxProcess.allocatedBy(BenchIngestNode.WRITER);
+            long allocated = LinuxProcessStats.allocatedBy(BenchIngestNode.WRITER);
             long batches = 20_000 * Math.max(1, time.toSeconds());
             long began = System.nanoTime();
             Throughput result = node.send(PRODUCERS, ten, names, FOLLOWER_LIMIT, batches).checked();
@@ -136,7 +136,7 @@ public final class WalBench extends Benchmark {
             long batches = OTLP_BYTES / batch.header().sourceBytes();
             try (BenchIngestNode node =
                     new BenchIngestNode(directory.resolve("both"), Behind.ARCHIVING, 5 * GIB, true)) {
-                long allocated = LinuxProcess.allocatedBy(BenchIngestNode.WRITER);
+                long allocated = LinuxProcessStats.allocatedBy(BenchIngestNode.WRITER);
                 Throughput result = node.send(2, batch, ONE_TENANT, FOLLOWER_LIMIT, batches).checked();
                 if (signal == Signal.LOGS) {
                     noteAllocation(format("%,d rows", BATCH_ROWS), allocated, result);
@@ -161,7 +161,7 @@ public final class WalBench extends Benchmark {
     }
 
     private void noteAllocation(String what, long before, Throughput result) {
-        double bytes = LinuxProcess.allocatedBy(BenchIngestNode.WRITER) - before;
+        double bytes = LinuxProcessStats.allocatedBy(BenchIngestNode.WRITER) - before;
         allocations.put(what, bytes / result.count());
     }
 }

@@ -3,8 +3,8 @@ package io.openwit.cli.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonParseException;
+import io.openwit.admin.AdminPageJson;
 import io.openwit.admin.AdminRoute;
-import io.openwit.admin.PageJson;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.net.HostParser;
 import io.openwit.base.process.CommandException;
@@ -89,11 +89,11 @@ public final class AdminClient implements AutoCloseable {
     private <P> P read(HttpRequest.Builder request, String path, Class<P> page)
             throws CommandException, InterruptedException {
         try (InputStream body = send(request, path).body()) {
-            Map<?, ?> fields = PageJson.read(body, Map.class);
-            if (!PageJson.resembles(page, fields)) {
+            Map<?, ?> fields = AdminPageJson.read(body, Map.class);
+            if (!AdminPageJson.resembles(page, fields)) {
                 throw CommandException.failed(url + " is not the admin address of a node");
             }
-            return PageJson.as(page, fields);
+            return AdminPageJson.as(page, fields);
         } catch (IOException e) {
             throw broken(e);
         }
@@ -179,7 +179,7 @@ public final class AdminClient implements AutoCloseable {
         try (InputStream body = response.body()) {
             byte[] bytes = body.readNBytes(MAX_ERROR_BYTES);
             said = new String(bytes, UTF_8);
-            AdminRoute.Failure failure = PageJson.read(new ByteArrayInputStream(bytes), AdminRoute.Failure.class);
+            AdminRoute.Failure failure = AdminPageJson.read(new ByteArrayInputStream(bytes), AdminRoute.Failure.class);
             said = Objects.toString(failure.error(), said);
         } catch (JsonParseException e) {
             // The answer is not from an OpenWit node, so it is shown as it is.

@@ -1,6 +1,6 @@
 package io.openwit.cli.client;
 
-import io.openwit.wire.otlp.answer.FirstRejections;
+import io.openwit.wire.otlp.answer.FirstRejectedRows;
 import java.util.Optional;
 
 /// The answer to one attempt to send a request.
@@ -10,9 +10,10 @@ public sealed interface SendResult {
     /// @param rejected 0 or more
     /// @param why empty if no row was rejected
     /// @param taken empty if the server does not tell
-    record Acknowledged(long rejected, String why, Optional<Taken> taken, FirstRejections first) implements SendResult {
+    record Acknowledged(long rejected, String why, Optional<Taken> taken,
+            FirstRejectedRows first) implements SendResult {
         public Acknowledged(long rejected, String why) {
-            this(rejected, why, Optional.empty(), FirstRejections.NONE);
+            this(rejected, why, Optional.empty(), FirstRejectedRows.NONE);
         }
     }
 

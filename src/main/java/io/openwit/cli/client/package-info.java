@@ -1,5 +1,5 @@
-/// The clients with which commands call a running node. [AdminClient] calls the admin port, and a [Sender] sends rows
-/// for `import`, `load` and the demo. [TokenOptions] gives any command its token.
+/// The clients with which commands call a running node. [AdminClient] calls the admin port, and a [OtlpClientSender]
+/// sends rows for `import`, `load` and the demo. [TokenOptions] gives any command its token.
 @NullMarked
 package io.openwit.cli.client;
 

@@ -1,6 +1,6 @@
 package io.openwit.cli.demo;
 
-import io.openwit.admin.PageJson;
+import io.openwit.admin.AdminPageJson;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
@@ -171,7 +171,7 @@ public record Demo(
         try {
             for (Protocol protocol : Protocol.values()) {
                 if (targets.get(protocol.label()) instanceof String address) {
-                    runs.add(RandomLoad.start(amount.apply(load(protocol, address))));
+                    runs.add(DemoLoad.start(amount.apply(load(protocol, address))));
                 }
             }
             watch(runs, isShown);
@@ -263,8 +263,8 @@ public record Demo(
             throws CommandException, IOException, InterruptedException {
         ByteArrayOutputStream answer = new ByteArrayOutputStream();
         admin.query(sql, "json", false, answer);
-        List<?> rows = PageJson.read(new ByteArrayInputStream(answer.toByteArray()), List.class);
-        return PageJson.as(Counted.class, rows.getFirst());
+        List<?> rows = AdminPageJson.read(new ByteArrayInputStream(answer.toByteArray()), List.class);
+        return AdminPageJson.as(Counted.class, rows.getFirst());
     }
 
     private record Counted(long stored, long different) {}

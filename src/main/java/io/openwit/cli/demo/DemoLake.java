@@ -1,6 +1,6 @@
 package io.openwit.cli.demo;
 
-import io.openwit.admin.PageJson;
+import io.openwit.admin.AdminPageJson;
 import io.openwit.base.model.Signal;
 import java.io.IOException;
 import java.io.InputStream;
@@ -77,7 +77,7 @@ public record DemoLake(Path warehouse) {
         try (InputStream in = Files.newInputStream(metadata.resolve(Files.readString(hint) + ".metadata.json"))) {
             record Snapshot(Map<String, String> summary) {}
             record Metadata(List<Snapshot> snapshots) {}
-            List<Snapshot> all = PageJson.read(in, Metadata.class).snapshots();
+            List<Snapshot> all = AdminPageJson.read(in, Metadata.class).snapshots();
             // Only this node commits, so the last snapshot is the current one.
             return all.isEmpty() ? 0 : Long.parseLong(all.getLast().summary().getOrDefault("total-records", "0"));
         }

@@ -6,8 +6,8 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.cli.client.LoadRequest;
+import io.openwit.cli.client.OtlpClientSender;
 import io.openwit.cli.client.SendResult;
-import io.openwit.cli.client.Sender;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.gateway.access.AccessSettings;
 import io.openwit.gateway.rules.RuleSettings;
@@ -53,14 +53,14 @@ public final class ShopTraffic implements AutoCloseable {
     private final ShopRequests requests = new ShopRequests(random);
     private final JsonTranscoder transcoder = new JsonTranscoder();
     private final ByteSink protobuf = new ByteSink(ByteSink.MAX_BYTES);
-    private final Sender grpc;
-    private final Sender http;
+    private final OtlpClientSender grpc;
+    private final OtlpClientSender http;
     private final List<Client> clients;
     private long ticks;
 
     /// @param peakOrders in one tick
     /// @param periodTicks from one peak to the next
-    private record Client(TenantId tenant, Sender sender, int peakOrders, int periodTicks) {}
+    private record Client(TenantId tenant, OtlpClientSender sender, int peakOrders, int periodTicks) {}
 
     /// @param ports of a node that has the [#settings]: names and their HOST:PORT
     public ShopTraffic(Map<String, String> ports, Clocks clocks) {

@@ -5,7 +5,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.client.LoadRequest;
 import io.openwit.source.CorruptBodyException;
-import io.openwit.wire.loglines.LineDefaults;
+import io.openwit.wire.loglines.ImportLineDefaults;
 import io.openwit.wire.loglines.LinePrefixParser;
 import io.openwit.wire.loglines.NdjsonTranscoder;
 import io.openwit.wire.loglines.TimeWarning;
@@ -27,10 +27,10 @@ public final class FileImport {
 
     private final LookaheadReader in;
     private final Target target;
-    private final LineDefaults defaults;
+    private final ImportLineDefaults defaults;
     private final ImportRequestPacker packer;
-    private final TextRows text;
-    private final ContainerRows containers;
+    private final TextLineConverter text;
+    private final ContainerLogReader containers;
     private final OtlpJsonSplitter otlp;
     private final boolean isRaw;
 
@@ -58,21 +58,21 @@ public final class FileImport {
     private FileImport(InputStream plain, String name, Instant written, Options options, Target target) {
         in = new LookaheadReader(plain);
         this.target = target;
-        defaults = new LineDefaults(options.service, options.zone);
+        defaults = new ImportLineDefaults(options.service, options.zone);
         packer = new ImportRequestPacker(name, options.signal, target);
         isRaw = options.isRaw;
         LinePrefixParser prefixes = new LinePrefixParser(options.zone, written);
-        text = new TextRows(prefixes, defaults.serviceMember(), "message", isRaw, packer, target);
-        containers = new ContainerRows(prefixes, defaults, packer, target);
+        text = new TextLineConverter(prefixes, defaults.serviceMember(), "message", isRaw, packer, target);
+        containers = new ContainerLogReader(prefixes, defaults, packer, target);
         otlp = new OtlpJsonSplitter(packer, target);
     }
 
-    /// @param name as [InputFile#name]
-    /// @param written as [InputFile#written]
+    /// @param name as [ImportInput#name]
+    /// @param written as [ImportInput#written]
     /// @throws IOException the file cannot be read to its end; the rows before the fault have been sent
     public static void run(InputStream raw, String name, Instant written, Options options, Target target)
             throws IOException, CommandException {
-        try (InputStream plain = InputFile.text(raw)) {
+        try (InputStream plain = ImportInput.text(raw)) {
             FileImport file = new FileImport(plain, name, written, options, target);
             try {
                 file.read();
@@ -158,7 +158,7 @@ public final class FileImport {
 
     private void addObject(String object, long line) throws IOException, CommandException {
         if (isRaw || !containers.addDocker(object, line)) {
-            LineDefaults.Line whole = defaults.addTo(object);
+            ImportLineDefaults.Line whole = defaults.addTo(object);
             containers.finishRows();
             target.doubt(line, whole.doubt());
             packer.addLine(whole.json(), line);

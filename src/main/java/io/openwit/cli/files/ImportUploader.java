@@ -5,10 +5,10 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.stepper.Backoff;
 import io.openwit.cli.client.LoadRequest;
+import io.openwit.cli.client.OtlpClientSender;
 import io.openwit.cli.client.SendResult;
-import io.openwit.cli.client.Sender;
 import io.openwit.wire.loglines.TimeWarning;
-import io.openwit.wire.otlp.answer.FirstRejections;
+import io.openwit.wire.otlp.answer.FirstRejectedRows;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -35,7 +35,7 @@ public final class ImportUploader implements FileImport.Target {
     /// The most rejections that are printed for one file. Warnings and unknown zones each have the same limit.
     private static final int MAX_MESSAGES = 10;
 
-    private final Sender sender;
+    private final OtlpClientSender sender;
     private final String url;
     private final Optional<TenantId> tenant;
     private final Clocks clocks;
@@ -50,7 +50,7 @@ public final class ImportUploader implements FileImport.Target {
     private String file = "";
     private long rejections;
 
-    public ImportUploader(Sender sender, String url, Optional<TenantId> tenant, Clocks clocks,
+    public ImportUploader(OtlpClientSender sender, String url, Optional<TenantId> tenant, Clocks clocks,
             Consumer<String> messages) {
         this.sender = sender;
         this.url = url;
@@ -121,7 +121,7 @@ public final class ImportUploader implements FileImport.Target {
             accepted.addAndGet(rows.accepted());
             duplicate.addAndGet(rows.duplicate());
         }, () -> isCounted = false);
-        List<FirstRejections.Row> named = answer.first().rows();
+        List<FirstRejectedRows.Row> named = answer.first().rows();
         named.forEach(row -> reject(lines.floorEntry(row.position()).getValue(), where + row.reason()));
         long first = lines.firstEntry().getValue();
         String why = named.isEmpty() ? answer.why() : answer.first().corrections();

@@ -2,14 +2,14 @@ package io.openwit.cli.files;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.openwit.base.disk.BlockInput;
+import io.openwit.base.disk.BlockInputStream;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.json.JsonTranscoder;
-import io.openwit.wire.otlp.json.TextStart;
+import io.openwit.wire.otlp.json.TextFormatDetector;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
@@ -65,7 +65,8 @@ final class OtlpJsonSplitter {
     static Optional<Signal> findSignal(String start) {
         Matcher name = CONTENT.getFirst().matcher(start);
         if (!start.contains("\"resource") || !name.find()
-                || TextStart.content(start.getBytes(ISO_8859_1), 0, start.length()) != TextStart.Content.REQUEST) {
+                || TextFormatDetector.content(start.getBytes(ISO_8859_1), 0, start.length())
+                        != TextFormatDetector.Content.REQUEST) {
             return Optional.empty();
         }
         return Optional.of(Signal.ofLabel(name.group(1).toLowerCase(Locale.ROOT).replace("spans", "traces")));
@@ -185,7 +186,7 @@ final class OtlpJsonSplitter {
     }
 
     private static LookaheadReader window(FileChannel file, long from) {
-        return new LookaheadReader(new BlockInput() {
+        return new LookaheadReader(new BlockInputStream() {
             private long at = from;
 
             @Override

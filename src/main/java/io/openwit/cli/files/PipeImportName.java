@@ -9,8 +9,8 @@ import io.openwit.wire.encoding.OtlpTags.LogTag;
 import io.openwit.wire.encoding.OtlpTags.RequestTag;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.loglines.NdjsonTranscoder;
-import io.openwit.wire.otlp.answer.ReadResult;
-import io.openwit.wire.transcode.ProtoFields;
+import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.transcode.ProtobufFieldCursor;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Set;
@@ -24,7 +24,7 @@ final class PipeImportName {
     /// @param first the first request of the input, as lines or in protobuf
     static String of(Signal signal, boolean isLines, byte[] first, FileImport.Target target) throws IOException {
         if (signal != Signal.LOGS || hasDifferentTimes(isLines, first)) {
-            return InputFile.host() + ":-";
+            return ImportInput.host() + ":-";
         }
         String fresh = UUID.randomUUID().toString();
         target.warn(1, "to import this input again without storing rows twice, add --name " + fresh);
@@ -36,7 +36,7 @@ final class PipeImportName {
         Set<Long> times = new HashSet<>();
         try {
             if (isLines) {
-                new NdjsonTranscoder().toProtobuf(first, 0, first.length, request, new ReadResult());
+                new NdjsonTranscoder().toProtobuf(first, 0, first.length, request, new RequestReadResult());
             } else {
                 request.put(first, 0, first.length);
             }
@@ -53,7 +53,7 @@ final class PipeImportName {
     /// @param depth 0 for the request, and 3 for a record
     private static void addTimes(ProtobufReader wire, long message, int depth, Set<Long> times)
             throws MalformedRequestException {
-        for (ProtoFields field = new ProtoFields(wire, message); field.next();) {
+        for (ProtobufFieldCursor field = new ProtobufFieldCursor(wire, message); field.next();) {
             if (depth < 3 && field.tag() == (depth == 0 ? RequestTag.RESOURCE_ENTRIES : EntryTag.CONTENT)) {
                 addTimes(wire, field.value(), depth + 1, times);
             } else if (field.tag() == LogTag.TIME_UNIX_NANO || field.tag() == LogTag.OBSERVED_TIME_UNIX_NANO) {

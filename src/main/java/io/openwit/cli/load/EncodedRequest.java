@@ -49,7 +49,7 @@ public final class EncodedRequest {
     }
 
     private byte[] stamp(int serial) {
-        WireWriter millis = new WireWriter(Long.BYTES);
+        ReverseProtobufWriter millis = new ReverseProtobufWriter(Long.BYTES);
         millis.varint(start.toEpochMilli() + serial);
         return format.hasSamples() ? millis.copy() : utf8(Long.toString(FIRST_RUN + serial));
     }

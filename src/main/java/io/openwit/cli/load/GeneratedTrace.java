@@ -52,13 +52,13 @@ final class GeneratedTrace {
         return random.numberOf(row);
     }
 
-    void writeId(WireWriter out, int field) {
+    void writeId(ReverseProtobufWriter out, int field) {
         out.id16(field, idHigh, idLow);
     }
 
-    void writeClientAddress(WireWriter out, int field) {
+    void writeClientAddress(ReverseProtobufWriter out, int field) {
         int mark = out.mark();
         GeneratedTexts.writeAddress(out, client);
-        KeyValues.text(out, field, GeneratedTexts.CLIENT_ADDRESS, mark);
+        GeneratedAttributes.text(out, field, GeneratedTexts.CLIENT_ADDRESS, mark);
     }
 }

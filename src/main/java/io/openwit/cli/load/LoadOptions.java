@@ -6,9 +6,9 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.tls.ClientTls;
-import io.openwit.cli.client.HttpSender;
+import io.openwit.cli.client.CommandHttpSender;
+import io.openwit.cli.client.OtlpClientSender;
 import io.openwit.cli.client.SendTarget;
-import io.openwit.cli.client.Sender;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
@@ -198,11 +198,11 @@ public final class LoadOptions {
     /// Opens one connection to the target.
     ///
     /// @param executor runs the callbacks of the transport
-    public Sender openSender(Clocks clocks, Executor executor) {
+    public OtlpClientSender openSender(Clocks clocks, Executor executor) {
         return switch (protocol) {
-            case GRPC -> new GrpcSender(target, executor);
-            case HTTP -> new HttpSender(target, clocks, executor);
-            case KAFKA -> new KafkaSender(target.uri(), requestTimeout);
+            case GRPC -> new LoadGrpcSender(target, executor);
+            case HTTP -> new CommandHttpSender(target, clocks, executor);
+            case KAFKA -> new LoadKafkaSender(target.uri(), requestTimeout);
         };
     }
 

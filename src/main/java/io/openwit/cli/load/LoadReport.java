@@ -1,6 +1,6 @@
 package io.openwit.cli.load;
 
-import io.openwit.admin.PageJson;
+import io.openwit.admin.AdminPageJson;
 import io.openwit.base.model.Signal;
 import java.io.IOException;
 import java.time.Duration;
@@ -40,10 +40,10 @@ public record LoadReport(
     /// @param unacknowledged rows with an unknown result; they may be stored or not
     public record SignalReport(
             LoadCounts counts,
-            List<RowRange> acknowledged,
-            List<RowRange> partlyAcknowledged,
-            List<RowRange> refused,
-            List<RowRange> unacknowledged) {}
+            List<GeneratedRowRange> acknowledged,
+            List<GeneratedRowRange> partlyAcknowledged,
+            List<GeneratedRowRange> refused,
+            List<GeneratedRowRange> unacknowledged) {}
 
     /// The sum over all signals.
     public LoadCounts total() {
@@ -131,11 +131,11 @@ public record LoadReport(
 
     /// The components of the record give the names of the fields.
     private static String fields(LoadCounts counts) {
-        return PageJson.compact(counts).replaceAll("[{}]", "").replaceAll("[:,]", "$0 ");
+        return AdminPageJson.compact(counts).replaceAll("[{}]", "").replaceAll("[:,]", "$0 ");
     }
 
     /// Writes one range at a time, because hours of load may leave millions.
-    private static void writeRanges(Appendable out, String name, List<RowRange> ranges) throws IOException {
+    private static void writeRanges(Appendable out, String name, List<GeneratedRowRange> ranges) throws IOException {
         out.append(",\n      \"" + name + "\": [");
         for (int i = 0; i < ranges.size(); i++) {
             out.append((i == 0 ? "[" : ", [") + ranges.get(i).first() + ", " + ranges.get(i).last() + "]");

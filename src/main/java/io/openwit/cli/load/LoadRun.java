@@ -7,8 +7,8 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.stepper.Backoff;
 import io.openwit.base.telemetry.JvmMetrics;
 import io.openwit.cli.client.LoadRequest;
+import io.openwit.cli.client.OtlpClientSender;
 import io.openwit.cli.client.SendResult;
-import io.openwit.cli.client.Sender;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -60,7 +60,7 @@ public final class LoadRun implements AutoCloseable {
     private final Map<Signal, SignalResultCounter> tallies = new LinkedHashMap<>();
     private final LatencyHistogram latencies = new LatencyHistogram();
     private final AtomicLong nextRequest = new AtomicLong();
-    private final List<Sender> senders = new ArrayList<>();
+    private final List<OtlpClientSender> senders = new ArrayList<>();
     private final AtomicInteger workersLeft = new AtomicInteger();
     private final CountDownLatch finished = new CountDownLatch(1);
     private final AtomicReference<String> firstRefusal = new AtomicReference<>("");
@@ -142,7 +142,7 @@ public final class LoadRun implements AutoCloseable {
     public void close() {
         change(() -> {
             endWithin(Duration.ZERO);
-            senders.forEach(Sender::close);
+            senders.forEach(OtlpClientSender::close);
             if (!started) {
                 started = true;
                 finish();
@@ -269,11 +269,11 @@ public final class LoadRun implements AutoCloseable {
 
     /// Takes one request after the other, and sends each until it has a result.
     private final class Worker implements Runnable {
-        private final Sender sender;
+        private final OtlpClientSender sender;
         private final SplittableRandom jitter;
         private final OtlpGenerator generator;
 
-        Worker(Sender sender, SplittableRandom jitter) {
+        Worker(OtlpClientSender sender, SplittableRandom jitter) {
             this.sender = sender;
             this.jitter = jitter;
             double rate = options.rowsPerSecond / options.signals.size();

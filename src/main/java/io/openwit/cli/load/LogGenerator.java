@@ -23,7 +23,7 @@ record LogGenerator(byte[] run, OtlpGenerator.Timeline timeline, RowRandom rando
     private static final byte[] WARN_TEXT = utf8("WARN");
     private static final byte[] ERROR_TEXT = utf8("ERROR");
 
-    void write(WireWriter out, long row) {
+    void write(ReverseProtobufWriter out, long row) {
         random.row(row);
         trace.turnTo(row);
         int mark = out.mark();
@@ -44,21 +44,21 @@ record LogGenerator(byte[] run, OtlpGenerator.Timeline timeline, RowRandom rando
     }
 
     /// All records of a trace have the same request attributes. Only the duration differs.
-    private void writeAttributes(WireWriter out, long row) {
+    private void writeAttributes(ReverseProtobufWriter out, long row) {
         RowRandom request = trace.random();
-        KeyValues.integer(out, ATTRIBUTES, GeneratedTexts.LOAD_SEQ, row);
+        GeneratedAttributes.integer(out, ATTRIBUTES, GeneratedTexts.LOAD_SEQ, row);
         out.string(ATTRIBUTES, run);
-        KeyValues.real(out, ATTRIBUTES, GeneratedTexts.DURATION, random.logUniform(11));
+        GeneratedAttributes.real(out, ATTRIBUTES, GeneratedTexts.DURATION, random.logUniform(11));
         int user = out.mark();
         out.hex(RowRandom.mix(request.below(1_000_000)));
-        KeyValues.text(out, ATTRIBUTES, GeneratedTexts.USER_ID, user);
+        GeneratedAttributes.text(out, ATTRIBUTES, GeneratedTexts.USER_ID, user);
         trace.writeClientAddress(out, ATTRIBUTES);
         out.string(ATTRIBUTES, GeneratedTexts.STATUS_CODE[request.skewedBelow(GeneratedTexts.STATUS_CODE.length)]);
         out.string(ATTRIBUTES, GeneratedTexts.ROUTE[request.skewedBelow(GeneratedTexts.ROUTE.length)]);
         out.string(ATTRIBUTES, GeneratedTexts.METHOD[request.below(GeneratedTexts.METHOD.length)]);
     }
 
-    private void writeBody(WireWriter out) {
+    private void writeBody(ReverseProtobufWriter out) {
         GeneratedTexts.Line line = GeneratedTexts.LINES[random.skewedBelow(GeneratedTexts.LINES.length)];
         int mark = out.mark();
         out.raw(line.ending());
@@ -70,7 +70,7 @@ record LogGenerator(byte[] run, OtlpGenerator.Timeline timeline, RowRandom rando
         out.nested(BODY, mark);
     }
 
-    private void writeSeverity(WireWriter out) {
+    private void writeSeverity(ReverseProtobufWriter out) {
         int drawn = random.below(32);
         int severity = drawn < 24 ? INFO : drawn < 27 ? DEBUG : drawn < 31 ? WARN : ERROR;
         out.string(SEVERITY_TEXT, severity == INFO ? INFO_TEXT

@@ -21,7 +21,7 @@ public final class OtlpGenerator {
     private final LogGenerator logs;
     private final SpanGenerator spans;
     private final PointGenerator points;
-    private final WireWriter out;
+    private final ReverseProtobufWriter out;
 
     /// The times of the rows. Rows follow one another at equal distances, with a jitter below the distance. All times
     /// are odd, so that each has digits below the microsecond, and a node recognises a request that is sent again.
@@ -40,13 +40,13 @@ public final class OtlpGenerator {
     public OtlpGenerator(String runId, long seed, long startNanos, long nanosPerRow) {
         long seedOfRun = seed ^ (long) runId.hashCode() << 32;
         random = new RowRandom(seedOfRun);
-        byte[] run = KeyValues.prepared("load.run", runId);
+        byte[] run = GeneratedAttributes.prepared("load.run", runId);
         Timeline timeline = new Timeline(startNanos | 1, Math.max(nanosPerRow, 1));
         GeneratedTrace trace = new GeneratedTrace(new RowRandom(~seedOfRun));
         logs = new LogGenerator(run, timeline, random, trace);
         spans = new SpanGenerator(run, timeline, random, trace);
         points = new PointGenerator(run, timeline, random);
-        out = new WireWriter(64 * 1_024);
+        out = new ReverseProtobufWriter(64 * 1_024);
     }
 
     /// Writes one export request, and overwrites the last one.

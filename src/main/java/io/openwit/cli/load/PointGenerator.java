@@ -99,7 +99,7 @@ final class PointGenerator {
     /// Writes one metric with the points that are being collected.
     ///
     /// @param first and `last` are rows of the same metric, both inclusive
-    void writeMetric(WireWriter out, long first, long last) {
+    void writeMetric(ReverseProtobufWriter out, long first, long last) {
         Kind kind = KIND_OF_ROW[(int) (first % PERIOD)];
         int mark = out.mark();
         switch (kind) {
@@ -123,7 +123,7 @@ final class PointGenerator {
         out.nested(METRIC, mark);
     }
 
-    private void writePoint(WireWriter out, Kind kind, int name, long row) {
+    private void writePoint(ReverseProtobufWriter out, Kind kind, int name, long row) {
         random.row(row);
         int mark = out.mark();
         writeAttributes(out, kind.attributes, row);
@@ -139,8 +139,8 @@ final class PointGenerator {
         out.nested(1, mark);
     }
 
-    private void writeAttributes(WireWriter out, int field, long row) {
-        KeyValues.integer(out, field, GeneratedTexts.LOAD_SEQ, row);
+    private void writeAttributes(ReverseProtobufWriter out, int field, long row) {
+        GeneratedAttributes.integer(out, field, GeneratedTexts.LOAD_SEQ, row);
         out.string(field, run);
         out.string(field, GeneratedTexts.SERVER_ADDRESS[resource % GeneratedTexts.SERVER_ADDRESS.length]);
         out.string(field, GeneratedTexts.POD[resource]);
@@ -149,7 +149,7 @@ final class PointGenerator {
         out.string(field, GeneratedTexts.METHOD[series % GeneratedTexts.METHOD.length]);
     }
 
-    private void writeHistogram(WireWriter out, byte[] bounds) {
+    private void writeHistogram(ReverseProtobufWriter out, byte[] bounds) {
         long count = drawBuckets(HISTOGRAM_BUCKETS);
         out.real(12, 4_000 + random.below(1_000));
         out.real(11, random.below(5_000) / 1_000.0);
@@ -171,7 +171,7 @@ final class PointGenerator {
         out.fixed64(COUNT, count);
     }
 
-    private void writeExponential(WireWriter out) {
+    private void writeExponential(ReverseProtobufWriter out) {
         long zeros = random.below(10);
         long count = drawBuckets(EXPONENTIAL_BUCKETS);
         out.real(14, 0.001);
@@ -190,7 +190,7 @@ final class PointGenerator {
         out.fixed64(COUNT, count + zeros);
     }
 
-    private void writeSummary(WireWriter out) {
+    private void writeSummary(ReverseProtobufWriter out) {
         for (int i = QUANTILES.length - 1; i >= 0; i--) {
             int quantile = out.mark();
             out.real(2, (i + 1) * 10 + random.below(10_000) / 1_000.0);
@@ -215,7 +215,7 @@ final class PointGenerator {
     }
 
     private static byte[] packed(double... values) {
-        WireWriter out = new WireWriter(values.length * 8);
+        ReverseProtobufWriter out = new ReverseProtobufWriter(values.length * 8);
         for (int i = values.length - 1; i >= 0; i--) {
             out.fixed64Bytes(Double.doubleToRawLongBits(values[i]));
         }

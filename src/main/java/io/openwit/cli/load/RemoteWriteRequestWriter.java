@@ -22,7 +22,7 @@ final class RemoteWriteRequestWriter {
     static byte[] encode(RequestFormat format, int firstSeries, Instant time) {
         boolean hasSymbols = format == RequestFormat.REMOTE_WRITE_2;
         SequencedMap<String, Integer> symbols = new LinkedHashMap<>(hasSymbols ? Map.of("", 0) : Map.of());
-        WireWriter out = new WireWriter(MAX_BYTES);
+        ReverseProtobufWriter out = new ReverseProtobufWriter(MAX_BYTES);
         for (int series = firstSeries; series < firstSeries + format.rowsPerRequest(); series++) {
             int seriesMark = out.mark();
             if (hasSymbols) {
@@ -40,7 +40,7 @@ final class RemoteWriteRequestWriter {
                 out.nested(1, referencesMark);
             } else {
                 for (int i = 0; i < texts.size(); i += 2) {
-                    KeyValues.label(out, 1, texts.get(i + 1), texts.get(i));
+                    GeneratedAttributes.label(out, 1, texts.get(i + 1), texts.get(i));
                 }
             }
             out.nested(hasSymbols ? 5 : 1, seriesMark);

@@ -74,12 +74,12 @@ final class ShipperRequestWriter {
 
     /// `streams = 1 { labels = 1, entries = 2 { time = 1, line = 2, metadata = 3 } }`
     private static byte[] lokiProtobuf(JsonNode request) {
-        WireWriter out = new WireWriter(MAX_BYTES);
+        ReverseProtobufWriter out = new ReverseProtobufWriter(MAX_BYTES);
         for (JsonNode stream : request.path("streams")) {
             int streamMark = out.mark();
             for (JsonNode entry : stream.path("values").valueStream().toList().reversed()) {
                 int entryMark = out.mark();
-                entry.path(2).forEachEntry((name, value) -> KeyValues.label(out, 3, name, value.asText()));
+                entry.path(2).forEachEntry((name, value) -> GeneratedAttributes.label(out, 3, name, value.asText()));
                 out.string(2, utf8(entry.path(1).asText()));
                 int timeMark = out.mark();
                 out.number(2, entry.path(0).asLong() % 1_000_000_000);

@@ -73,12 +73,12 @@ final class SignalResultCounter {
                 counts(), rows(acknowledged), rows(partlyAcknowledged), rows(refused), rows(unknown));
     }
 
-    private List<RowRange> rows(BitSet requests) {
-        List<RowRange> ranges = new ArrayList<>();
+    private List<GeneratedRowRange> rows(BitSet requests) {
+        List<GeneratedRowRange> ranges = new ArrayList<>();
         int first = requests.nextSetBit(0);
         while (first >= 0) {
             int behind = requests.nextClearBit(first);
-            ranges.add(new RowRange((long) first * rowsPerRequest, (long) behind * rowsPerRequest - 1));
+            ranges.add(new GeneratedRowRange((long) first * rowsPerRequest, (long) behind * rowsPerRequest - 1));
             first = requests.nextSetBit(behind);
         }
         return List.copyOf(ranges);

@@ -20,7 +20,7 @@ record SpanGenerator(byte[] run, OtlpGenerator.Timeline timeline, RowRandom rand
     private static final int FLAGS = 16;
     private static final byte[] EVENT_NAME = utf8("exception");
     private static final byte[] EVENT_ATTRIBUTE =
-            KeyValues.prepared("exception.type", "java.net.SocketTimeoutException");
+            GeneratedAttributes.prepared("exception.type", "java.net.SocketTimeoutException");
     private static final byte[] ERROR_MESSAGE = utf8("upstream did not answer in time");
     private static final byte[] PATH = utf8("/api/v2/customers/current/orders/");
     private static final byte[] PATH_END = utf8("/payments");
@@ -40,7 +40,7 @@ record SpanGenerator(byte[] run, OtlpGenerator.Timeline timeline, RowRandom rand
             .map(GeneratedTexts::utf8)
             .toArray(byte[][]::new);
 
-    void write(WireWriter out, long row) {
+    void write(ReverseProtobufWriter out, long row) {
         random.row(row);
         trace.turnTo(row);
         int mark = out.mark();
@@ -77,8 +77,8 @@ record SpanGenerator(byte[] run, OtlpGenerator.Timeline timeline, RowRandom rand
         out.nested(SPAN, mark);
     }
 
-    private void writeAttributes(WireWriter out, long row) {
-        KeyValues.integer(out, ATTRIBUTES, GeneratedTexts.LOAD_SEQ, row);
+    private void writeAttributes(ReverseProtobufWriter out, long row) {
+        GeneratedAttributes.integer(out, ATTRIBUTES, GeneratedTexts.LOAD_SEQ, row);
         out.string(ATTRIBUTES, run);
         out.string(ATTRIBUTES, GeneratedTexts.PROTOCOL_VERSION[random.below(GeneratedTexts.PROTOCOL_VERSION.length)]);
         trace.writeClientAddress(out, ATTRIBUTES);
@@ -87,7 +87,7 @@ record SpanGenerator(byte[] run, OtlpGenerator.Timeline timeline, RowRandom rand
         out.raw(PATH_END);
         out.decimal(trace.random().below(1_000_000_000));
         out.raw(PATH);
-        KeyValues.text(out, ATTRIBUTES, GeneratedTexts.URL_PATH, path);
+        GeneratedAttributes.text(out, ATTRIBUTES, GeneratedTexts.URL_PATH, path);
         out.string(ATTRIBUTES, GeneratedTexts.SERVER_ADDRESS[random.below(GeneratedTexts.SERVER_ADDRESS.length)]);
         out.string(ATTRIBUTES, GeneratedTexts.STATUS_CODE[random.skewedBelow(GeneratedTexts.STATUS_CODE.length)]);
         out.string(ATTRIBUTES, GeneratedTexts.ROUTE[random.skewedBelow(GeneratedTexts.ROUTE.length)]);

@@ -71,7 +71,7 @@ public final class ProgressBar implements AutoCloseable {
 
     /// Call this before the command takes its writers.
     public static ProgressBar open(CommandLine command, Clocks clocks, String verb, Unit unit) {
-        boolean isShown = StandardStream.OUTPUT.isTerminal() && StandardStream.ERROR.isTerminal()
+        boolean isShown = TerminalDetector.OUTPUT.isTerminal() && TerminalDetector.ERROR.isTerminal()
                 && !"dumb".equals(System.getenv("TERM"));
         // The command's own writer would escape the control characters of the bar.
         PrintWriter terminal = new PrintWriter(System.err, false, System.err.charset());

@@ -1,6 +1,6 @@
 package io.openwit.cli.terminal;
 
-import io.openwit.admin.PageJson;
+import io.openwit.admin.AdminPageJson;
 import io.openwit.admin.console.ConsoleRow;
 import io.openwit.base.process.TerminalEscaper;
 import org.jspecify.annotations.Nullable;
@@ -16,8 +16,8 @@ public enum TailFormat {
     /// One line that is safe for a terminal, without its end.
     public String line(Object row) {
         return TerminalEscaper.line(switch (this) {
-            case TEXT -> text(PageJson.as(ConsoleRow.Fields.class, row));
-            case JSON -> PageJson.compact(row);
+            case TEXT -> text(AdminPageJson.as(ConsoleRow.Fields.class, row));
+            case JSON -> AdminPageJson.compact(row);
         });
     }
 
@@ -41,6 +41,6 @@ public enum TailFormat {
 
     private static String word(@Nullable String value) {
         String text = textOr(value, "");
-        return text.contains(" ") || text.contains("\"") ? PageJson.compact(text) : text;
+        return text.contains(" ") || text.contains("\"") ? AdminPageJson.compact(text) : text;
     }
 }

@@ -3,7 +3,7 @@ package io.openwit.cluster.control;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.SeenMember;
-import io.openwit.base.model.DrainOrder;
+import io.openwit.base.model.DrainCommandRecord;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
@@ -54,7 +54,7 @@ public final class ControlPlane {
     private final Telemetry telemetry;
 
     /// The last order for each member that has one. They outlive a Postgres that loses them.
-    private Map<NodeId, DrainOrder> orders = Map.of();
+    private Map<NodeId, DrainCommandRecord> orders = Map.of();
 
     private Set<NodeId> overloaded = Set.of();
     private long lookedNanos;
@@ -134,13 +134,13 @@ public final class ControlPlane {
     }
 
     private void readOrders() throws IOException {
-        Map<NodeId, DrainOrder> stored = store.orders();
-        Map<NodeId, DrainOrder> read = new HashMap<>();
+        Map<NodeId, DrainCommandRecord> stored = store.orders();
+        Map<NodeId, DrainCommandRecord> read = new HashMap<>();
         for (SeenMember seen : view.get().members()) {
             NodeId node = seen.member().node();
-            read.put(node, store.reconcile(node, orders.getOrDefault(node, DrainOrder.NONE), stored));
+            read.put(node, store.reconcile(node, orders.getOrDefault(node, DrainCommandRecord.NONE), stored));
         }
-        read.values().removeIf(DrainOrder.NONE::equals);
+        read.values().removeIf(DrainCommandRecord.NONE::equals);
         orders = read;
     }
 
@@ -174,21 +174,21 @@ public final class ControlPlane {
                 .map(Member::node)
                 .filter(node -> orders.containsKey(node) && !drains(node))
                 .collect(Collectors.toSet()), Math.max(MIN_UNDRAINED, MAX_NODES - drained.size() - full.size()));
-        Map<NodeId, DrainOrder> timed = new HashMap<>(orders);
+        Map<NodeId, DrainCommandRecord> timed = new HashMap<>(orders);
         timed.keySet().removeIf(node -> !drained.contains(node) && !undrained.contains(node));
         timed.values().removeIf(order -> !order.isTimed());
         publish(drained, full, timed);
     }
 
     private boolean drains(NodeId node) {
-        return orders.getOrDefault(node, DrainOrder.NONE).drains();
+        return orders.getOrDefault(node, DrainCommandRecord.NONE).drains();
     }
 
     private static Set<NodeId> limited(Set<NodeId> nodes, int limit) {
         return nodes.stream().sorted().limit(limit).collect(Collectors.toUnmodifiableSet());
     }
 
-    private synchronized void publish(Set<NodeId> drained, Set<NodeId> full, Map<NodeId, DrainOrder> timed) {
+    private synchronized void publish(Set<NodeId> drained, Set<NodeId> full, Map<NodeId, DrainCommandRecord> timed) {
         if (!isLeading()) {
             return;
         }

@@ -1,6 +1,6 @@
 package io.openwit.cluster.control;
 
-import io.openwit.base.model.DrainOrder;
+import io.openwit.base.model.DrainCommandRecord;
 import io.openwit.base.model.NodeId;
 import java.io.IOException;
 import java.time.Duration;
@@ -30,23 +30,24 @@ public interface ControlStore {
     void release(String candidate) throws IOException;
 
     /// The last order for each node that has one.
-    Map<NodeId, DrainOrder> orders() throws IOException;
+    Map<NodeId, DrainCommandRecord> orders() throws IOException;
 
     /// Records that an operator wants to empty a node, or wants it to take work again.
     ///
     /// @param after an order that the store may have lost; the new one is later than it, and than the stored one
-    DrainOrder drain(NodeId node, boolean wanted, DrainOrder after) throws IOException;
+    DrainCommandRecord drain(NodeId node, boolean wanted, DrainCommandRecord after) throws IOException;
 
     /// Records an earlier order again, unless the store has a later one.
-    void restore(NodeId node, DrainOrder order) throws IOException;
+    void restore(NodeId node, DrainCommandRecord order) throws IOException;
 
     /// The order that counts for a node. Restores it if the store has lost it, and says the opposite.
     ///
     /// @param stored the result of [#orders]
-    default DrainOrder reconcile(NodeId node, DrainOrder remembered, Map<NodeId, DrainOrder> stored)
+    default DrainCommandRecord reconcile(NodeId node, DrainCommandRecord remembered,
+            Map<NodeId, DrainCommandRecord> stored)
             throws IOException {
-        DrainOrder order = remembered.updatedBy(Optional.ofNullable(stored.get(node)));
-        if (order.drains() != stored.getOrDefault(node, DrainOrder.NONE).drains()) {
+        DrainCommandRecord order = remembered.updatedBy(Optional.ofNullable(stored.get(node)));
+        if (order.drains() != stored.getOrDefault(node, DrainCommandRecord.NONE).drains()) {
             restore(node, order);
         }
         return order;

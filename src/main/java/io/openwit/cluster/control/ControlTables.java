@@ -1,12 +1,12 @@
 package io.openwit.cluster.control;
 
 import io.openwit.base.model.ClasspathText;
-import io.openwit.base.model.DrainOrder;
+import io.openwit.base.model.DrainCommandRecord;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.MetastoreConfigException;
 import io.openwit.base.postgres.PostgresPrivileges;
-import io.openwit.base.postgres.Sql;
+import io.openwit.base.postgres.SqlWithParameters;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -68,8 +68,9 @@ public final class ControlTables implements ControlStore {
     public Lease lease(String candidate, long above, Duration length) throws IOException {
         prepare();
         return database.changeAndAsk(connection -> {
-            Sql.of(connection, LEASE, candidate, above, length.toMillis(), above, length.toMillis()).update();
-            return Sql.of(connection, "select holder, term from openwit_control_lease")
+            SqlWithParameters.of(connection, LEASE, candidate, above, length.toMillis(), above, length.toMillis())
+                    .update();
+            return SqlWithParameters.of(connection, "select holder, term from openwit_control_lease")
                     .one(row -> new Lease(row.getString(1), row.getLong(2)));
         });
     }
@@ -78,36 +79,37 @@ public final class ControlTables implements ControlStore {
     public void release(String candidate) throws IOException {
         prepare();
         String sql = "update openwit_control_lease set ends_at = clock_timestamp() where holder = ?";
-        database.change(connection -> Sql.of(connection, sql, candidate).update());
+        database.change(connection -> SqlWithParameters.of(connection, sql, candidate).update());
     }
 
     @Override
-    public Map<NodeId, DrainOrder> orders() throws IOException {
+    public Map<NodeId, DrainCommandRecord> orders() throws IOException {
         boolean isTimed = prepareUndrains();
         return database.ask(connection -> read(connection, isTimed));
     }
 
     @Override
-    public DrainOrder drain(NodeId node, boolean wanted, DrainOrder after) throws IOException {
+    public DrainCommandRecord drain(NodeId node, boolean wanted, DrainCommandRecord after) throws IOException {
         if (!prepareUndrains()) {
             database.change(connection -> writeUntimed(connection, node, wanted));
-            return new DrainOrder(wanted, 0);
+            return new DrainCommandRecord(wanted, 0);
         }
         return database.changeAndAsk(connection -> {
             long now = lock(connection);
-            long last = Math.max(after.micros(), read(connection, true).getOrDefault(node, DrainOrder.NONE).micros());
-            DrainOrder order = new DrainOrder(wanted, Math.max(now, last + 1));
+            long last = Math.max(after.micros(),
+                    read(connection, true).getOrDefault(node, DrainCommandRecord.NONE).micros());
+            DrainCommandRecord order = new DrainCommandRecord(wanted, Math.max(now, last + 1));
             write(connection, node, order);
             return order;
         });
     }
 
     @Override
-    public void restore(NodeId node, DrainOrder order) throws IOException {
+    public void restore(NodeId node, DrainCommandRecord order) throws IOException {
         boolean isTimed = prepareUndrains();
         boolean isRestored = database.changeAndAsk(connection -> {
             lock(connection);
-            if (read(connection, isTimed).getOrDefault(node, DrainOrder.NONE).micros() >= order.micros()) {
+            if (read(connection, isTimed).getOrDefault(node, DrainCommandRecord.NONE).micros() >= order.micros()) {
                 return false;
             }
             if (isTimed) {
@@ -142,7 +144,7 @@ public final class ControlTables implements ControlStore {
         }
         return database.changeAndAsk(connection -> {
             try {
-                Sql.execute(connection, CREATE);
+                SqlWithParameters.execute(connection, CREATE);
             } catch (SQLException e) {
                 if (!PostgresPrivileges.INSUFFICIENT_PRIVILEGE.equals(e.getSQLState())) {
                     throw e;
@@ -159,34 +161,35 @@ public final class ControlTables implements ControlStore {
     }
 
     private static Undrains inspect(Connection connection) throws SQLException {
-        return Sql.of(connection, INSPECT).one(row -> new Undrains(row.getBoolean(1), row.getBoolean(2)));
+        return SqlWithParameters.of(connection, INSPECT).one(row -> new Undrains(row.getBoolean(1), row.getBoolean(2)));
     }
 
     /// Lets one transaction at a time change the orders.
     ///
     /// @return the time of Postgres, in microseconds since 1970
     private static long lock(Connection connection) throws SQLException {
-        return Sql.of(connection, "select clock_timestamp() from pg_advisory_xact_lock(hashtext('openwit_control'))")
+        return SqlWithParameters
+                .of(connection, "select clock_timestamp() from pg_advisory_xact_lock(hashtext('openwit_control'))")
                 .one(row -> micros(row, 1));
     }
 
-    private static Map<NodeId, DrainOrder> read(Connection connection, boolean isTimed) throws SQLException {
+    private static Map<NodeId, DrainCommandRecord> read(Connection connection, boolean isTimed) throws SQLException {
         String sql = "select node, true, since from " + DRAINS
                 + (isTimed ? " union all select node, false, since from " + UNDRAINS : "") + " order by 3, 2";
-        Map<NodeId, DrainOrder> last = new HashMap<>();
-        Sql.of(connection, sql).forEach(row -> last.put(
-                new NodeId(row.getString(1)), new DrainOrder(row.getBoolean(2), isTimed ? micros(row, 3) : 0)));
+        Map<NodeId, DrainCommandRecord> last = new HashMap<>();
+        SqlWithParameters.of(connection, sql).forEach(row -> last.put(
+                new NodeId(row.getString(1)), new DrainCommandRecord(row.getBoolean(2), isTimed ? micros(row, 3) : 0)));
         return last;
     }
 
     /// Replaces the earlier orders of the node.
-    private static void write(Connection connection, NodeId node, DrainOrder order) throws SQLException {
+    private static void write(Connection connection, NodeId node, DrainCommandRecord order) throws SQLException {
         for (String sql : List.of(
                 "delete from " + DRAINS + " where node = ? and since < ?",
                 "delete from " + UNDRAINS + " where node = ? and since < ?",
                 "insert into " + (order.drains() ? DRAINS : UNDRAINS)
                         + " (node, since) values (?, ?) on conflict do nothing")) {
-            Sql.of(connection, sql, node.value(), time(order)).update();
+            SqlWithParameters.of(connection, sql, node.value(), time(order)).update();
         }
     }
 
@@ -195,7 +198,7 @@ public final class ControlTables implements ControlStore {
         String sql = drains
                 ? "insert into openwit_drains (node) values (?) on conflict do nothing"
                 : "delete from openwit_drains where node = ?";
-        Sql.of(connection, sql, node.value()).update();
+        SqlWithParameters.of(connection, sql, node.value()).update();
     }
 
     private static long micros(ResultSet row, int column) throws SQLException {
@@ -203,7 +206,7 @@ public final class ControlTables implements ControlStore {
         return time.getEpochSecond() * 1_000_000 + time.getNano() / 1_000;
     }
 
-    private static OffsetDateTime time(DrainOrder order) {
+    private static OffsetDateTime time(DrainCommandRecord order) {
         return Instant.EPOCH.plus(order.micros(), ChronoUnit.MICROS).atOffset(ZoneOffset.UTC);
     }
 }

@@ -35,14 +35,14 @@ record GossipPacket(long run, long counter, long wallNanos, String to, byte[] co
     private static final int MAX_MACS = 2;
 
     /// @throws ProtocolException the packet would have more than [#MAX_BYTES]
-    byte[] sign(SharedSecret secret, long nowNanos) throws ProtocolException {
+    byte[] sign(GossipSecret secret, long nowNanos) throws ProtocolException {
         byte[] address = to.getBytes(UTF_8);
         int signed = HEADER_BYTES + address.length + content.length;
-        if (signed + MAX_MACS * SharedSecret.MAC_BYTES > MAX_BYTES) {
+        if (signed + MAX_MACS * GossipSecret.MAC_BYTES > MAX_BYTES) {
             throw new ProtocolException("a packet has at most " + MAX_BYTES + " bytes, but a message has "
                     + content.length);
         }
-        ByteBuffer out = ByteBuffer.allocate(signed + MAX_MACS * SharedSecret.MAC_BYTES);
+        ByteBuffer out = ByteBuffer.allocate(signed + MAX_MACS * GossipSecret.MAC_BYTES);
         out.put(MAGIC).put((byte) secret.macs(nowNanos));
         out.putLong(run).putLong(counter).putLong(wallNanos);
         out.putShort((short) address.length).put(address).put(content);
@@ -52,26 +52,26 @@ record GossipPacket(long run, long counter, long wallNanos, String to, byte[] co
 
     /// Whether the bytes could be a packet of this version. Costs next to nothing.
     static boolean isLikely(byte[] bytes) {
-        return bytes.length > HEADER_BYTES + SharedSecret.MAC_BYTES
+        return bytes.length > HEADER_BYTES + GossipSecret.MAC_BYTES
                 && bytes.length <= MAX_BYTES
                 && Arrays.equals(bytes, 0, MAGIC.length, MAGIC, 0, MAGIC.length)
                 && bytes[MACS_AT] >= 1
                 && bytes[MACS_AT] <= MAX_MACS
-                && bytes.length > HEADER_BYTES + bytes[MACS_AT] * SharedSecret.MAC_BYTES;
+                && bytes.length > HEADER_BYTES + bytes[MACS_AT] * GossipSecret.MAC_BYTES;
     }
 
     /// Whether a member has signed these bytes, which are [#isLikely] a packet.
-    static boolean isSigned(byte[] bytes, SharedSecret secret, long nowNanos) {
+    static boolean isSigned(byte[] bytes, GossipSecret secret, long nowNanos) {
         int signed = signedBytes(bytes);
         List<byte[]> macs = new ArrayList<>();
-        for (int at = signed; at < bytes.length; at += SharedSecret.MAC_BYTES) {
-            macs.add(Arrays.copyOfRange(bytes, at, at + SharedSecret.MAC_BYTES));
+        for (int at = signed; at < bytes.length; at += GossipSecret.MAC_BYTES) {
+            macs.add(Arrays.copyOfRange(bytes, at, at + GossipSecret.MAC_BYTES));
         }
         return secret.hasSigned(bytes, signed, macs, nowNanos);
     }
 
     private static int signedBytes(byte[] bytes) {
-        return bytes.length - bytes[MACS_AT] * SharedSecret.MAC_BYTES;
+        return bytes.length - bytes[MACS_AT] * GossipSecret.MAC_BYTES;
     }
 
     /// Reads a packet that [#isSigned].

@@ -53,9 +53,9 @@ final class GossipTransport implements Transport, Stepper {
     private final int port;
     private final long run;
     private final AtomicLong counter = new AtomicLong();
-    private final Supplier<SharedSecret> secret;
+    private final Supplier<GossipSecret> secret;
     private final PacketAuthenticator check;
-    private final HostAddresses hosts;
+    private final HostResolver hosts;
     private final Clocks clocks;
     private final Function<Message, Optional<Message>> inspect;
 
@@ -72,9 +72,9 @@ final class GossipTransport implements Transport, Stepper {
             HostPort listen,
             HostPort advertised,
             long run,
-            Supplier<SharedSecret> secret,
+            Supplier<GossipSecret> secret,
             PacketAuthenticator check,
-            HostAddresses hosts,
+            HostResolver hosts,
             Clocks clocks,
             Function<Message, Optional<Message>> inspect)
             throws IOException {
@@ -155,7 +155,7 @@ final class GossipTransport implements Transport, Stepper {
     private InetSocketAddress reachable(List<InetSocketAddress> found) throws IOException {
         InetAddress own = ((InetSocketAddress) channel.getLocalAddress()).getAddress();
         return found.stream()
-                .filter(each -> own.isAnyLocalAddress() || HostAddresses.haveOneVersion(each.getAddress(), own))
+                .filter(each -> own.isAnyLocalAddress() || HostResolver.haveOneVersion(each.getAddress(), own))
                 .findFirst()
                 .orElse(found.getFirst());
     }

@@ -20,7 +20,7 @@ final class IsolatedNodeWatch {
 
     private final String address;
     private final SeedAddresses seeds;
-    private final MemberSearch search;
+    private final MemberDiscovery search;
     private final Supplier<Optional<String>> rejection;
     private final Clocks clocks;
     private final Alarms alarms;
@@ -32,7 +32,7 @@ final class IsolatedNodeWatch {
     IsolatedNodeWatch(
             String address,
             SeedAddresses seeds,
-            MemberSearch search,
+            MemberDiscovery search,
             Supplier<Optional<String>> rejection,
             Clocks clocks,
             Alarms alarms) {

@@ -9,8 +9,9 @@ import java.util.stream.Stream;
 /// Lets the gossip library start on a machine whose own name has no address, as in many containers.
 ///
 /// The library calls [InetAddress#getLocalHost] to take this machine out of its list of seeds, and fails if that call
-/// fails. The list is empty, because [MemberSearch] asks the seeds, so any address will do. The JDK finds this class in
-/// `META-INF/services`, unless `jdk.net.hosts.file` is set. Outside [#withAddress], each lookup has the JDK's result.
+/// fails. The list is empty, because [MemberDiscovery] asks the seeds, so any address will do. The JDK finds this class
+/// in `META-INF/services`, unless `jdk.net.hosts.file` is set. Outside [#withAddress], each lookup has the JDK's
+/// result.
 public final class LocalHostResolver extends InetAddressResolverProvider {
     private static final ScopedValue<Boolean> NEEDS_ADDRESS = ScopedValue.newInstance();
 

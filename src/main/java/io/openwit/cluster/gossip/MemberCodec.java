@@ -2,7 +2,7 @@ package io.openwit.cluster.gossip;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.base.model.DrainOrder;
+import io.openwit.base.model.DrainCommandRecord;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
@@ -94,7 +94,7 @@ final class MemberCodec {
     private static void put(ByteBuffer out, RoutingPlan plan) {
         out.put(PLAN).putShort((short) (2 * Long.BYTES)).putLong(plan.term()).putLong(plan.revision());
         Stream.concat(plan.draining().stream(), plan.orders().keySet().stream()).distinct().sorted().forEach(node -> {
-            DrainOrder order = plan.order(node).orElseThrow();
+            DrainCommandRecord order = plan.order(node).orElseThrow();
             put(out, order.drains() ? PLAN_DRAINING : PLAN_UNDRAINED, node.value());
             if (order.isTimed()) {
                 out.put(PLAN_ORDER_TIME).putShort((short) Long.BYTES).putLong(order.micros());
@@ -140,7 +140,7 @@ final class MemberCodec {
         private long revision;
         private final Set<NodeId> draining = new HashSet<>();
         private final Set<NodeId> overloaded = new HashSet<>();
-        private final Map<NodeId, DrainOrder> orders = new HashMap<>();
+        private final Map<NodeId, DrainCommandRecord> orders = new HashMap<>();
         /// The node that [#PLAN_ORDER_TIME] refers to.
         private String ordered = "";
 
@@ -179,7 +179,7 @@ final class MemberCodec {
                 case PLAN_UNDRAINED -> ordered = new String(value, UTF_8);
                 case PLAN_ORDER_TIME -> {
                     NodeId of = new NodeId(ordered);
-                    orders.put(of, new DrainOrder(draining.contains(of), ByteBuffer.wrap(value).getLong()));
+                    orders.put(of, new DrainCommandRecord(draining.contains(of), ByteBuffer.wrap(value).getLong()));
                 }
                 case PLAN_OVERLOADED -> overloaded.add(new NodeId(new String(value, UTF_8)));
                 default -> {

@@ -76,7 +76,7 @@ public final class Membership {
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
 
     private final SeedAddresses seeds;
-    private final MemberSearch search;
+    private final MemberDiscovery search;
     private final IsolatedNodeWatch isolationWatch;
     private final String start;
     private volatile Member self;
@@ -95,11 +95,11 @@ public final class Membership {
             HostPort advertised,
             List<String> seedNames,
             Member self,
-            Supplier<SharedSecret> secret,
+            Supplier<GossipSecret> secret,
             Clocks clocks,
             RandomGenerator random,
             Telemetry telemetry,
-            HostAddresses hosts)
+            HostResolver hosts)
             throws IOException {
         this.clocks = clocks;
         this.self = self;
@@ -111,7 +111,7 @@ public final class Membership {
         String address = transport.address();
         seeds = new SeedAddresses(seedNames.stream().filter(seed -> !seed.equals(address)).toList(), hosts,
                 this::hurry);
-        search = new MemberSearch(
+        search = new MemberDiscovery(
                 new io.scalecube.cluster.Member(start, null, address, NAMESPACE), seeds, addresses,
                 (to, message) -> transport.send(to, message).subscribe(), clocks);
         isolationWatch = new IsolatedNodeWatch(address, seeds, search, check::mismatch, clocks, telemetry.alarms());

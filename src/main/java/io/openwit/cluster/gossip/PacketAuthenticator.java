@@ -59,7 +59,7 @@ final class PacketAuthenticator {
         }
     }
 
-    private final Supplier<SharedSecret> secret;
+    private final Supplier<GossipSecret> secret;
     private final Clocks clocks;
     private final Telemetry telemetry;
     private final Map<Long, ReceivedPacketWindow> runs = new HashMap<>();
@@ -73,7 +73,7 @@ final class PacketAuthenticator {
     private long secondBegan;
     private int strangersThisSecond;
 
-    PacketAuthenticator(Supplier<SharedSecret> secret, Clocks clocks, Telemetry telemetry) {
+    PacketAuthenticator(Supplier<GossipSecret> secret, Clocks clocks, Telemetry telemetry) {
         this.secret = secret;
         this.clocks = clocks;
         this.telemetry = telemetry;

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 /// Service of Kubernetes has. Thread-safe.
 final class SeedAddresses {
     private final List<String> names;
-    private final HostAddresses hosts;
+    private final HostResolver hosts;
     private final Runnable onChange;
 
     /// The addresses of each name; empty if it has none. A name is missing until the resolver has answered.
@@ -24,7 +24,7 @@ final class SeedAddresses {
 
     /// @param names HOST:PORT of each seed
     /// @param onChange called when a name has got other addresses, by any thread and without a lock
-    SeedAddresses(List<String> names, HostAddresses hosts, Runnable onChange) {
+    SeedAddresses(List<String> names, HostResolver hosts, Runnable onChange) {
         this.names = List.copyOf(names);
         this.hosts = hosts;
         this.onChange = onChange;
@@ -74,7 +74,7 @@ final class SeedAddresses {
         return all.stream()
                 .filter(each -> !mine.contains(each))
                 .filter(each -> mine.isEmpty() || mine.stream()
-                        .anyMatch(one -> HostAddresses.haveOneVersion(one.getAddress(), each.getAddress())))
+                        .anyMatch(one -> HostResolver.haveOneVersion(one.getAddress(), each.getAddress())))
                 .map(SeedAddresses::text)
                 .sorted()
                 .toList();

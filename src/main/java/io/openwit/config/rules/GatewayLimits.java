@@ -27,8 +27,9 @@ public final class GatewayLimits {
     /// the keys can only mean that of its cluster.
     private static RetentionDays retention(Config config) {
         boolean applies =
-                config.get(NodeSettings.DEPLOYMENT_ROLE) == Role.GATEWAY || FlightEndpoints.isStorageInside(config);
-        return applies ? RetentionRules.days(config) : RetentionDays.UNLIMITED;
+                config.get(NodeSettings.DEPLOYMENT_ROLE) == Role.GATEWAY
+                        || StorageEndpointsReader.isStorageInside(config);
+        return applies ? RetentionConfigCheck.days(config) : RetentionDays.UNLIMITED;
     }
 
     /// The largest request that any port accepts. If Kafka is read, the limits of closed ports count as well, because a

@@ -79,7 +79,7 @@ public record MemoryPlan(
     public static MemoryPlan of(Config config, OptionalLong container, long heapBytes) {
         long ceiling = ceilingBytes(config, container);
         Role role = config.get(NodeSettings.DEPLOYMENT_ROLE);
-        boolean hasStorage = FlightEndpoints.isStorageInside(config);
+        boolean hasStorage = StorageEndpointsReader.isStorageInside(config);
         Map<String, Long> parts = new LinkedHashMap<>();
         parts.put("heap", heapBytes);
         parts.put("jvm", JVM_BYTES);
@@ -98,7 +98,7 @@ public record MemoryPlan(
         if (hasStorage) {
             parts.put("sql", sql);
         }
-        if (LakeRules.isOn(config) || role.hasIngest() && config.get(ArchiveSettings.ARCHIVE_URL).isPresent()
+        if (LakeConfigCheck.isOn(config) || role.hasIngest() && config.get(ArchiveSettings.ARCHIVE_URL).isPresent()
                 || copyBytes(config) > 0) {
             parts.put("lake", LAKE_BYTES);
         }
@@ -137,7 +137,7 @@ public record MemoryPlan(
                     + " bytes, more than half of the heap of " + heap + " bytes: set at least -Xmx"
                     + requestHeap(requests) / MIB + "m in OPENWIT_JAVA_OPTS, or no -Xmx");
         }
-        long outputs = OutputMemory.heapBytes(config);
+        long outputs = OutputMemoryEstimate.heapBytes(config);
         if (outputs > 0 && requestBytes(config) + outputs > heap / 4 * 3) {
             throw CommandException.usage("the outputs need " + outputs / MIB + "MiB, too much for the heap of "
                     + heap / MIB + "MiB: set at least -Xmx" + Math.ceilDiv(leastHeapBytes(config, outputs), MIB)
@@ -164,11 +164,12 @@ public record MemoryPlan(
         if (written.isPresent()) {
             return written.get() * GIB;
         }
-        return container.orElse(FlightEndpoints.isStorageInside(config) ? 2 * GIB : GIB);
+        return container.orElse(StorageEndpointsReader.isStorageInside(config) ? 2 * GIB : GIB);
     }
 
     private static long plannedHeapBytes(Config config, OptionalLong container) {
-        return heapBytes(config, sharedBytes(config, container), OutputMemory.heapBytes(config) + copyBytes(config));
+        return heapBytes(config, sharedBytes(config, container),
+                OutputMemoryEstimate.heapBytes(config) + copyBytes(config));
     }
 
     private static long copyBytes(Config config) {
@@ -180,7 +181,7 @@ public record MemoryPlan(
 
     /// Somewhat less than half of the memory, or a quarter if storage needs its own share.
     private static long heapBytes(Config config, long sharedBytes, long outputBytes) {
-        long share = sharedBytes * 7 / (FlightEndpoints.isStorageInside(config) ? 32 : 16);
+        long share = sharedBytes * 7 / (StorageEndpointsReader.isStorageInside(config) ? 32 : 16);
         return Math.max(share, leastHeapBytes(config, outputBytes));
     }
 

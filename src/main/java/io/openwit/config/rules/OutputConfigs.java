@@ -28,7 +28,7 @@ import static io.openwit.follower.output.OutputKeys.TENANTS;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.Signal;
-import io.openwit.base.reload.InvalidFileException;
+import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.tls.TlsFiles;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.Handoff;
@@ -37,8 +37,8 @@ import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
 import io.openwit.follower.handoff.select.ExcludedValueCondition;
 import io.openwit.follower.handoff.select.MinSeverityCondition;
+import io.openwit.follower.handoff.select.OutputSelection;
 import io.openwit.follower.handoff.select.RowCondition;
-import io.openwit.follower.handoff.select.Selection;
 import io.openwit.follower.handoff.select.ServiceNameCondition;
 import io.openwit.follower.handoff.select.TraceSampler;
 import io.openwit.follower.output.OtlpAddress;
@@ -57,7 +57,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/// Derives the settings of the outputs from the configuration. [OutputRules] checks them.
+/// Derives the settings of the outputs from the configuration. [OutputConfigCheck] checks them.
 public final class OutputConfigs {
     static final String AUTHORIZATION = "Authorization";
 
@@ -85,7 +85,7 @@ public final class OutputConfigs {
     }
 
     /// The rows that an output gets.
-    public static Selection selection(OutputEntry entry) {
+    public static OutputSelection selection(OutputEntry entry) {
         List<RowCondition> conditions = new ArrayList<>();
         entry.get(MIN_SEVERITY).ifPresent(number -> conditions.add(new MinSeverityCondition(number)));
         if (!entry.get(SERVICES).isEmpty()) {
@@ -97,7 +97,7 @@ public final class OutputConfigs {
         if (entry.get(SAMPLE) < 1) {
             conditions.add(new TraceSampler(entry.get(SAMPLE)));
         }
-        return new Selection(Set.copyOf(entry.get(SIGNALS)), Set.copyOf(entry.get(TENANTS)), conditions);
+        return new OutputSelection(Set.copyOf(entry.get(SIGNALS)), Set.copyOf(entry.get(TENANTS)), conditions);
     }
 
     /// The entries that apply to this node. One file often serves all roles.
@@ -129,7 +129,7 @@ public final class OutputConfigs {
     }
 
     /// Empty if the output has no such file.
-    static Map<String, String> headersOfFile(OutputEntry entry) throws InvalidFileException {
+    static Map<String, String> headersOfFile(OutputEntry entry) throws InvalidConfigFileException {
         Optional<Path> file = entry.get(OTLP_HEADERS_FILE);
         return file.isEmpty() ? Map.of() : OutputHeaders.ofFile(file.get());
     }
@@ -148,7 +148,7 @@ public final class OutputConfigs {
         Map<String, String> headers;
         try {
             headers = headers(entry, headersOfFile(entry));
-        } catch (InvalidFileException e) {
+        } catch (InvalidConfigFileException e) {
             throw new IllegalArgumentException(
                     entry.about(OTLP_HEADERS_FILE) + ": " + e.getMessage(), e);
         }

@@ -31,7 +31,7 @@ public final class OutputLookup {
     private static List<String> mistakes(Config config, String name) {
         List<String> names = config.get(OutputSettings.OUTPUTS).stream().map(OutputEntry::name).toList();
         return find(config, name)
-                .map(entry -> OutputRules.mistakes(config, entry))
+                .map(entry -> OutputConfigCheck.mistakes(config, entry))
                 .orElseGet(() -> List.of("the configuration has no output " + name
                         + (names.isEmpty() ? "" : ", only " + String.join(", ", names))
                         + ": give --config, --set or --forward as for the node, or a file with the entry of an output"

@@ -12,14 +12,14 @@ import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.model.Signal;
 import io.openwit.base.tls.TlsFiles;
-import io.openwit.config.RenameRules;
+import io.openwit.config.RenameConfigCheck;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
 import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
 import io.openwit.follower.output.OtlpAddress;
 import io.openwit.follower.output.OutputEntry;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.redact.KeyHint;
+import io.openwit.wire.redact.SecretKeyHint;
 import io.openwit.wire.rules.Normalisation;
 import io.openwit.wire.rules.Redaction;
 import io.openwit.wire.rules.Redactor;
@@ -89,18 +89,19 @@ final class OutputWarnings {
         Redaction rules = RowRulesReader.redaction(config);
         redactor.rules(rules);
         byte[] text = values.getBytes(StandardCharsets.UTF_8);
-        return RenameRules.matching(key, rules.except()).isEmpty()
-                && redactor.finds(text, Slice.of(0, text.length), KeyHint.of(key));
+        return RenameConfigCheck.matching(key, rules.except()).isEmpty()
+                && redactor.finds(text, Slice.of(0, text.length), SecretKeyHint.of(key));
     }
 
     private static Optional<String> changeOf(String key, Normalisation rules) {
-        if (RenameRules.matching(key, rules.drop()).isPresent()) {
+        if (RenameConfigCheck.matching(key, rules.drop()).isPresent()) {
             return Optional.of("drops " + key + ": remove it from one of the two");
         }
         if (!rules.storedName(key).equals(key)) {
             return Optional.of("renames " + key + ": write " + rules.storedName(key));
         }
-        return RenameRules.matching(key, rules.hash()).map(_ -> "hashes " + key + ": only hashes of values match");
+        return RenameConfigCheck.matching(key, rules.hash())
+                .map(_ -> "hashes " + key + ": only hashes of values match");
     }
 
     private static Optional<String> portOfOtherProtocol(OutputEntry entry, OtlpAddress address) {

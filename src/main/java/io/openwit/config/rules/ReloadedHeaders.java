@@ -4,8 +4,8 @@ import static io.openwit.follower.output.OutputKeys.OTLP_HEADERS_FILE;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.reload.InvalidFileException;
-import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.reload.InvalidConfigFileException;
+import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
@@ -25,9 +25,9 @@ public final class ReloadedHeaders {
     ///
     /// @param started the settings with which the output of this name was started
     /// @return empty if the output has no such file
-    public static Optional<ReloadedFiles<OtlpEndpoint>> open(
+    public static Optional<WatchedConfigFiles<OtlpEndpoint>> open(
             Config config, String output, OtlpEndpoint started, Clocks clocks, Telemetry telemetry)
-            throws InvalidFileException {
+            throws InvalidConfigFileException {
         OutputEntry entry =
                 OutputConfigs.entries(config).stream().filter(each -> each.name().equals(output)).findFirst()
                         .orElseThrow();
@@ -36,22 +36,22 @@ public final class ReloadedHeaders {
         if (file.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(ReloadedFiles.open(
+        return Optional.of(WatchedConfigFiles.open(
                 Alarm.OUTPUT_HEADERS_FILE, List.of(file.get()),
                 (contents, _) -> load(config, entry, started, file.get(), contents.getFirst()), clocks, telemetry));
     }
 
     private static OtlpEndpoint load(Config config, OutputEntry entry, OtlpEndpoint started, Path file, byte[] content)
-            throws InvalidFileException {
+            throws InvalidConfigFileException {
         Map<String, String> ofFile = OutputHeaders.ofFile(file, content);
-        List<String> mistakes = OutputRules.headerMistakes(config, entry, ofFile.keySet());
+        List<String> mistakes = OutputConfigCheck.headerMistakes(config, entry, ofFile.keySet());
         if (!mistakes.isEmpty()) {
-            throw new InvalidFileException(mistakes);
+            throw new InvalidConfigFileException(mistakes);
         }
         OtlpEndpoint changed = started.withHeaders(OutputConfigs.headers(entry, ofFile));
         // The start has decided whether the rows of several tenants share a request.
         if (changed.separatesTenants() != started.separatesTenants()) {
-            throw new InvalidFileException(
+            throw new InvalidConfigFileException(
                     file + ": to add or remove " + OtlpEndpoint.TENANT + " takes a restart of the node");
         }
         return changed;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.reload.InvalidFileException;
-import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.reload.InvalidConfigFileException;
+import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.config.rules.TruncatedConfigCheck.Content;
@@ -40,8 +40,9 @@ public final class ReloadedRules {
     }
 
     /// Reads the rules. A loop has to step the result, which reads them again when the file changes.
-    public ReloadedFiles<RowRuleSet> open(Path file, Clocks clocks, Telemetry telemetry) throws InvalidFileException {
-        return ReloadedFiles.open(Alarm.CONFIG_FILE, List.of(file), this::load, clocks, telemetry);
+    public WatchedConfigFiles<RowRuleSet> open(Path file, Clocks clocks, Telemetry telemetry)
+            throws InvalidConfigFileException {
+        return WatchedConfigFiles.open(Alarm.CONFIG_FILE, List.of(file), this::load, clocks, telemetry);
     }
 
     /// The configuration of the start, with the rules that are in force. Thread-safe.
@@ -49,7 +50,7 @@ public final class ReloadedRules {
         return started.withValuesOf(inForce.config(), RowRulesReader.KEYS_OF_RULES::contains);
     }
 
-    private RowRuleSet load(List<byte[]> contents, Optional<RowRuleSet> before) throws InvalidFileException {
+    private RowRuleSet load(List<byte[]> contents, Optional<RowRuleSet> before) throws InvalidConfigFileException {
         Config changed = started.withContent(contents.getFirst());
         Content content = new Content(new String(contents.getFirst(), UTF_8), changed);
         checkComplete(content);
@@ -70,15 +71,15 @@ public final class ReloadedRules {
     }
 
     /// Rejects what a failed or slow writer of the file leaves behind. Without its rules the node would store secrets.
-    private void checkComplete(Content changed) throws InvalidFileException {
+    private void checkComplete(Content changed) throws InvalidConfigFileException {
         Path file = started.file().orElseThrow();
         if (inForce.config().fileHasKeys() && !changed.config().fileHasKeys()) {
-            throw new InvalidFileException(
+            throw new InvalidConfigFileException(
                     file + ": the file has no keys; to remove all rules, write `normalisation.drop: []`");
         }
         Optional<String> sign = TruncatedConfigCheck.sign(inForce, changed);
         if (sign.isPresent()) {
-            throw new InvalidFileException(file + ": the file seems to be cut off: " + sign.get()
+            throw new InvalidConfigFileException(file + ": the file seems to be cut off: " + sign.get()
                     + "; if it is complete, end it with the line `" + TruncatedConfigCheck.END + "`");
         }
     }

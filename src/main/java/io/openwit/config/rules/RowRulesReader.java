@@ -16,9 +16,9 @@ import static io.openwit.gateway.rules.RuleSettings.TYPE_CONFLICTS;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.reload.InvalidFileException;
-import io.openwit.config.RedactRules;
-import io.openwit.config.RenameRules;
+import io.openwit.base.reload.InvalidConfigFileException;
+import io.openwit.config.RedactConfigCheck;
+import io.openwit.config.RenameConfigCheck;
 import io.openwit.gateway.rules.RowRuleSet;
 import io.openwit.gateway.rules.RuleSettings;
 import io.openwit.gateway.rules.RuleSettings.OnConflict;
@@ -53,22 +53,22 @@ public final class RowRulesReader {
     public static RowRuleSet book(Config config) {
         try {
             return read(config);
-        } catch (InvalidFileException e) {
+        } catch (InvalidConfigFileException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
     }
 
-    static RowRuleSet read(Config config) throws InvalidFileException {
-        Normalisation all = normalisation(config).with(RedactRules.readKey(config), redaction(config));
+    static RowRuleSet read(Config config) throws InvalidConfigFileException {
+        Normalisation all = normalisation(config).with(RedactConfigCheck.readKey(config), redaction(config));
         return new RowRuleSet(
                 config.get(SCHEMAS), config.get(TYPE_CONFLICTS) == OnConflict.REJECT, all);
     }
 
     static List<String> mistakes(Config config) {
         try {
-            RedactRules.readKey(config);
+            RedactConfigCheck.readKey(config);
             return List.of();
-        } catch (InvalidFileException e) {
+        } catch (InvalidConfigFileException e) {
             return List.of(config.about(HASH_KEY_FILE) + ": " + e.getMessage());
         }
     }
@@ -151,7 +151,8 @@ public final class RowRulesReader {
     }
 
     private static void addIfListed(String name, String otherName, List<String> entries) {
-        if (RenameRules.matching(name, entries).isPresent() && RenameRules.matching(otherName, entries).isEmpty()) {
+        if (RenameConfigCheck.matching(name, entries).isPresent()
+                && RenameConfigCheck.matching(otherName, entries).isEmpty()) {
             entries.add(otherName);
         }
     }

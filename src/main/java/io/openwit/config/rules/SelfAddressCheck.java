@@ -33,7 +33,7 @@ final class SelfAddressCheck {
             }
         }
         HostPort storage = config.get(StorageSettings.STORAGE_BIND);
-        return FlightEndpoints.isStorageInside(config) && leadsTo(to, storage.host(), storage.port())
+        return StorageEndpointsReader.isStorageInside(config) && leadsTo(to, storage.host(), storage.port())
                 ? Optional.of(StorageSettings.STORAGE_BIND)
                 : Optional.empty();
     }
@@ -47,7 +47,7 @@ final class SelfAddressCheck {
         if (to.port() != port) {
             return false;
         }
-        return GossipRules.isAnyAddress(bind)
+        return GossipConfigCheck.isAnyAddress(bind)
                 ? isThisMachine(to.host())
                 : to.host().equalsIgnoreCase(bind) || !Collections.disjoint(addresses(to.host()), addresses(bind));
     }

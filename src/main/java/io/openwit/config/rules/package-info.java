@@ -1,7 +1,7 @@
 /// Checks the keys that depend on each other, and derives the settings of the components from the configuration:
 /// memory, limits, rules for rows, tokens, endpoints and topics.
 ///
-/// Read [ConfigRules] first.
+/// Read [CrossKeyChecks] first.
 @NullMarked
 package io.openwit.config.rules;
 

@@ -11,14 +11,14 @@ import io.openwit.base.stepper.Backoff;
 import io.openwit.base.stepper.FollowerPacer;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.base.telemetry.LoopTimes.State;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.base.telemetry.ThreadLoopTimes.State;
 import io.openwit.follower.handoff.DuplicateRowFilter;
 import io.openwit.follower.handoff.GapPolicy;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.FollowerCursors;
+import io.openwit.wal.FollowerPositionFile;
 import io.openwit.wal.Frame;
-import io.openwit.wal.PositionFile;
 import io.openwit.wal.WalPosition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
 /// and read again is recognised by its id and not written twice.
 ///
 /// If the disk fails, only unforced data is lost. The archive closes the day, rewinds the follower and retries after a
-/// pause ([ArchiveStall]).
+/// pause ([ArchiveStallAlarms]).
 ///
 /// [GapPolicy] decides when a lagging archive skips a part of the WAL. Each skipped part is recorded as an
 /// [ArchiveGap], whose file is forced before the position advances, with alarm `archive-gap`.
@@ -99,7 +99,7 @@ public final class Archive implements Stepper, AutoCloseable {
     private final ArchiveRetention retention;
     private final ArchiveCompaction compaction;
     private final ArchiveGaps gaps;
-    private final ArchiveStall stall;
+    private final ArchiveStallAlarms stall;
     private final GapPolicy gapPolicy;
     private final DuplicateRowFilter uniqueRows = new DuplicateRowFilter();
 
@@ -113,8 +113,8 @@ public final class Archive implements Stepper, AutoCloseable {
     /// failure.
     private @Nullable ArchiveGap leaving;
 
-    private @Nullable PositionFile state;
-    private @Nullable ArchiveDay day;
+    private @Nullable FollowerPositionFile state;
+    private @Nullable ArchiveDayWriter day;
     private final StreamAppender writes = new StreamAppender();
     private @Nullable BatchId last;
     private @Nullable BatchId sureLast;
@@ -153,7 +153,7 @@ public final class Archive implements Stepper, AutoCloseable {
                 telemetry.alarms(), Alarm.ARCHIVE_COMPACTION_FAILING, "", 1, e -> config.dir() + ": " + e.getMessage()
                         + "; the small files of past days are kept, and compaction is retried");
         gaps = new ArchiveGaps(config.dir(), disk, telemetry.alarms());
-        stall = new ArchiveStall(config, clocks, random, telemetry.alarms());
+        stall = new ArchiveStallAlarms(config, clocks, random, telemetry.alarms());
         gapPolicy = new GapPolicy(config.maxLagBytes(), follower, stall::isStalled, clocks);
         if (config.onLag() == ArchiveConfig.OnLag.GAP) {
             follower.givesWay();
@@ -282,7 +282,7 @@ public final class Archive implements Stepper, AutoCloseable {
     private void leave(List<LocalDate> days) throws IOException {
         // Compaction may be working in one of these days.
         compaction.abandon();
-        ArchiveDay open = day;
+        ArchiveDayWriter open = day;
         if (open != null && days.contains(open.date())) {
             // The day is in the past and is open only because the archive is catching up. No stream is written here,
             // because the volume may be full.
@@ -334,8 +334,8 @@ public final class Archive implements Stepper, AutoCloseable {
     /// Erases a tenant in one of its [ArchivedTenant#days]. Called between two steps.
     public void erase(ArchivedTenant files, String name) throws IOException {
         compaction.abandon();
-        ArchiveDay open = day;
-        if (open != null && name.equals(DayFiles.folderOf(open.date()))) {
+        ArchiveDayWriter open = day;
+        if (open != null && name.equals(ArchiveDayPaths.folderOf(open.date()))) {
             try {
                 commit();
             } catch (IOException e) {
@@ -357,7 +357,7 @@ public final class Archive implements Stepper, AutoCloseable {
         follower.rewind(readTo);
         disk.createDirectories(config.dir());
         Path path = config.dir().resolve(STATE);
-        PositionFile file = PositionFile.open(disk, path);
+        FollowerPositionFile file = FollowerPositionFile.open(disk, path);
         boolean isRebuilt = false;
         try {
             if (file.damaged()) {
@@ -371,7 +371,7 @@ public final class Archive implements Stepper, AutoCloseable {
             LocalDate date = note.day();
             if (date != null) {
                 compaction.dayGoesOn(date);
-                day = ArchiveDay.open(
+                day = ArchiveDayWriter.open(
                         config, disk, writes, date, note.catalogueBytes(), last, !stall.isFailing(), this::damaged);
                 isRebuilt = note.catalogueBytes() > 0 && day.catalogueBytes() != note.catalogueBytes();
             }
@@ -391,7 +391,7 @@ public final class Archive implements Stepper, AutoCloseable {
     private void notePastDays() throws IOException {
         if (!pastDaysNoted) {
             LocalDate today = day == null ? dateOf(follower.nowNanos()) : day.date();
-            DayFiles.days(disk, config.dir()).stream().filter(today::isAfter).forEach(compaction::dayOver);
+            ArchiveDayPaths.days(disk, config.dir()).stream().filter(today::isAfter).forEach(compaction::dayOver);
             pastDaysNoted = true;
         }
     }
@@ -470,7 +470,7 @@ public final class Archive implements Stepper, AutoCloseable {
                             + frame.duplicates() + " duplicate rows: " + e.getMessage());
             rows = frame.rows();
         }
-        ArchiveDay open = dayOf(frame);
+        ArchiveDayWriter open = dayOf(frame);
         gaps.listIn(open);
         open.append(frame, rows);
         uncommittedBytes += rows.remaining();
@@ -480,9 +480,9 @@ public final class Archive implements Stepper, AutoCloseable {
         return Instant.ofEpochSecond(Math.floorDiv(nanos, SECOND_NANOS)).atOffset(ZoneOffset.UTC).toLocalDate();
     }
 
-    private ArchiveDay dayOf(Frame frame) throws IOException {
+    private ArchiveDayWriter dayOf(Frame frame) throws IOException {
         LocalDate date = dateOf(frame.arrivalNanos());
-        ArchiveDay open = day;
+        ArchiveDayWriter open = day;
         if (open != null && open.date().equals(date)) {
             return open;
         }
@@ -494,23 +494,25 @@ public final class Archive implements Stepper, AutoCloseable {
             compaction.dayOver(open.date());
         }
         compaction.dayGoesOn(date);
-        Path folder = config.dir().resolve(DayFiles.folderOf(date));
+        Path folder = config.dir().resolve(ArchiveDayPaths.folderOf(date));
         boolean fresh = !disk.exists(folder)
-                || (!disk.exists(folder.resolve(CatalogueFormat.NAME)) && DayFiles.streams(disk, folder).isEmpty());
+                || (!disk.exists(folder.resolve(CatalogueFormat.NAME))
+                        && ArchiveDayPaths.streams(disk, folder).isEmpty());
         if (fresh) {
             // The note is written before the first file is created. After a crash, recovery then knows that the files
             // of this day are not covered.
             note(date, 0);
         }
-        ArchiveDay opened = ArchiveDay.open(
-                config, disk, writes, date, fresh ? 0 : ArchiveDay.ALL, sureLast, !stall.isFailing(), this::damaged);
+        ArchiveDayWriter opened = ArchiveDayWriter.open(
+                config, disk, writes, date, fresh ? 0 : ArchiveDayWriter.ALL, sureLast, !stall.isFailing(),
+                this::damaged);
         day = opened;
         note(date, opened.catalogueBytes());
         return opened;
     }
 
     private void note(@Nullable LocalDate date, long catalogueBytes) throws IOException {
-        PositionFile file = state;
+        FollowerPositionFile file = state;
         if (file != null) {
             file.write(archivedBytes,
                     new ArchiveCheckpoint(sureLast, date, catalogueBytes, gaps.surelyListedTo()).encoded());
@@ -519,13 +521,13 @@ public final class Archive implements Stepper, AutoCloseable {
 
     /// Writes the note to both slots of the file. If one slot were damaged later, an older note in the other would make
     /// recovery truncate batches that the WAL does not deliver again.
-    private void noteForced(ArchiveDay open) throws IOException {
+    private void noteForced(ArchiveDayWriter open) throws IOException {
         note(open.date(), open.catalogueBytes());
         note(open.date(), open.catalogueBytes());
     }
 
     private void commit() throws IOException {
-        ArchiveDay open = day;
+        ArchiveDayWriter open = day;
         if (open != null) {
             open.force();
             long bytes = open.takeAppendedBytes();
@@ -556,7 +558,7 @@ public final class Archive implements Stepper, AutoCloseable {
     private void forget() {
         uncommittedBytes = 0;
         uncommittedBatches.clear();
-        try (ArchiveDay _ = day; PositionFile _ = state) {
+        try (ArchiveDayWriter _ = day; FollowerPositionFile _ = state) {
             day = null;
             state = null;
         } catch (IOException e) {

@@ -3,7 +3,7 @@ package io.openwit.follower.archive;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.openwit.base.model.BatchId;
-import io.openwit.wal.PositionFile;
+import io.openwit.wal.FollowerPositionFile;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.LocalDate;
@@ -30,7 +30,7 @@ record ArchiveCheckpoint(@Nullable BatchId last, @Nullable LocalDate day, long c
         return (lastText + " " + dayText + " " + catalogueBytes + " " + gapsTo).getBytes(US_ASCII);
     }
 
-    static ArchiveCheckpoint of(Optional<PositionFile.Value> state) throws IOException {
+    static ArchiveCheckpoint of(Optional<FollowerPositionFile.Value> state) throws IOException {
         return state.isEmpty() ? NOTHING : decode(state.get().note());
     }
 

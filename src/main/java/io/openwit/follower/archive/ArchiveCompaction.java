@@ -69,7 +69,7 @@ final class ArchiveCompaction {
             this.sources = sources;
             this.number = number;
             DayCatalogue.Listed first = sources.getFirst();
-            folder = DayFiles.folderOf(dayDir(), first.key);
+            folder = ArchiveDayPaths.folderOf(dayDir(), first.key);
             ArchiveFileName firstName = requireNonNull(ArchiveFileName.parse(first.name));
             name = ArchiveFileName.merged(firstName.first(), number);
             draft = folder.resolve(name.text() + Disk.DRAFT_SUFFIX);
@@ -190,7 +190,7 @@ final class ArchiveCompaction {
     }
 
     private Path dayDir() {
-        return config.dir().resolve(DayFiles.folderOf(requireNonNull(looking)));
+        return config.dir().resolve(ArchiveDayPaths.folderOf(requireNonNull(looking)));
     }
 
     private void look(Path dir) throws IOException {
@@ -209,7 +209,7 @@ final class ArchiveCompaction {
                 remove(source);
             }
         }
-        for (Path folder : DayFiles.folders(disk, dir)) {
+        for (Path folder : ArchiveDayPaths.folders(disk, dir)) {
             for (String name : disk.list(folder)) {
                 ArchiveFileName stream = ArchiveFileName.parse(name);
                 boolean unknown = stream != null && stream.merged() && !catalogue.knows(dir, folder.resolve(name));
@@ -302,8 +302,8 @@ final class ArchiveCompaction {
     }
 
     private void finish(Merging done) throws IOException {
-        done.out.write(new ByteBuffer[] {ByteBuffer.wrap(ArchiveDay.END_MARK)}, 1, done.length);
-        done.length += ArchiveDay.END_MARK.length;
+        done.out.write(new ByteBuffer[] {ByteBuffer.wrap(ArchiveDayWriter.END_MARK)}, 1, done.length);
+        done.length += ArchiveDayWriter.END_MARK.length;
         done.out.force();
         merging = null;
         done.close();

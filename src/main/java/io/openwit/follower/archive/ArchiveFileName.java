@@ -24,17 +24,17 @@ record ArchiveFileName(String text, BatchId first, int merges) {
             Pattern.compile("(.+-[0-9a-f]{8}-\\d+-\\d+)(?:\\.(again|merged)-(\\d{1,9}))?\\.arrows");
 
     static ArchiveFileName of(BatchId first) {
-        return new ArchiveFileName(first + DayFiles.STREAM_SUFFIX, first, -1);
+        return new ArchiveFileName(first + ArchiveDayPaths.STREAM_SUFFIX, first, -1);
     }
 
     /// @param times number of names that were already taken
     static ArchiveFileName again(BatchId first, int times) {
-        return new ArchiveFileName(first + ".again-" + times + DayFiles.STREAM_SUFFIX, first, -1);
+        return new ArchiveFileName(first + ".again-" + times + ArchiveDayPaths.STREAM_SUFFIX, first, -1);
     }
 
     /// @param file the file's number within its day
     static ArchiveFileName merged(BatchId first, int file) {
-        return new ArchiveFileName(first + ".merged-" + file + DayFiles.STREAM_SUFFIX, first, file);
+        return new ArchiveFileName(first + ".merged-" + file + ArchiveDayPaths.STREAM_SUFFIX, first, file);
     }
 
     /// Parses a file name; returns null if it is not that of a stream.

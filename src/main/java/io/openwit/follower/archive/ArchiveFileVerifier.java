@@ -3,7 +3,7 @@ package io.openwit.follower.archive;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import io.openwit.wire.columnar.read.BatchMetadataMessage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -51,10 +51,10 @@ final class ArchiveFileVerifier {
     void checkPiece() throws IOException, MalformedBatchException {
         try (ArchivedStream stream = ArchivedStream.open(disk, path)) {
             // Every batch is longer than the end mark.
-            long lastMarkAt = length - ArchiveDay.END_MARK.length;
+            long lastMarkAt = length - ArchiveDayWriter.END_MARK.length;
             long end = Math.min(at + PIECE_BYTES, lastMarkAt);
             if (at == 0) {
-                expect(stream, Schemas.schemaMessage(signal), "the schema");
+                expect(stream, ArrowSchemas.schemaMessage(signal), "the schema");
             }
             ByteBuffer buffer = ByteBuffer.allocate(64 << 10);
             while (at < end) {
@@ -62,7 +62,7 @@ final class ArchiveFileVerifier {
             }
             isDone = at >= lastMarkAt;
             if (isDone && at < length) {
-                expect(stream, ArchiveDay.END_MARK, "the end mark");
+                expect(stream, ArchiveDayWriter.END_MARK, "the end mark");
                 if (stream.file().size() > at) {
                     throw new MalformedBatchException("bytes follow the end mark");
                 }

@@ -60,7 +60,7 @@ final class ArchiveGaps {
     }
 
     /// Writes the gaps that are not yet in a catalogue into the catalogue of this day.
-    void listIn(ArchiveDay day) throws IOException {
+    void listIn(ArchiveDayWriter day) throws IOException {
         for (ArchiveGap gap : unlisted) {
             day.leaveOut(gap);
             listedTo = Math.max(listedTo, gap.end());

@@ -156,14 +156,14 @@ public final class ArchiveIndex implements IdleStepper {
 
     private List<LocalDate> days() throws IOException {
         List<LocalDate> days = new ArrayList<>(reader.exists() ? reader.days() : List.of());
-        days.removeIf(day -> !disk.exists(dir.resolve(DayFiles.folderOf(day)).resolve(CatalogueFormat.NAME)));
+        days.removeIf(day -> !disk.exists(dir.resolve(ArchiveDayPaths.folderOf(day)).resolve(CatalogueFormat.NAME)));
         return days;
     }
 
     /// @param damaged receives the day if its catalogue is damaged
     /// @return whether anything was written to Postgres
     private boolean tell(LocalDate day, boolean isNewest, List<LocalDate> damaged) throws IOException {
-        Path folder = dir.resolve(DayFiles.folderOf(day));
+        Path folder = dir.resolve(ArchiveDayPaths.folderOf(day));
         Told before = told.get(day);
         Followed followed = newest;
         long whole;

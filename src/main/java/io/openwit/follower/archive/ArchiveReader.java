@@ -8,7 +8,7 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import io.openwit.follower.archive.ArchiveStream.Key;
 import io.openwit.follower.handoff.WalRange;
-import io.openwit.wal.PositionFile;
+import io.openwit.wal.FollowerPositionFile;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -88,7 +88,7 @@ public final class ArchiveReader {
 
     /// The days in the archive, oldest first.
     public List<LocalDate> days() throws IOException {
-        return DayFiles.days(disk, dir);
+        return ArchiveDayPaths.days(disk, dir);
     }
 
     /// The size of all files in the archive. Reads no catalogue.
@@ -182,12 +182,13 @@ public final class ArchiveReader {
         if (dayState.whole(read, disk) || !disk.exists(dayState.dir())) {
             read.catalogue().files().forEach(file -> batches.merge(file.key, file.batchCount, Long::sum));
             unlisted(dayState)
-                    .forEach(stream -> batches.putIfAbsent(DayFiles.keyOf(requireNonNull(stream.getParent())), 0L));
+                    .forEach(stream -> batches.putIfAbsent(ArchiveDayPaths.keyOf(requireNonNull(stream.getParent())),
+                            0L));
         } else {
-            for (Path folder : DayFiles.folders(disk, dayState.dir())) {
+            for (Path folder : ArchiveDayPaths.folders(disk, dayState.dir())) {
                 try {
                     // The number of batches is unknown, so each stream gets a portion of its own.
-                    batches.put(DayFiles.keyOf(folder), mostBatches);
+                    batches.put(ArchiveDayPaths.keyOf(folder), mostBatches);
                 } catch (IllegalArgumentException _) {
                     // This damage is reported when the day is read.
                 }
@@ -218,7 +219,7 @@ public final class ArchiveReader {
         if (dayState.whole(read, disk) || !disk.exists(dayState.dir())) {
             List<ArchiveDamage> unlisted = unlisted(dayState).stream()
                     .filter(stream -> portion.stream()
-                            .anyMatch(key -> DayFiles.folderOf(dayState.dir(), key).equals(stream.getParent())))
+                            .anyMatch(key -> ArchiveDayPaths.folderOf(dayState.dir(), key).equals(stream.getParent())))
                     .map(DamagedStreamRecord::damageOf)
                     .toList();
             return new Day(read.catalogue().files(date, dayState.dir()), unlisted);
@@ -260,7 +261,8 @@ public final class ArchiveReader {
         Set<Path> known = new HashSet<>();
         read.catalogue().files().forEach(file -> known.add(file.path(dayState.dir())));
         try {
-            return DayFiles.streams(disk, dayState.dir()).stream().filter(path -> !known.contains(path)).toList();
+            return ArchiveDayPaths.streams(disk, dayState.dir()).stream().filter(path -> !known.contains(path))
+                    .toList();
         } catch (NoSuchFileException _) {
             // The day was deleted in the meantime.
             return List.of();
@@ -271,7 +273,7 @@ public final class ArchiveReader {
         // The note is read before the catalogue, so that the catalogue contains at least what the note covers.
         ArchiveCheckpoint note = ArchiveCheckpoint.of(state());
         long sure = date.equals(note.day()) ? note.catalogueBytes() : 0;
-        return new DayState(dir.resolve(DayFiles.folderOf(date)), isOpen(date, note), sure);
+        return new DayState(dir.resolve(ArchiveDayPaths.folderOf(date)), isOpen(date, note), sure);
     }
 
     private DayCatalogue.Read catalogue(DayState dayState, Predicate<Key> withBatches) throws IOException {
@@ -308,10 +310,10 @@ public final class ArchiveReader {
     }
 
     /// The content of the file `state`; empty if it is missing or damaged.
-    Optional<PositionFile.Value> state() throws IOException {
+    Optional<FollowerPositionFile.Value> state() throws IOException {
         Path state = dir.resolve(Archive.STATE);
         try {
-            return disk.exists(state) ? PositionFile.peek(disk, state) : Optional.empty();
+            return disk.exists(state) ? FollowerPositionFile.peek(disk, state) : Optional.empty();
         } catch (NoSuchFileException _) {
             return Optional.empty(); // the node is replacing the file at this moment
         }

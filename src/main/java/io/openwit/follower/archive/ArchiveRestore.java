@@ -6,12 +6,12 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.archive.ArchiveStream.Key;
 import io.openwit.follower.archive.CatalogueEntry.Archived;
-import io.openwit.follower.handoff.BatchIds;
+import io.openwit.follower.handoff.BatchIdSet;
 import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.FlightEndpoint;
-import io.openwit.follower.resend.AnsweredBatches;
 import io.openwit.follower.resend.BatchSource;
 import io.openwit.follower.resend.Resend;
+import io.openwit.follower.resend.ResendCheckpoint;
 import io.openwit.follower.resend.ResendProgress;
 import io.openwit.follower.resend.ResendTarget;
 import java.io.IOException;
@@ -46,9 +46,9 @@ public record ArchiveRestore(ArchiveReader reader, ArchiveSelection selection, S
     /// @throws IOException the endpoint or the archive has failed; call this again to resume
     public static ResendProgress toStorage(
             BatchSource archive, FlightEndpoint address, Disk disk, Path state,
-            Function<AnsweredBatches, Resend> resends)
+            Function<ResendCheckpoint, Resend> resends)
             throws IOException, InterruptedException {
-        try (AnsweredBatches answered = AnsweredBatches.open(disk, state, address.toString())) {
+        try (ResendCheckpoint answered = ResendCheckpoint.open(disk, state, address.toString())) {
             ResendProgress counts = resends.apply(answered).run(archive);
             answered.remove();
             return counts;
@@ -59,7 +59,7 @@ public record ArchiveRestore(ArchiveReader reader, ArchiveSelection selection, S
     public void read(Resend resend) throws IOException, InterruptedException {
         for (LocalDate date : reader.days()) {
             for (Set<Key> portion : reader.portions(date, selection)) {
-                BatchIds passed = new BatchIds();
+                BatchIdSet passed = new BatchIdSet();
                 ArchiveReader.Day day = reader.read(date, portion);
                 day.damages().forEach(damage -> resend.damaged(lineOf(damage)));
                 for (int attempt = 1; !restore(day, passed, attempt == ArchiveReader.MAX_ATTEMPTS, resend); attempt++) {
@@ -73,7 +73,7 @@ public record ArchiveRestore(ArchiveReader reader, ArchiveSelection selection, S
     /// @param passed the batches of this portion that are done. A batch occurs in only one portion
     /// @param isLast whether a missing file counts as damage
     /// @return false if a file is missing and the day has to be read again
-    private boolean restore(ArchiveReader.Day day, BatchIds passed, boolean isLast, Resend resend)
+    private boolean restore(ArchiveReader.Day day, BatchIdSet passed, boolean isLast, Resend resend)
             throws IOException, InterruptedException {
         try (OpenArchiveFiles streams = new OpenArchiveFiles(reader.disk())) {
             for (Placed next : inOrderOfArrival(day)) {

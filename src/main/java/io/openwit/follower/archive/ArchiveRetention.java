@@ -62,7 +62,7 @@ final class ArchiveRetention {
             }
             for (LocalDate day : excess) {
                 // The rename is atomic, so a day is never partly visible, even if the node is killed.
-                disk.rename(config.dir().resolve(DayFiles.folderOf(day)), config.dir().resolve(DROPPED + day));
+                disk.rename(config.dir().resolve(ArchiveDayPaths.folderOf(day)), config.dir().resolve(DROPPED + day));
             }
             removeDropped();
         } catch (IOException e) {
@@ -83,8 +83,8 @@ final class ArchiveRetention {
 
     private List<LocalDate> excess(LocalDate today, boolean byAge) throws IOException {
         TreeMap<LocalDate, Long> days = new TreeMap<>();
-        for (LocalDate date : DayFiles.days(disk, config.dir())) {
-            days.put(date, bytesOf(config.dir(), DayFiles.folderOf(date)));
+        for (LocalDate date : ArchiveDayPaths.days(disk, config.dir())) {
+            days.put(date, bytesOf(config.dir(), ArchiveDayPaths.folderOf(date)));
         }
         long total = days.values().stream().mapToLong(Long::longValue).sum();
         List<LocalDate> excess = new ArrayList<>();

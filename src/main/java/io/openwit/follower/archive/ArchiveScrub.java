@@ -2,7 +2,7 @@ package io.openwit.follower.archive;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.PacedScrub;
+import io.openwit.base.disk.ScrubPacer;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.telemetry.Alarm;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// ends when a round finds the day intact, or when the day is deleted.
 ///
 /// Owned by one thread.
-public final class ArchiveScrub implements PacedScrub.Check {
+public final class ArchiveScrub implements ScrubPacer.Check {
     static final String STREAM_REMEDY = "replace the file by its copy from a backup; `openwit archive verify` lists the"
             + " rows that `openwit archive restore` leaves out until then";
 

@@ -12,6 +12,8 @@ import java.util.Optional;
 /// @param day the day; empty selects all days, and likewise for tenant and signal
 /// @param fromArrivalNanos earliest arrival, inclusive, in ns since 1970
 /// @param toArrivalNanos latest arrival, exclusive
+///
+/// The result of `toString` is hashed into the key of a restore, so the names of this record must never change.
 public record ArchiveSelection(
         Optional<LocalDate> day,
         Optional<TenantId> tenant,

@@ -1,17 +1,17 @@
 package io.openwit.follower.archive;
 
-import static io.openwit.base.keys.ValueType.BOOLEAN;
-import static io.openwit.base.keys.ValueType.MIB;
-import static io.openwit.base.keys.ValueType.TIB;
-import static io.openwit.base.keys.ValueType.choice;
-import static io.openwit.base.keys.ValueType.integer;
-import static io.openwit.base.keys.ValueType.optional;
-import static io.openwit.base.keys.ValueType.size;
+import static io.openwit.base.keys.ConfigValueType.BOOLEAN;
+import static io.openwit.base.keys.ConfigValueType.MIB;
+import static io.openwit.base.keys.ConfigValueType.TIB;
+import static io.openwit.base.keys.ConfigValueType.choice;
+import static io.openwit.base.keys.ConfigValueType.integer;
+import static io.openwit.base.keys.ConfigValueType.optional;
+import static io.openwit.base.keys.ConfigValueType.size;
 import static io.openwit.base.objects.ObjectSettings.OBJECT_URL;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.KeySection;
+import io.openwit.base.keys.ConfigKeySection;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
 import java.nio.file.Path;
@@ -19,7 +19,7 @@ import java.util.Optional;
 
 /// The keys for the archive.
 public final class ArchiveSettings {
-    public static final KeySection SECTION = new KeySection();
+    public static final ConfigKeySection SECTION = new ConfigKeySection();
 
     public static final ConfigKey<Boolean> ARCHIVE_ENABLED = SECTION.key(
             "archive.enabled", BOOLEAN, true,

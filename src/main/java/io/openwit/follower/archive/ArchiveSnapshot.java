@@ -7,7 +7,7 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.wal.PositionFile;
+import io.openwit.wal.FollowerPositionFile;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -24,7 +24,7 @@ public final class ArchiveSnapshot {
     private final Disk disk;
     private final Path directory;
     private final ArchiveReader reader;
-    private final Optional<PositionFile.Value> state;
+    private final Optional<FollowerPositionFile.Value> state;
     private final ArchiveCheckpoint note;
     private final List<LocalDate> days;
 
@@ -40,13 +40,13 @@ public final class ArchiveSnapshot {
 
     /// Whether a file or directory outside the days is copied as it is.
     public static boolean isPlain(String name) {
-        return DayFiles.dateOf(name) == null && !name.startsWith(ArchiveRetention.DROPPED)
+        return ArchiveDayPaths.dateOf(name) == null && !name.startsWith(ArchiveRetention.DROPPED)
         // A restore would skip the batches that its state lists as answered.
                 && !name.startsWith("restore-");
     }
 
     public static boolean isStream(Path file) {
-        return file.toString().endsWith(DayFiles.STREAM_SUFFIX);
+        return file.toString().endsWith(ArchiveDayPaths.STREAM_SUFFIX);
     }
 
     public Path stateFile() {
@@ -54,7 +54,7 @@ public final class ArchiveSnapshot {
     }
 
     /// Empty if the file is missing or damaged.
-    public Optional<PositionFile.Value> state() {
+    public Optional<FollowerPositionFile.Value> state() {
         return state;
     }
 
@@ -73,7 +73,7 @@ public final class ArchiveSnapshot {
     }
 
     public Path folder(LocalDate day) {
-        return directory.resolve(DayFiles.folderOf(day));
+        return directory.resolve(ArchiveDayPaths.folderOf(day));
     }
 
     /// The catalogue of a day and its streams, each with its forced length. For a closed day, they change with a merge.
@@ -106,7 +106,7 @@ public final class ArchiveSnapshot {
     /// @param from a length that an earlier cut gave; these bytes are skipped
     /// @throws DamagedFileException names the original
     public void verifyStream(Path original, Path copy, long from) throws IOException {
-        Signal signal = DayFiles.keyOf(requireNonNull(original.getParent())).signal();
+        Signal signal = ArchiveDayPaths.keyOf(requireNonNull(original.getParent())).signal();
         ArchiveFileVerifier check = new ArchiveFileVerifier(disk, copy, signal, from, disk.size(copy));
         try {
             while (!check.isDone()) {

@@ -5,7 +5,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.follower.archive.ArchiveStream.Key;
 import io.openwit.follower.archive.CatalogueEntry.Archived;
 import io.openwit.follower.handoff.DuplicateRowFilter;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import io.openwit.wire.columnar.read.BatchOpener;
 import io.openwit.wire.columnar.read.SealedMessages;
 import java.io.IOException;
@@ -88,7 +88,7 @@ public final class ArchiveVerifier {
 
     private void verify(ArchivedFile file, ArchivedStream stream) throws IOException {
         long size = stream.file().size();
-        byte[] schema = Schemas.schemaMessage(file.signal());
+        byte[] schema = ArrowSchemas.schemaMessage(file.signal());
         if (file.schemaBytes() != schema.length
                 || !stream.bytes(0, schema.length).equals(ByteBuffer.wrap(schema))) {
             damages.accept(new ArchiveDamage(
@@ -110,8 +110,9 @@ public final class ArchiveVerifier {
             rowsLeft -= batch.rows();
         }
         if (file.ended()) {
-            ByteBuffer end = stream.bytes(at, ArchiveDay.END_MARK.length);
-            if (!end.equals(ByteBuffer.wrap(ArchiveDay.END_MARK)) || file.length() != at + ArchiveDay.END_MARK.length) {
+            ByteBuffer end = stream.bytes(at, ArchiveDayWriter.END_MARK.length);
+            if (!end.equals(ByteBuffer.wrap(ArchiveDayWriter.END_MARK))
+                    || file.length() != at + ArchiveDayWriter.END_MARK.length) {
                 damages.accept(new ArchiveDamage(file.path(), at, 0, "the stream's end mark is missing"));
             } else if (size > file.length()) {
                 damages.accept(new ArchiveDamage(

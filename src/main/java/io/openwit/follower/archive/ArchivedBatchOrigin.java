@@ -1,6 +1,6 @@
 package io.openwit.follower.archive;
 
-import io.openwit.base.model.BatchOrigin;
+import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.read.BatchMetadataMessage;
@@ -15,11 +15,11 @@ import java.util.Optional;
 ///
 /// @param origin empty if the batch has none
 /// @param sealed dictionaries and record batch
-record ArchivedBatchOrigin(Optional<BatchOrigin> origin, ByteBuffer sealed) {
+record ArchivedBatchOrigin(Optional<GatewayBatchName> origin, ByteBuffer sealed) {
     private static final String KEY = "openwit.origin";
 
     /// The encoded note; empty if the batch has no origin.
-    static ByteBuffer message(Signal signal, Optional<BatchOrigin> origin) {
+    static ByteBuffer message(Signal signal, Optional<GatewayBatchName> origin) {
         return ByteBuffer
                 .wrap(origin.map(name -> BatchMetadataMessage.of(signal, KEY, name.toString())).orElse(new byte[0]));
     }
@@ -37,7 +37,7 @@ record ArchivedBatchOrigin(Optional<BatchOrigin> origin, ByteBuffer sealed) {
         int from = messages.position() + found.bytes();
         ByteBuffer sealed = messages.slice(from, messages.limit() - from);
         try {
-            return new ArchivedBatchOrigin(Optional.of(BatchOrigin.parse(found.text())), sealed);
+            return new ArchivedBatchOrigin(Optional.of(GatewayBatchName.parse(found.text())), sealed);
         } catch (IllegalArgumentException _) {
             return new ArchivedBatchOrigin(Optional.empty(), sealed); // archived by a later release
         }

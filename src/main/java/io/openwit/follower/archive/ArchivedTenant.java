@@ -4,7 +4,7 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.archive.CatalogueEntry.TenantErased;
-import io.openwit.wal.PositionFile;
+import io.openwit.wal.FollowerPositionFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.LocalDate;
@@ -25,7 +25,7 @@ public record ArchivedTenant(Disk disk, Path dir, TenantId tenant) {
     public Map<String, Long> bytesByDay() throws IOException {
         Map<String, Long> bytes = new TreeMap<>();
         for (String day : days()) {
-            long own = new ArchiveReader(disk, DayFiles.folderOf(dir.resolve(day), tenant)).bytes();
+            long own = new ArchiveReader(disk, ArchiveDayPaths.folderOf(dir.resolve(day), tenant)).bytes();
             if (own > 0) {
                 bytes.put(day, own);
             }
@@ -36,7 +36,7 @@ public record ArchivedTenant(Disk disk, Path dir, TenantId tenant) {
     /// The directory names of all days, also of those that retention has begun to delete.
     public List<String> days() throws IOException {
         return disk.listIfExists(dir).stream()
-                .filter(name -> DayFiles.dateOf(name) != null || name.startsWith(ArchiveRetention.DROPPED))
+                .filter(name -> ArchiveDayPaths.dateOf(name) != null || name.startsWith(ArchiveRetention.DROPPED))
                 .toList();
     }
 
@@ -44,7 +44,7 @@ public record ArchivedTenant(Disk disk, Path dir, TenantId tenant) {
     ///
     /// @param damage receives a one-line description of each damage found
     public void erase(String day, Consumer<String> damage) throws IOException {
-        LocalDate date = DayFiles.dateOf(day);
+        LocalDate date = ArchiveDayPaths.dateOf(day);
         if (date == null) {
             disk.deleteTree(dir.resolve(day));
             return;
@@ -60,15 +60,16 @@ public record ArchivedTenant(Disk disk, Path dir, TenantId tenant) {
         } else {
             withdraw(folder, PastDayCatalogue.repair(disk, folder, damage));
         }
-        disk.deleteTree(DayFiles.folderOf(folder, tenant));
+        disk.deleteTree(ArchiveDayPaths.folderOf(folder, tenant));
     }
 
     /// A start truncates the catalogue of the present day to the length in the note, so the note must cover the entry.
     private void withdrawFromPresentDay(LocalDate date, Path folder, Consumer<String> damage) throws IOException {
-        try (PositionFile state = PositionFile.open(disk, dir.resolve(Archive.STATE))) {
-            PositionFile.Value value = state.read().orElseThrow(() -> new IOException(dir + " has lost its state"));
+        try (FollowerPositionFile state = FollowerPositionFile.open(disk, dir.resolve(Archive.STATE))) {
+            FollowerPositionFile.Value value =
+                    state.read().orElseThrow(() -> new IOException(dir + " has lost its state"));
             ArchiveCheckpoint note = ArchiveCheckpoint.decode(value.note());
-            try (ArchiveDay recovered = ArchiveDay.open(
+            try (ArchiveDayWriter recovered = ArchiveDayWriter.open(
                     ArchiveConfig.at(dir, 1), disk, new StreamAppender(), date, note.catalogueBytes(), note.last(),
                     false,
                     damage)) {

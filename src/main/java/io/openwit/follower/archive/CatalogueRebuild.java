@@ -51,7 +51,7 @@ final class CatalogueRebuild {
         }
         // The data in these files may never have been forced. From here on the catalogue covers it, so it must be
         // durable.
-        for (Path stream : DayFiles.streams(disk, dir)) {
+        for (Path stream : ArchiveDayPaths.streams(disk, dir)) {
             try (DiskFile file = disk.open(stream)) {
                 file.force();
             }

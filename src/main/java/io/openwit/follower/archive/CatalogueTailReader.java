@@ -1,6 +1,6 @@
 package io.openwit.follower.archive;
 
-import io.openwit.base.disk.BlockInput;
+import io.openwit.base.disk.BlockInputStream;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.Signal;
@@ -68,7 +68,7 @@ public final class CatalogueTailReader {
         this.date = date;
         this.done = done;
         disk = reader.disk();
-        dir = reader.directory().resolve(DayFiles.folderOf(date));
+        dir = reader.directory().resolve(ArchiveDayPaths.folderOf(date));
     }
 
     /// The length of the catalogue's file; 0 if it is missing.
@@ -256,7 +256,7 @@ public final class CatalogueTailReader {
     }
 
     /// The bytes of batches from several streams, one batch after the other. Owned by one thread.
-    private static final class ArchivedBatchBytes extends BlockInput {
+    private static final class ArchivedBatchBytes extends BlockInputStream {
         private final OpenArchiveFiles streams;
         private final List<Located> batches;
         private int index;

@@ -37,7 +37,7 @@ final class DamagedStreamRecord {
 
     /// The streams of a day that have a note.
     static List<Path> noted(Disk disk, Path dir) throws IOException {
-        return DayFiles.streams(disk, dir, SUFFIX);
+        return ArchiveDayPaths.streams(disk, dir, SUFFIX);
     }
 
     /// The damage of a stream that has a note.

@@ -116,12 +116,12 @@ final class DayCatalogue {
 
         /// End of the file's last batch.
         long contentEnd() {
-            return ended ? length - ArchiveDay.END_MARK.length : length;
+            return ended ? length - ArchiveDayWriter.END_MARK.length : length;
         }
 
         /// @param dir the day's directory
         Path path(Path dir) {
-            return DayFiles.folderOf(dir, key).resolve(name);
+            return ArchiveDayPaths.folderOf(dir, key).resolve(name);
         }
     }
 
@@ -151,7 +151,7 @@ final class DayCatalogue {
                 }
                 lengths.put(file.path(dir), file.length);
             }
-            for (Path path : DayFiles.streams(disk, dir)) {
+            for (Path path : ArchiveDayPaths.streams(disk, dir)) {
                 ArchiveFileName name = ArchiveFileName.parse(String.valueOf(path.getFileName()));
                 Long length = lengths.remove(path);
                 if (length == null && !merged.contains(path) && (name == null || !name.merged())) {
@@ -308,7 +308,7 @@ final class DayCatalogue {
         Collection<Path> obsolete = obsoleteFiles(dir);
         Set<Path> foldersWithMerge = new HashSet<>();
         try {
-            for (Path path : DayFiles.streams(disk, dir)) {
+            for (Path path : ArchiveDayPaths.streams(disk, dir)) {
                 Listed listed = unseen.remove(path);
                 ArchiveFileName name = ArchiveFileName.parse(String.valueOf(path.getFileName()));
                 if (name == null || !hasKey(path) || obsolete.contains(path)
@@ -331,7 +331,7 @@ final class DayCatalogue {
     /// Whether a file is in the directory of a tenant and a signal. No catalogue lists other files.
     private static boolean hasKey(Path path) {
         try {
-            DayFiles.keyOf(requireNonNull(path.getParent()));
+            ArchiveDayPaths.keyOf(requireNonNull(path.getParent()));
             return true;
         } catch (IllegalArgumentException _) {
             return false;

@@ -8,8 +8,8 @@ import io.openwit.follower.archive.ArchiveStream.Key;
 import io.openwit.follower.archive.CatalogueEntry.Archived;
 import io.openwit.follower.archive.CatalogueEntry.Begun;
 import io.openwit.follower.archive.CatalogueEntry.Ended;
-import io.openwit.follower.handoff.BatchIds;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.follower.handoff.BatchIdSet;
+import io.openwit.wire.columnar.ArrowSchemas;
 import io.openwit.wire.columnar.read.BatchMetadataMessage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -73,10 +73,10 @@ final class DayStreamScanner {
     }
 
     void run() throws IOException {
-        for (Path folder : DayFiles.folders(disk, dir)) {
+        for (Path folder : ArchiveDayPaths.folders(disk, dir)) {
             Key key;
             try {
-                key = DayFiles.keyOf(folder);
+                key = ArchiveDayPaths.keyOf(folder);
             } catch (IllegalArgumentException e) {
                 damages.accept(new ArchiveDamage(
                         folder, 0, -1, "the directory does not belong to the archive: " + e.getMessage()));
@@ -96,12 +96,12 @@ final class DayStreamScanner {
             ArchiveFileName parsed = ArchiveFileName.parse(name);
             if (parsed != null) {
                 names.add(parsed);
-            } else if (name.endsWith(DayFiles.STREAM_SUFFIX)) {
+            } else if (name.endsWith(ArchiveDayPaths.STREAM_SUFFIX)) {
                 damages.accept(new ArchiveDamage(folder.resolve(name), 0, -1, "the name is not that of a stream"));
             }
         }
         names.sort(ArchiveFileName.LARGEST_FIRST);
-        BatchIds covered = new BatchIds();
+        BatchIdSet covered = new BatchIdSet();
         for (ArchiveFileName name : names) {
             Path path = folder.resolve(name.text());
             try (ArchivedStream stream = ArchivedStream.open(disk, path)) {
@@ -110,7 +110,7 @@ final class DayStreamScanner {
                     redundant.add(path);
                     continue;
                 }
-                BatchIds here = new BatchIds();
+                BatchIdSet here = new BatchIdSet();
                 Predicate<BatchId> noting = id -> {
                     here.add(id);
                     return true;
@@ -126,7 +126,7 @@ final class DayStreamScanner {
     private boolean scan(Path path, ArchivedStream stream, Key key, Entries into, Predicate<BatchId> test)
             throws IOException {
         Signal signal = key.signal();
-        byte[] schema = Schemas.schemaMessage(signal);
+        byte[] schema = ArrowSchemas.schemaMessage(signal);
         long size = stream.file().size();
         if (!stream.bytes(0, schema.length).equals(ByteBuffer.wrap(schema))) {
             giveUp(new ArchiveDamage(path, 0, -1, "the file does not begin with the schema " + signal.schema()));
@@ -134,10 +134,11 @@ final class DayStreamScanner {
         }
         int file = files++;
         into.accept(new Begun(file, key.tenant(), signal, String.valueOf(path.getFileName()), schema.length));
-        ByteBuffer endMark = ByteBuffer.wrap(ArchiveDay.END_MARK);
-        boolean marked = size >= schema.length + ArchiveDay.END_MARK.length
-                && stream.bytes(size - ArchiveDay.END_MARK.length, ArchiveDay.END_MARK.length).equals(endMark);
-        long end = marked ? size - ArchiveDay.END_MARK.length : size;
+        ByteBuffer endMark = ByteBuffer.wrap(ArchiveDayWriter.END_MARK);
+        boolean marked = size >= schema.length + ArchiveDayWriter.END_MARK.length
+                && stream.bytes(size - ArchiveDayWriter.END_MARK.length, ArchiveDayWriter.END_MARK.length)
+                        .equals(endMark);
+        long end = marked ? size - ArchiveDayWriter.END_MARK.length : size;
         long at = schema.length;
         boolean havePassed = true;
         while (at < end) {

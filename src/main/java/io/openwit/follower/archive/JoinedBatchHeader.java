@@ -2,7 +2,7 @@ package io.openwit.follower.archive;
 
 import static java.util.stream.Collectors.joining;
 
-import io.openwit.base.model.BatchOrigin;
+import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.follower.archive.CatalogueEntry.Archived;
@@ -23,9 +23,9 @@ record JoinedBatchHeader(List<Member> members) {
     private static final String KEY = "openwit.joined";
 
     /// @param note with 0 bytes
-    record Member(ArchivedBatchHeader note, Optional<BatchOrigin> origin) {
+    record Member(ArchivedBatchHeader note, Optional<GatewayBatchName> origin) {
         private String line() {
-            return note.text() + " " + origin.map(BatchOrigin::toString).orElse("");
+            return note.text() + " " + origin.map(GatewayBatchName::toString).orElse("");
         }
 
         private static Member parse(String line) {
@@ -33,7 +33,7 @@ record JoinedBatchHeader(List<Member> members) {
             String origin = fields[ArchivedBatchHeader.FIELDS - 1];
             return new Member(
                     ArchivedBatchHeader.parse(fields),
-                    origin.isEmpty() ? Optional.empty() : Optional.of(BatchOrigin.parse(origin)));
+                    origin.isEmpty() ? Optional.empty() : Optional.of(GatewayBatchName.parse(origin)));
         }
     }
 

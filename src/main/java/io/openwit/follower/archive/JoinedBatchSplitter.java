@@ -4,7 +4,7 @@ import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.follower.archive.CatalogueEntry.Archived;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.read.RowCopy;
+import io.openwit.wire.columnar.read.RowCopier;
 import io.openwit.wire.columnar.read.RowOpener;
 import io.openwit.wire.columnar.read.SealedRows;
 import java.io.IOException;
@@ -94,7 +94,7 @@ public final class JoinedBatchSplitter {
                 joined.entries(carrier.file(), carrier.offset(), (int) carrier.length()).iterator();
         int from = 0;
         for (JoinedBatchHeader.Member member : joined.members()) {
-            RowCopy copy = new RowCopy();
+            RowCopier copy = new RowCopier();
             copy.add(rows, from, from + member.note().rows());
             from += member.note().rows();
             ByteBuffer own = copy.seal(sealer);

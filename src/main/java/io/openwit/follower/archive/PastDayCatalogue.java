@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.function.Consumer;
 import java.util.logging.Logger;
 
-/// Changes the catalogue of a day that no [ArchiveDay] has open. Used by the archive's thread.
+/// Changes the catalogue of a day that no [ArchiveDayWriter] has open. Used by the archive's thread.
 final class PastDayCatalogue {
     private static final Logger LOG = Logger.getLogger(PastDayCatalogue.class.getName());
 

@@ -5,7 +5,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.follower.archive.ArchiveStream.Key;
 import io.openwit.follower.archive.JoinedBatchHeader.Member;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.read.RowCopy;
+import io.openwit.wire.columnar.read.RowCopier;
 import io.openwit.wire.columnar.read.RowOpener;
 import io.openwit.wire.columnar.read.SealedRows;
 import java.io.IOException;
@@ -76,7 +76,7 @@ final class SmallBatchJoiner {
         }
         batches.forEach(batch -> heldBytes -= batch.rows.remaining());
         for (int done = 0; done < batches.size();) {
-            RowCopy copy = new RowCopy();
+            RowCopier copy = new RowCopier();
             int end = done;
             while (batches.size() > 1 && end < batches.size() && add(key.signal(), batches.get(end), copy)) {
                 end++;
@@ -89,7 +89,7 @@ final class SmallBatchJoiner {
     }
 
     /// @return false if the batch expands beyond the limit, or differs from its header; it is then written as it is
-    private boolean add(Signal signal, Held batch, RowCopy copy) {
+    private boolean add(Signal signal, Held batch, RowCopier copy) {
         try {
             SealedRows rows = opener.open(signal, batch.rows.duplicate());
             if (rows.rows() != batch.member.note().rows()) {

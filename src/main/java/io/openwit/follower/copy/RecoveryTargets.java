@@ -1,7 +1,7 @@
 package io.openwit.follower.copy;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.erase.ErasureNotes;
+import io.openwit.base.erase.BucketErasureRecords;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.ErasedTenants;
@@ -13,7 +13,7 @@ import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.output.OutputService;
 import io.openwit.follower.output.StorageHandoffService;
 import io.openwit.follower.output.WalCopyReplayTarget;
-import io.openwit.follower.resend.AnsweredBatches;
+import io.openwit.follower.resend.ResendCheckpoint;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.ingest.IngestSettings;
@@ -34,7 +34,7 @@ import java.util.function.BiPredicate;
 /// DATA_DIR/wal-copy/NAME.answered    the batches that the output NAME has taken, so that a restart repeats none
 /// DATA_DIR/wal-copy/starts           see EarlierStartPositions
 /// DATA_DIR/wal-copy/foreign          see LiveEpochProbe
-/// DATA_DIR/wal-copy/skipped/         see SkippedRanges
+/// DATA_DIR/wal-copy/skipped/         see SkippedWalRanges
 /// ```
 final class RecoveryTargets implements WalCopyRecovery.Node, Closeable {
     static final String DIRECTORY = "wal-copy";
@@ -50,7 +50,7 @@ final class RecoveryTargets implements WalCopyRecovery.Node, Closeable {
     /// Taken at the start, before the WAL drops any file.
     private final Map<Wal.StartName, WalPosition> ends;
 
-    private final Map<String, AnsweredBatches> answered = new HashMap<>();
+    private final Map<String, ResendCheckpoint> answered = new HashMap<>();
     private boolean mayHaveFiles = true;
 
     /// @param passed the position before which no recipient needs a batch
@@ -90,7 +90,7 @@ final class RecoveryTargets implements WalCopyRecovery.Node, Closeable {
 
     @Override
     public BiPredicate<TenantId, BatchId> erasedEarlier(ObjectStore store) throws IOException {
-        return ErasureNotes.erasedBy(
+        return BucketErasureRecords.erasedBy(
                 wiring.get(NodeSettings.NODE_ID_KEY), store, wiring.get(IngestSettings.WAL_COPY_URL).orElseThrow());
     }
 
@@ -106,11 +106,11 @@ final class RecoveryTargets implements WalCopyRecovery.Node, Closeable {
         if (target.isEmpty()) {
             return WalCopyReplayTarget.closed("the configuration has no output with this name");
         }
-        AnsweredBatches known = answered.get(name);
+        ResendCheckpoint known = answered.get(name);
         if (known == null) {
             mayHaveFiles = true;
             disk.createDirectories(directory);
-            known = AnsweredBatches.open(disk, directory.resolve(name + ANSWERED), "output " + name);
+            known = ResendCheckpoint.open(disk, directory.resolve(name + ANSWERED), "output " + name);
             answered.put(name, known);
         }
         return target.get().remembering(known);

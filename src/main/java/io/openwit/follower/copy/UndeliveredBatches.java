@@ -22,7 +22,7 @@ record UndeliveredBatches(String name, Optional<Destination> endpoint, long firs
         return found;
     }
 
-    boolean includes(CopiedBatch batch) {
+    boolean includes(WalCopyBatch batch) {
         return endpoint.isPresent() ? batch.endpoint().equals(name) : batch.position() >= firstPosition;
     }
 

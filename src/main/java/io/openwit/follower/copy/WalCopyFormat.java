@@ -6,7 +6,7 @@ import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.BatchOrigin;
+import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.ObjectUrl;
@@ -51,7 +51,7 @@ final class WalCopyFormat {
     ///
     /// @param head empty if it is damaged
     /// @param damages a line for each damaged place
-    record Content(Optional<WalCopyHeader> head, List<CopiedBatch> batches, List<String> damages) {}
+    record Content(Optional<WalCopyHeader> head, List<WalCopyBatch> batches, List<String> damages) {}
 
     private interface Fields {
         void write(DataOutputStream out) throws IOException;
@@ -86,8 +86,8 @@ final class WalCopyFormat {
 
     /// Appends a batch with its rows, or nothing if this throws.
     ///
-    /// @param endpoint as in [CopiedBatch]
-    static void encode(Frame frame, String endpoint, ObjectBuffer into) throws IOException {
+    /// @param endpoint as in [WalCopyBatch]
+    static void encode(Frame frame, String endpoint, WalCopyBuffer into) throws IOException {
         ByteBuffer rows = frame.lentRows();
         BatchHeader header = frame.header();
         BitSet duplicates = frame.keep();
@@ -95,7 +95,7 @@ final class WalCopyFormat {
         byte[] mask = duplicates.toByteArray();
         into.add(section(out -> {
             out.writeUTF(frame.id().toString());
-            out.writeUTF(frame.origin().map(BatchOrigin::toString).orElse(""));
+            out.writeUTF(frame.origin().map(GatewayBatchName::toString).orElse(""));
             out.writeUTF(header.tenant().value());
             out.writeUTF(header.signal().label());
             out.writeUTF(endpoint);
@@ -130,7 +130,7 @@ final class WalCopyFormat {
     static Content read(InputStream object, WalCopyDirectory place, long number, boolean withBatches)
             throws IOException {
         DataInputStream in = new DataInputStream(new BufferedInputStream(object));
-        List<CopiedBatch> batches = new ArrayList<>();
+        List<WalCopyBatch> batches = new ArrayList<>();
         List<String> damages = new ArrayList<>();
         Optional<WalCopyHeader> head = Optional.empty();
         String lost = "all its batches are lost";
@@ -182,11 +182,11 @@ final class WalCopyFormat {
     }
 
     /// @return empty if the rows are damaged
-    private static Optional<CopiedBatch> batch(DataInputStream in, Consumer<String> damages) throws IOException {
+    private static Optional<WalCopyBatch> batch(DataInputStream in, Consumer<String> damages) throws IOException {
         DataInputStream fields = section(in);
         BatchId id = BatchId.parse(fields.readUTF());
-        Optional<BatchOrigin> origin =
-                Optional.of(fields.readUTF()).filter(text -> !text.isEmpty()).map(BatchOrigin::parse);
+        Optional<GatewayBatchName> origin =
+                Optional.of(fields.readUTF()).filter(text -> !text.isEmpty()).map(GatewayBatchName::parse);
         TenantId tenant = new TenantId(fields.readUTF());
         Signal signal = Signal.ofLabel(fields.readUTF());
         String endpoint = fields.readUTF();
@@ -200,7 +200,7 @@ final class WalCopyFormat {
             return Optional.empty();
         }
         return Optional.of(
-                new CopiedBatch(id, origin, tenant, signal, endpoint, position, keep, ByteBuffer.wrap(sealed)));
+                new WalCopyBatch(id, origin, tenant, signal, endpoint, position, keep, ByteBuffer.wrap(sealed)));
     }
 
     private static DataInputStream section(DataInputStream in) throws IOException {

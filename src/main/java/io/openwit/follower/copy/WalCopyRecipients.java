@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 /// Storage and the outputs of a running node, as far as the copy has to know them. Thread-safe.
 ///
-/// @param endpointOf gives [CopiedBatch#endpoint]
+/// @param endpointOf gives [WalCopyBatch#endpoint]
 /// @param handoffs for each endpoint, the position before which it needs no batch
 /// @param outputs the same for each output, by its name
 public record WalCopyRecipients(

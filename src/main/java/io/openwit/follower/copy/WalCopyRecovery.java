@@ -239,7 +239,7 @@ public final class WalCopyRecovery implements Stepper {
             WalCopyHeader head = reader.head().get();
             long kept = node.keptOf(place);
             long first = head.end() <= kept ? head.number() + 1 : start.floor();
-            Predicate<CopiedBatch> isLost =
+            Predicate<WalCopyBatch> isLost =
                     batch -> batch.position() >= kept && !erased.test(batch.tenant(), batch.id());
             for (UndeliveredBatches undeliveredBatches : UndeliveredBatches.all(head)) {
                 try {
@@ -257,7 +257,7 @@ public final class WalCopyRecovery implements Stepper {
     }
 
     private void replay(WalCopyReader reader, UndeliveredBatches undeliveredBatches, long first,
-            Predicate<CopiedBatch> isLost)
+            Predicate<WalCopyBatch> isLost)
             throws IOException, InterruptedException {
         WalCopyDirectory place = reader.start().place();
         Map<String, Long> numbers = reached.computeIfAbsent(place, _ -> new HashMap<>());

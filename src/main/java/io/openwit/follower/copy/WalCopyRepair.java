@@ -27,14 +27,14 @@ public final class WalCopyRepair {
 
     private final WalCopyDirectory place;
     private final List<Skipper> skippers;
-    private final SkippedRanges ofCopy;
+    private final SkippedWalRanges ofCopy;
     private final Alarms alarms;
 
     /// A recipient with the ranges that it has skipped.
     public sealed interface Skipper {
-        SkippedRanges skipped();
+        SkippedWalRanges skipped();
 
-        record Endpoint(Destination to, SkippedRanges skipped) implements Skipper {
+        record Endpoint(Destination to, SkippedWalRanges skipped) implements Skipper {
             @Override
             public String toString() {
                 return "endpoint " + to.name();
@@ -42,7 +42,7 @@ public final class WalCopyRepair {
         }
 
         /// An output also has a gap of its own for each record.
-        record Output(OutputDirectory files, SkippedRanges skipped) implements Skipper {
+        record Output(OutputDirectory files, SkippedWalRanges skipped) implements Skipper {
             @Override
             public String toString() {
                 return "output " + files.name();
@@ -52,7 +52,7 @@ public final class WalCopyRepair {
 
     /// @param place of the present start
     /// @param ofCopy what the [WalCopyWriter] has skipped itself
-    public WalCopyRepair(WalCopyDirectory place, List<Skipper> skippers, SkippedRanges ofCopy, Alarms alarms) {
+    public WalCopyRepair(WalCopyDirectory place, List<Skipper> skippers, SkippedWalRanges ofCopy, Alarms alarms) {
         this.place = place;
         this.skippers = List.copyOf(skippers);
         this.ofCopy = ofCopy;
@@ -148,7 +148,7 @@ public final class WalCopyRepair {
                 return;
             }
             isReached |= first > reader.start().floor();
-            Predicate<CopiedBatch> isSkipped = batch -> {
+            Predicate<WalCopyBatch> isSkipped = batch -> {
                 isReached |= batch.position() < span.end();
                 Long from = ranges.floorKey(batch.position());
                 return from != null && batch.position() < Math.min(kept, ranges.getOrDefault(from, from));
@@ -162,7 +162,7 @@ public final class WalCopyRepair {
                     .run(new WalCopyReplay.Part(first, end, isSkipped.and(shareOf(reader))), _ -> {});
         }
 
-        private Predicate<CopiedBatch> shareOf(WalCopyReader reader) {
+        private Predicate<WalCopyBatch> shareOf(WalCopyReader reader) {
             if (!(skipper instanceof Skipper.Endpoint endpoint)) {
                 return _ -> true;
             }

@@ -4,7 +4,7 @@ import io.openwit.base.model.MalformedBatchException;
 import io.openwit.follower.copy.WalCopyFormat.Content;
 import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.SelectedRows;
-import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.handoff.select.OutputSelection;
 import io.openwit.follower.resend.BatchSource;
 import io.openwit.follower.resend.Resend;
 import io.openwit.follower.resend.ResendTarget;
@@ -28,7 +28,7 @@ final class WalCopyReplay implements BatchSource {
 
     private final WalCopyReader reader;
     private final Part part;
-    private final Selection selection;
+    private final OutputSelection selection;
     private final ResendTarget to;
     private final Rounds rounds;
     private long roundBytes;
@@ -39,7 +39,7 @@ final class WalCopyReplay implements BatchSource {
     ///
     /// @param first the first object that may have some
     /// @param end the number behind the last such object
-    record Part(long first, long end, Predicate<CopiedBatch> isUndelivered) {}
+    record Part(long first, long end, Predicate<WalCopyBatch> isUndelivered) {}
 
     interface Rounds {
         /// Every batch that was sent has its answer, and the objects before this number have no others.
@@ -52,7 +52,7 @@ final class WalCopyReplay implements BatchSource {
         this.rounds = rounds;
         // Rows are selected here, together with the removal of duplicates. State files index the selected rows.
         selection = target.selection();
-        to = new ResendTarget(Selection.ALL, target.connector());
+        to = new ResendTarget(OutputSelection.ALL, target.connector());
     }
 
     /// The recipient, as the loop knows it.
@@ -89,7 +89,7 @@ final class WalCopyReplay implements BatchSource {
     }
 
     private void offerObject(long number, Content content, Resend resend) throws IOException, InterruptedException {
-        for (CopiedBatch batch : content.batches()) {
+        for (WalCopyBatch batch : content.batches()) {
             if (part.isUndelivered.test(batch) && selection.takes(batch.tenant(), batch.signal())) {
                 offer(batch, resend);
             }
@@ -109,7 +109,7 @@ final class WalCopyReplay implements BatchSource {
         }
     }
 
-    private void offer(CopiedBatch batch, Resend resend) throws IOException, InterruptedException {
+    private void offer(WalCopyBatch batch, Resend resend) throws IOException, InterruptedException {
         try {
             SelectedRows rows = resend.filter().of(batch.signal(), batch.sealed(), batch.keep(), selection);
             if (rows.count() > 0 && resend.wants(batch.id())) {

@@ -135,7 +135,7 @@ public final class WalCopyService implements FollowerService {
         wal.followers().begin(WalCopyWriter.NAME,
                 new WalPosition(Math.min(recipients.passed(), wal.durable().bytes())));
         follower = wal.follower(WalCopyWriter.NAME, true);
-        SkippedRanges ofCopy = new SkippedRanges(disk, directory.resolve(SKIPPED), follower, wal.start());
+        SkippedWalRanges ofCopy = new SkippedWalRanges(disk, directory.resolve(SKIPPED), follower, wal.start());
         copy = new WalCopyWriter(
                 place, around.store, follower, recipients, ofCopy,
                 node.awaitCopy()::copied, wiring.virtualThreads(), wiring.clocks(), wiring.randomOfOneThread(),
@@ -167,8 +167,9 @@ public final class WalCopyService implements FollowerService {
         outputs.repairedBy(this::isRepairing);
     }
 
-    private static SkippedRanges watch(Disk disk, Path directory, Handoff handoff, Wal wal) throws IOException {
-        SkippedRanges skipped = new SkippedRanges(disk, directory.resolve(SKIPPED), handoff.follower(), wal.start());
+    private static SkippedWalRanges watch(Disk disk, Path directory, Handoff handoff, Wal wal) throws IOException {
+        SkippedWalRanges skipped =
+                new SkippedWalRanges(disk, directory.resolve(SKIPPED), handoff.follower(), wal.start());
         handoff.keepDamageIn(skipped);
         return skipped;
     }

@@ -5,8 +5,8 @@ import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.stepper.Wakeup;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.base.telemetry.LoopTimes.State;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.base.telemetry.ThreadLoopTimes.State;
 import io.openwit.follower.copy.WalCopyHeader.OutputMark;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.wal.FollowerCursor;
@@ -40,7 +40,7 @@ public final class WalCopyWriter implements Stepper {
     static final long GATHER_NANOS = 100_000_000L;
 
     /// No further batch is read while this many bytes wait for the store.
-    static final long MAX_BYTES = (long) UploadWindow.MAX_OBJECTS * OBJECT_BYTES;
+    static final long MAX_BYTES = (long) ConcurrentUploads.MAX_OBJECTS * OBJECT_BYTES;
 
     /// After this time without batches, an object without any confirms the last one, and tells how far the outputs are.
     static final long NEWS_NANOS = 1_000_000_000L;
@@ -51,18 +51,18 @@ public final class WalCopyWriter implements Stepper {
     private final WalCopyDirectory place;
     private final FollowerCursor follower;
     private final WalCopyRecipients recipients;
-    private final SkippedRanges skipped;
+    private final SkippedWalRanges skipped;
     private final LongConsumer onCopied;
     private final Clocks clocks;
     private final Telemetry telemetry;
-    private final UploadWindow uploads;
+    private final ConcurrentUploads uploads;
     private final ObjectEndPositions ends = new ObjectEndPositions();
     private final Deque<byte[]> freeChunks = new ArrayDeque<>();
     private final Wakeup uploadEnded = new Wakeup();
 
     /// The batches of the next object.
-    private ObjectBuffer open = new ObjectBuffer(freeChunks);
-    private List<Upload.Arrived> batches = new ArrayList<>();
+    private WalCopyBuffer open = new WalCopyBuffer(freeChunks);
+    private List<WalCopyUpload.Arrived> batches = new ArrayList<>();
 
     /// The position behind the last frame that was read, and behind the last one that was packed.
     private WalPosition readTo;
@@ -100,7 +100,7 @@ public final class WalCopyWriter implements Stepper {
             ObjectStore store,
             FollowerCursor follower,
             WalCopyRecipients recipients,
-            SkippedRanges skipped,
+            SkippedWalRanges skipped,
             LongConsumer onCopied,
             Executor executor,
             Clocks clocks,
@@ -113,7 +113,7 @@ public final class WalCopyWriter implements Stepper {
         this.onCopied = onCopied;
         this.clocks = clocks;
         this.telemetry = telemetry;
-        uploads = new UploadWindow(place, store, executor, this::wake, random, telemetry);
+        uploads = new ConcurrentUploads(place, store, executor, this::wake, random, telemetry);
         readTo = follower.durable();
         long now = clocks.monotonicNanos();
         lastBegunNanos = now - GATHER_NANOS;
@@ -187,7 +187,7 @@ public final class WalCopyWriter implements Stepper {
     }
 
     private void passStored() {
-        for (Upload stored = uploads.takeStored(); stored != null; stored = uploads.takeStored()) {
+        for (WalCopyUpload stored = uploads.takeStored(); stored != null; stored = uploads.takeStored()) {
             ends.add(stored.head.number(), stored.head.end());
             lastStored = stored.head.number();
             follower.advance(stored.covers);
@@ -257,7 +257,7 @@ public final class WalCopyWriter implements Stepper {
     private void add(Frame frame) throws IOException {
         if (!frame.headerOnly() && !frame.isErased()) {
             WalCopyFormat.encode(frame, recipients.endpointOf().apply(frame), open);
-            batches.add(new Upload.Arrived(frame.id(), frame.arrivalNanos()));
+            batches.add(new WalCopyUpload.Arrived(frame.id(), frame.arrivalNanos()));
             packedTo = frame.end().bytes();
         }
         readTo = frame.end();
@@ -295,13 +295,14 @@ public final class WalCopyWriter implements Stepper {
                 .map(each -> new OutputMark(each.getKey(), each.getValue(), ends.firstFrom(each.getValue())))
                 .toList();
         WalCopyHeader head = new WalCopyHeader(lastBegun + 1, lastStored, packedTo, recipients.endpoints(), outputs);
-        uploads.add(new Upload(head, WalCopyFormat.encode(place, head, batches.size()), open, batches, readTo, now));
+        uploads.add(
+                new WalCopyUpload(head, WalCopyFormat.encode(place, head, batches.size()), open, batches, readTo, now));
         lastBegun = head.number();
         toldPositions = positions;
         hasUnconfirmed = !batches.isEmpty();
         // A batch that follows an object without any does not wait.
         lastBegunNanos = hasUnconfirmed ? now : now - GATHER_NANOS;
-        open = new ObjectBuffer(freeChunks);
+        open = new WalCopyBuffer(freeChunks);
         batches = new ArrayList<>();
     }
 

@@ -3,7 +3,7 @@ package io.openwit.follower.deadletter;
 import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.deadletter.RedriveResult;
-import io.openwit.base.disk.PacedScrub;
+import io.openwit.base.disk.ScrubPacer;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.telemetry.Metrics;
@@ -104,7 +104,7 @@ public final class RecipientDeadLetters {
     void start(StepperThreads.Group threads, Metrics metrics) {
         threads.start(
                 "dead-letter-scrub" + suffix(),
-                new PacedScrub(deadLetters, clocks, metrics.deadLetterBytesScrubbed::inc));
+                new ScrubPacer(deadLetters, clocks, metrics.deadLetterBytesScrubbed::inc));
         timed.ifPresent(redrive -> threads.start("dead-letter-sender" + suffix(), redrive));
     }
 

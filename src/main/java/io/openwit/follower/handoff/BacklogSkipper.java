@@ -53,7 +53,7 @@ public final class BacklogSkipper {
         }
         long first = backlog.follower.doneBytes();
         long end = policy.gapEnd(first);
-        List<? extends Delivery> dropped = backlog.window.unansweredBefore(end);
+        List<? extends BatchDelivery> dropped = backlog.window.unansweredBefore(end);
         long readTo = Math.max(backlog.reader.readTo().bytes(), first);
         List<WalRange> ranges = new ArrayList<>();
         dropped.forEach(delivery -> extend(ranges, delivery.position.bytes(), delivery.end().bytes()));

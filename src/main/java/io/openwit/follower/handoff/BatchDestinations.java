@@ -50,8 +50,8 @@ public final class BatchDestinations {
     /// @throws IOException the disk failed, there are too many endpoints, or the file is damaged and there are several
     ///     endpoints; the message says what to do
     public static BatchDestinations open(Disk disk, Path directory, Wal wal, List<Destination> now) throws IOException {
-        Path path = directory.resolve(EndpointFile.NAME);
-        String before = EndpointFile.read(disk, path);
+        Path path = directory.resolve(EndpointListFile.NAME);
+        String before = EndpointListFile.read(disk, path);
         BatchDestinations destinations = new BatchDestinations(erasOf(path, before, wal, now));
         if (destinations.eras.isEmpty()) {
             destinations.eras.put(firstOfAll(wal), EndpointList.of(now));
@@ -76,8 +76,8 @@ public final class BatchDestinations {
     /// @return empty if there are none, as in the WAL of an earlier release
     /// @throws IllegalArgumentException the file is damaged; the message says how
     static Optional<BatchDestinations> peek(Disk disk, Path directory) throws IOException {
-        Path path = directory.resolve(EndpointFile.NAME);
-        TreeMap<Long, EndpointList> eras = parse(EndpointFile.read(disk, path));
+        Path path = directory.resolve(EndpointListFile.NAME);
+        TreeMap<Long, EndpointList> eras = parse(EndpointListFile.read(disk, path));
         return eras.isEmpty() ? Optional.empty() : Optional.of(new BatchDestinations(eras));
     }
 
@@ -114,9 +114,9 @@ public final class BatchDestinations {
 
     private static TreeMap<Long, EndpointList> parse(String text) {
         TreeMap<Long, EndpointList> eras = new TreeMap<>();
-        for (String line : EndpointFile.lines(text)) {
+        for (String line : EndpointListFile.lines(text)) {
             String[] words = line.split(" ");
-            eras.put(Long.parseLong(words[0]), EndpointList.of(EndpointFile.endpoints(words, 1)));
+            eras.put(Long.parseLong(words[0]), EndpointList.of(EndpointListFile.endpoints(words, 1)));
         }
         return eras;
     }
@@ -252,8 +252,8 @@ public final class BatchDestinations {
     }
 
     private String text() {
-        return EndpointFile.text(eras.entrySet().stream()
-                .map(era -> era.getKey() + " " + EndpointFile.words(era.getValue().endpoints()))
+        return EndpointListFile.text(eras.entrySet().stream()
+                .map(era -> era.getKey() + " " + EndpointListFile.words(era.getValue().endpoints()))
                 .toList());
     }
 }

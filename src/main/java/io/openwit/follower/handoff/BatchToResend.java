@@ -1,11 +1,11 @@
 package io.openwit.follower.handoff;
 
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.BatchOrigin;
+import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.handoff.select.OutputSelection;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
@@ -16,7 +16,7 @@ import java.util.Optional;
 /// @param origin the name that the gateway gave to the batch
 /// @param sealed its dictionaries and its record batch, from position to limit; not changed any more
 public record BatchToResend(
-        BatchId id, Optional<BatchOrigin> origin, TenantId tenant, Signal signal, int rows, ByteBuffer sealed) {
+        BatchId id, Optional<GatewayBatchName> origin, TenantId tenant, Signal signal, int rows, ByteBuffer sealed) {
     public BitSet allRows() {
         BitSet all = new BitSet();
         all.set(0, rows);
@@ -33,7 +33,7 @@ public record BatchToResend(
         BitSet left = allRows();
         left.andNot(taken);
         try {
-            return with(new DuplicateRowFilter().of(signal, sealed.duplicate(), left, Selection.ALL));
+            return with(new DuplicateRowFilter().of(signal, sealed.duplicate(), left, OutputSelection.ALL));
         } catch (MalformedBatchException e) {
             throw new IOException("the rows of batch " + id + " cannot be opened again", e);
         }

@@ -4,7 +4,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import java.nio.ByteBuffer;
 
 /// Converts between a sealed batch and the Arrow stream in a dead letter.
@@ -13,8 +13,8 @@ public final class DeadLetterCodec {
 
     /// A copy of the dictionaries and the record batch, between the schema and the end mark.
     public static ByteBuffer of(Signal signal, ByteBuffer sealed) {
-        byte[] schema = Schemas.schemaMessage(signal);
-        byte[] end = Schemas.endMark();
+        byte[] schema = ArrowSchemas.schemaMessage(signal);
+        byte[] end = ArrowSchemas.endMark();
         ByteBuffer stream = ByteBuffer.allocate(schema.length + sealed.remaining() + end.length);
         return stream.put(schema).put(sealed.duplicate()).put(end).flip();
     }
@@ -24,7 +24,7 @@ public final class DeadLetterCodec {
     ///
     /// @throws MalformedBatchException this is no such stream
     public static ByteBuffer messages(ByteBuffer stream) throws MalformedBatchException {
-        int end = Schemas.endMark().length;
+        int end = ArrowSchemas.endMark().length;
         long schema =
                 stream.remaining() < 2 * end ? -1 : end + (long) stream.duplicate().order(LITTLE_ENDIAN).getInt(4);
         if (schema < end || schema > stream.remaining() - end) {

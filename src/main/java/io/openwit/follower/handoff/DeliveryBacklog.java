@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
 /// Owned by the handoff's thread, except for [#news].
 ///
 /// @param <D> what the protocol keeps of a batch
-public final class DeliveryBacklog<D extends Delivery> {
+public final class DeliveryBacklog<D extends BatchDelivery> {
     public final FollowerCursor follower;
     public final Recipient recipient;
-    public final BatchReader reader;
+    public final HandoffBatchReader reader;
     public final DeliveryWindow<D> window;
     public final DeadLetterWriter deadLetters;
     public final Clocks clocks;
@@ -45,7 +45,7 @@ public final class DeliveryBacklog<D extends Delivery> {
         this.clocks = clocks;
         this.random = random;
         this.telemetry = telemetry;
-        reader = new BatchReader(follower);
+        reader = new HandoffBatchReader(follower);
         window = new DeliveryWindow<>(maxBatches, follower);
         this.deadLetters = new DeadLetterWriter(deadLetters, deadLetterThreads, this::news);
     }

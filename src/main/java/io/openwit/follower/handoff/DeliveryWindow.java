@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The batches from the oldest unanswered one to the last that was read, in WAL order. The follower's position stands
 /// at its beginning. Owned by the handoff's thread.
-public final class DeliveryWindow<D extends Delivery> {
+public final class DeliveryWindow<D extends BatchDelivery> {
     private final int limit;
     private final FollowerCursor follower;
     private final ArrayDeque<D> deliveries = new ArrayDeque<>();

@@ -2,10 +2,10 @@ package io.openwit.follower.handoff;
 
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.handoff.select.OutputSelection;
 import io.openwit.wal.Frame;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.read.RowCopy;
+import io.openwit.wire.columnar.read.RowCopier;
 import io.openwit.wire.columnar.read.RowOpener;
 import io.openwit.wire.columnar.read.SealedMessages;
 import io.openwit.wire.columnar.read.SealedRows;
@@ -29,7 +29,7 @@ public final class DuplicateRowFilter {
     public ByteBuffer of(Frame frame) throws IOException, MalformedBatchException {
         ByteBuffer rows = frame.lentRows();
         return frame.hasDuplicates()
-                ? RowCopy.keep(openOnce(frame.header().signal(), rows), frame.keep(), sealer)
+                ? RowCopier.keep(openOnce(frame.header().signal(), rows), frame.keep(), sealer)
                 : rows;
     }
 
@@ -38,7 +38,7 @@ public final class DuplicateRowFilter {
     /// @param sealed the result may share its bytes
     /// @param wanted loses the rows that are not selected
     /// @throws MalformedBatchException the rows are not what was sealed
-    public SelectedRows of(Signal signal, ByteBuffer sealed, BitSet wanted, Selection selection)
+    public SelectedRows of(Signal signal, ByteBuffer sealed, BitSet wanted, OutputSelection selection)
             throws MalformedBatchException {
         SealedRows opened = selection.looksAtRows(signal) ? opener.open(signal, sealed) : null;
         if (opened != null) {
@@ -52,7 +52,7 @@ public final class DuplicateRowFilter {
             return new SelectedRows(sealed, count);
         }
         SealedRows rows = opened == null ? openOnce(signal, sealed) : opened;
-        return new SelectedRows(RowCopy.keep(rows, wanted, sealer), count);
+        return new SelectedRows(RowCopier.keep(rows, wanted, sealer), count);
     }
 
     /// Duplicates are rare, so no memory is kept for the next batch that has some.

@@ -55,12 +55,12 @@ public final class EndpointHistory {
             }
             return new Period(
                     words[0], Long.parseLong(words[1]), Long.parseLong(words[2]), Long.parseLong(words[3]),
-                    EndpointList.of(EndpointFile.endpoints(words, 4)));
+                    EndpointList.of(EndpointListFile.endpoints(words, 4)));
         }
 
         String line() {
             return node + " " + firstEpoch + " " + lastEpoch + " " + firstPosition + " "
-                    + EndpointFile.words(list.endpoints());
+                    + EndpointListFile.words(list.endpoints());
         }
 
         boolean covers(BatchId id, long position) {
@@ -109,9 +109,9 @@ public final class EndpointHistory {
     }
 
     private static EndpointHistory recorded(Disk disk, Path archive, Consumer<String> damages) throws IOException {
-        Path path = archive.resolve(EndpointFile.NAME);
+        Path path = archive.resolve(EndpointListFile.NAME);
         try {
-            return ofLines(EndpointFile.lines(EndpointFile.read(disk, path)));
+            return ofLines(EndpointListFile.lines(EndpointListFile.read(disk, path)));
         } catch (IllegalArgumentException e) {
             damages.accept(damage(path, e));
             return NONE;
@@ -168,7 +168,7 @@ public final class EndpointHistory {
         try {
             stored = firstEpoch > lastEpoch ? Optional.empty() : BatchDestinations.peek(disk, wal);
         } catch (IllegalArgumentException e) {
-            damages.accept(damage(wal.resolve(EndpointFile.NAME), e));
+            damages.accept(damage(wal.resolve(EndpointListFile.NAME), e));
             return this;
         }
         if (stored.isEmpty()) {
@@ -228,7 +228,7 @@ public final class EndpointHistory {
     /// Replaces the file in the archive. It is on disk when this returns.
     public void write(Disk disk, Path archive) throws IOException {
         disk.createDirectories(archive);
-        disk.replaceText(archive.resolve(EndpointFile.NAME), EndpointFile.text(lines()));
+        disk.replaceText(archive.resolve(EndpointListFile.NAME), EndpointListFile.text(lines()));
     }
 
     /// The endpoint that a batch belongs to, with its last address; empty if it is unknown.

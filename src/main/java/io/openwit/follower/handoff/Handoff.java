@@ -7,8 +7,8 @@ import io.openwit.base.stepper.Backoff;
 import io.openwit.base.stepper.FollowerPacer;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.base.telemetry.LoopTimes.State;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.base.telemetry.ThreadLoopTimes.State;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import java.io.IOException;
@@ -52,7 +52,7 @@ public final class Handoff implements Stepper, AutoCloseable {
 
     private final DeliveryBacklog<?> backlog;
     private final FollowerCursor follower;
-    private final BatchReader reader;
+    private final HandoffBatchReader reader;
     private final DeliveryWindow<?> window;
     private final HandoffProtocol protocol;
     private final Telemetry telemetry;
@@ -229,7 +229,7 @@ public final class Handoff implements Stepper, AutoCloseable {
             return;
         }
         erasuresSeen = changes;
-        for (Delivery delivery : window.unansweredBefore(Long.MAX_VALUE)) {
+        for (BatchDelivery delivery : window.unansweredBefore(Long.MAX_VALUE)) {
             if (!delivery.isDone() && erased.covers(delivery.tenant, delivery.id)) {
                 protocol.drop(delivery.id);
             }
@@ -251,7 +251,7 @@ public final class Handoff implements Stepper, AutoCloseable {
             return false;
         }
         try {
-            Delivery delivery = window.find(request.batch);
+            BatchDelivery delivery = window.find(request.batch);
             Frame frame = delivery == null || delivery.isDone() ? null : reader.again(delivery);
             if (frame == null || !request.maySetAside.test(frame.header().tenant())) {
                 request.result.complete(new SetAsideResult.NotWaiting());

@@ -1,21 +1,21 @@
 package io.openwit.follower.handoff;
 
-import static io.openwit.base.keys.ValueType.BOOLEAN;
-import static io.openwit.base.keys.ValueType.DURATION_TEXT;
-import static io.openwit.base.keys.ValueType.GIB;
-import static io.openwit.base.keys.ValueType.MIB;
-import static io.openwit.base.keys.ValueType.PATH;
-import static io.openwit.base.keys.ValueType.TEXT;
-import static io.openwit.base.keys.ValueType.choice;
-import static io.openwit.base.keys.ValueType.integer;
-import static io.openwit.base.keys.ValueType.list;
-import static io.openwit.base.keys.ValueType.optional;
-import static io.openwit.base.keys.ValueType.size;
+import static io.openwit.base.keys.ConfigValueType.BOOLEAN;
+import static io.openwit.base.keys.ConfigValueType.DURATION_TEXT;
+import static io.openwit.base.keys.ConfigValueType.GIB;
+import static io.openwit.base.keys.ConfigValueType.MIB;
+import static io.openwit.base.keys.ConfigValueType.PATH;
+import static io.openwit.base.keys.ConfigValueType.TEXT;
+import static io.openwit.base.keys.ConfigValueType.choice;
+import static io.openwit.base.keys.ConfigValueType.integer;
+import static io.openwit.base.keys.ConfigValueType.list;
+import static io.openwit.base.keys.ConfigValueType.optional;
+import static io.openwit.base.keys.ConfigValueType.size;
 
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.KeySection;
+import io.openwit.base.keys.ConfigKeySection;
 import io.openwit.base.process.Wiring;
-import io.openwit.base.tls.TlsKeys;
+import io.openwit.base.tls.TlsConfigKeys;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.follower.handoff.HandoffConfig.Compression;
 import java.nio.file.Path;
@@ -25,7 +25,7 @@ import java.util.Optional;
 
 /// The keys for the handoff to storage.
 public final class HandoffSettings {
-    public static final KeySection SECTION = new KeySection();
+    public static final ConfigKeySection SECTION = new ConfigKeySection();
 
     public static final ConfigKey<Boolean> HANDOFF_ENABLED = SECTION.key(
             "handoff.enabled", BOOLEAN, true,
@@ -43,12 +43,12 @@ public final class HandoffSettings {
     public static final ConfigKey<Optional<Path>> FLIGHT_TOKEN_FILE = SECTION.key(
             "handoff.flight.token_file", optional(PATH), Optional.empty(),
             "file with the token that the Flight servers ask for");
-    public static final TlsKeys FLIGHT_TLS = new TlsKeys(
-            TlsKeys.usesTls(SECTION, "handoff.flight.tls",
+    public static final TlsConfigKeys FLIGHT_TLS = new TlsConfigKeys(
+            TlsConfigKeys.usesTls(SECTION, "handoff.flight.tls",
                     "whether the Flight servers use TLS, as with grpc+tls://host:9401"),
-            TlsKeys.clientCertificate(SECTION, "handoff.flight.cert_path", "this node"),
-            TlsKeys.clientKey(SECTION, "handoff.flight.key_path", "handoff.flight.cert_path"),
-            TlsKeys.authorities(SECTION, "handoff.flight.ca_path", "the Flight servers"));
+            TlsConfigKeys.clientCertificate(SECTION, "handoff.flight.cert_path", "this node"),
+            TlsConfigKeys.clientKey(SECTION, "handoff.flight.key_path", "handoff.flight.cert_path"),
+            TlsConfigKeys.authorities(SECTION, "handoff.flight.ca_path", "the Flight servers"));
     public static final ConfigKey<Acknowledge> FLIGHT_ACKNOWLEDGE = SECTION.key(
             "handoff.flight.acknowledge", choice(Acknowledge.class), Acknowledge.PER_BATCH,
             "per_batch: the Flight server answers each batch with a PutResult that has the batch id; per_stream: the"

@@ -2,7 +2,7 @@ package io.openwit.follower.handoff;
 
 import io.grpc.ManagedChannel;
 import io.openwit.base.model.BatchId;
-import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.FlightBatchMetadata;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -13,8 +13,8 @@ import java.util.function.Supplier;
 public record LocalStorageConnection(Supplier<ManagedChannel> connect, Predicate<BatchId> isOwnOrigin) {
     /// Whether this process has sealed the rows that it sends. Storage checks all others: those of other gateways, of
     /// earlier starts, and of dead letters.
-    public boolean isSealedHere(BatchMetadata metadata) {
-        return metadata.senderEpoch() != BatchMetadata.REPLAY
+    public boolean isSealedHere(FlightBatchMetadata metadata) {
+        return metadata.senderEpoch() != FlightBatchMetadata.REPLAY
                 && metadata.origin().filter(origin -> isOwnOrigin.test(origin.name())).isPresent();
     }
 }

@@ -3,7 +3,7 @@ package io.openwit.follower.handoff;
 import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Metrics;
-import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.handoff.select.OutputSelection;
 import io.openwit.wal.Frame;
 import java.util.Locale;
 import java.util.function.Predicate;
@@ -27,7 +27,7 @@ public sealed interface Recipient {
     /// Whether the recipient may get rows of this batch.
     boolean takes(Frame frame);
 
-    Selection selection();
+    OutputSelection selection();
 
     void count(Signal signal, Result result, long rows);
 
@@ -52,8 +52,8 @@ public sealed interface Recipient {
         }
 
         @Override
-        public Selection selection() {
-            return Selection.ALL;
+        public OutputSelection selection() {
+            return OutputSelection.ALL;
         }
 
         /// Storage counts its rows itself.
@@ -77,7 +77,7 @@ public sealed interface Recipient {
     }
 
     /// An entry of `outputs`.
-    record Output(String name, String endpoint, Selection selection, Metrics metrics) implements Recipient {
+    record Output(String name, String endpoint, OutputSelection selection, Metrics metrics) implements Recipient {
         @Override
         public String subject() {
             return name;

@@ -62,7 +62,7 @@ public final class UndeliveredWalBatches {
     /// list of endpoints, or has released their followers.
     public static boolean hasHandoff(Disk disk, WalVerifier wal) throws IOException {
         return wal.followers().keySet().stream().anyMatch(Destination::isFollower)
-                || disk.exists(wal.directory().resolve(EndpointFile.NAME))
+                || disk.exists(wal.directory().resolve(EndpointListFile.NAME))
                         && wal.released().stream().noneMatch(Destination::isFollower);
     }
 

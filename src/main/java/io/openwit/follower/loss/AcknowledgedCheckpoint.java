@@ -1,6 +1,6 @@
 package io.openwit.follower.loss;
 
-import io.openwit.follower.metastore.BatchHistory.Listed;
+import io.openwit.follower.metastore.PostgresBatchHistory.Listed;
 import java.time.Instant;
 
 /// How far an endpoint had acknowledged batches when its storage was last seen without a new start.

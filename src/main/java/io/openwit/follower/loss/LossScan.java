@@ -5,10 +5,10 @@ import io.openwit.base.model.ErasedTenants;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.EndpointHistory;
 import io.openwit.follower.loss.LostBatchCounter.Copy;
-import io.openwit.follower.metastore.BatchHistory.Cursor;
-import io.openwit.follower.metastore.BatchHistory.Listed;
-import io.openwit.follower.metastore.BatchHistory.Logs;
-import io.openwit.follower.metastore.BatchHistory.Page;
+import io.openwit.follower.metastore.PostgresBatchHistory.Cursor;
+import io.openwit.follower.metastore.PostgresBatchHistory.Listed;
+import io.openwit.follower.metastore.PostgresBatchHistory.Logs;
+import io.openwit.follower.metastore.PostgresBatchHistory.Page;
 import io.openwit.wire.flight.BatchLookup.Answer;
 import io.openwit.wire.flight.BatchLookup.Wanted;
 import java.io.IOException;
@@ -69,7 +69,7 @@ final class LossScan {
     private Optional<Cursor> cursor;
     private boolean hasReadAll;
 
-    LossScan(boolean isSearch, Logs logs, WatchedNode node, Map<String, EndpointSnapshot> snapshots,
+    LossScan(boolean isSearch, Logs logs, LossWatchNode node, Map<String, EndpointSnapshot> snapshots,
             LossWatchState watchState) {
         this.isSearch = isSearch;
         this.logs = logs;
@@ -165,7 +165,7 @@ final class LossScan {
     /// The batches that the endpoint has. It is asked for all batches of lost WALs, because the list of endpoints may
     /// have changed since.
     private static List<BatchId> askFor(Map<Listed, String> subjects, EndpointSnapshot snapshot) throws IOException {
-        WatchedEndpoint endpoint = snapshot.endpoint();
+        LossWatchEndpoint endpoint = snapshot.endpoint();
         List<Wanted> wanted = subjects.entrySet().stream()
                 .filter(each -> each.getValue().equals(LostBatchRange.WAL)
                         || each.getValue().equals(endpoint.follower()))

@@ -4,9 +4,9 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
-import io.openwit.follower.metastore.BatchHistory;
-import io.openwit.follower.metastore.BatchHistory.Cursor;
-import io.openwit.follower.metastore.BatchHistory.Logs;
+import io.openwit.follower.metastore.PostgresBatchHistory;
+import io.openwit.follower.metastore.PostgresBatchHistory.Cursor;
+import io.openwit.follower.metastore.PostgresBatchHistory.Logs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -35,8 +35,8 @@ public final class LossWatch extends PagedBatchScan {
     /// The pause before a recount is this many times the duration of the last scan.
     private static final int RECOUNT_PAUSES = 5;
 
-    private final WatchedNode node;
-    private final BatchHistory history;
+    private final LossWatchNode node;
+    private final PostgresBatchHistory history;
     private final LossWatchState watchState;
     private final LossAlarms alarms;
     private final List<StorageRestartProbe> probes;
@@ -54,7 +54,7 @@ public final class LossWatch extends PagedBatchScan {
     /// Raises the alarms that stood when the node stopped. Call this before the handoff starts.
     ///
     /// @throws IOException the directory `losses` cannot be read
-    public LossWatch(WatchedNode node, BatchHistory history, Disk disk, Clocks clocks, Alarms alarms)
+    public LossWatch(LossWatchNode node, PostgresBatchHistory history, Disk disk, Clocks clocks, Alarms alarms)
             throws IOException {
         super(clocks);
         this.node = node;
@@ -65,9 +65,9 @@ public final class LossWatch extends PagedBatchScan {
                 disk, directory, alarms,
                 subject -> subject.equals(LostBatchRange.WAL) ? Alarm.WAL_ROWS_LOST : Alarm.STORAGE_ROWS_LOST);
         probes = node.endpoints().stream().map(endpoint -> new StorageRestartProbe(endpoint, node.walEnd())).toList();
-        watchState.noteEndpoints(node.endpoints().stream().map(WatchedEndpoint::to).toList());
-        watchState.checkpoints.keySet().retainAll(node.endpoints().stream().map(WatchedEndpoint::follower).toList());
-        for (WatchedEndpoint endpoint : node.endpoints()) {
+        watchState.noteEndpoints(node.endpoints().stream().map(LossWatchEndpoint::to).toList());
+        watchState.checkpoints.keySet().retainAll(node.endpoints().stream().map(LossWatchEndpoint::follower).toList());
+        for (LossWatchEndpoint endpoint : node.endpoints()) {
             AcknowledgedCheckpoint first = new AcknowledgedCheckpoint(node.start().epoch(),
                     endpoint.acknowledged().getAsLong(), Instant.EPOCH);
             watchState.checkpoints.putIfAbsent(endpoint.follower(), first);
@@ -129,8 +129,8 @@ public final class LossWatch extends PagedBatchScan {
 
     /// Moves the losses of an endpoint to its present name, because no scan counts those of a former name.
     private void followRenames() throws IOException {
-        List<String> present = node.endpoints().stream().map(WatchedEndpoint::follower).toList();
-        for (WatchedEndpoint endpoint : node.endpoints()) {
+        List<String> present = node.endpoints().stream().map(LossWatchEndpoint::follower).toList();
+        for (LossWatchEndpoint endpoint : node.endpoints()) {
             for (String former : watchState.followersAt(endpoint.to())) {
                 if (!present.contains(former)) {
                     // In this order, because an open loss without a note counts as accepted after a crash.

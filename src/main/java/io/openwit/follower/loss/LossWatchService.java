@@ -8,10 +8,10 @@ import io.openwit.follower.FollowerService;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.copy.WalCopyRecovery;
-import io.openwit.follower.handoff.flight.StorageLookup;
+import io.openwit.follower.handoff.flight.MissingBatchLookup;
 import io.openwit.follower.metastore.ArchiveTables;
 import io.openwit.follower.metastore.FailedBatch;
-import io.openwit.follower.metastore.NodeBatches;
+import io.openwit.follower.metastore.NodeBatchQuery;
 import io.openwit.follower.output.StorageHandoffService;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.ingest.IngestNode;
@@ -29,16 +29,16 @@ public final class LossWatchService implements FollowerService {
     private final Disk disk;
     private final IngestNode node;
     private final boolean hadWal;
-    private final NodeBatches history;
+    private final NodeBatchQuery history;
     private final Optional<WalCopyRecovery> recovery;
     private final StepperThreads.Group threads;
-    private final List<StorageLookup> lookups = new ArrayList<>();
+    private final List<MissingBatchLookup> lookups = new ArrayList<>();
     /// By the name of their thread.
     private final Map<String, PagedBatchScan> watches = new LinkedHashMap<>();
 
     /// @param recovery empty without a copy of the WAL
     public LossWatchService(
-            Wiring wiring, Disk disk, IngestNode node, boolean hadWal, NodeBatches history,
+            Wiring wiring, Disk disk, IngestNode node, boolean hadWal, NodeBatchQuery history,
             Optional<WalCopyRecovery> recovery) {
         this.wiring = wiring;
         this.disk = disk;
@@ -58,21 +58,21 @@ public final class LossWatchService implements FollowerService {
             StorageHandoffService handoff, FollowerCursor metastore, Optional<ArchiveTables> index,
             List<String> senderOptions)
             throws IOException {
-        List<WatchedEndpoint> endpoints = new ArrayList<>();
+        List<LossWatchEndpoint> endpoints = new ArrayList<>();
         for (StorageHandoffService.Sender sender : handoff.senders()) {
-            StorageLookup lookup = new StorageLookup(sender.config());
+            MissingBatchLookup lookup = new MissingBatchLookup(sender.config());
             lookups.add(lookup);
-            endpoints.add(new WatchedEndpoint(sender.to(), sender.handoff().follower()::doneBytes, lookup::ask));
+            endpoints.add(new LossWatchEndpoint(sender.to(), sender.handoff().follower()::doneBytes, lookup::ask));
         }
         LocalArchive archive = new LocalArchive(
                 new ArchiveReader(disk, wiring.directory().resolve("archive")),
                 wiring.get(ArchiveSettings.ARCHIVE_ENABLED),
                 wiring.get(ArchiveSettings.ARCHIVE_URL).filter(_ -> wiring.get(ArchiveSettings.ARCHIVE_ENABLED))
                         .map(url -> url.resolve(node.node().value()).toString()));
-        WatchedNode.Start start = hadWal
-                ? WatchedNode.Start.withWal(node.epoch(), node.wal().durable().bytes())
-                : WatchedNode.Start.withoutWal(node.epoch(), archive, index);
-        WatchedNode watched = new WatchedNode(
+        LossWatchNode.Start start = hadWal
+                ? LossWatchNode.Start.withWal(node.epoch(), node.wal().durable().bytes())
+                : LossWatchNode.Start.withoutWal(node.epoch(), archive, index);
+        LossWatchNode watched = new LossWatchNode(
                 wiring.directory().path().toAbsolutePath(),
                 start,
                 endpoints,
@@ -117,7 +117,7 @@ public final class LossWatchService implements FollowerService {
     @Override
     public void beginStop() {
         watches.values().forEach(PagedBatchScan::stop);
-        lookups.forEach(StorageLookup::close);
+        lookups.forEach(MissingBatchLookup::close);
     }
 
     /// No watch uses the files of the WAL, so their threads end in [#finish].

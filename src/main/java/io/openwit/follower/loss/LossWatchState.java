@@ -8,7 +8,7 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.model.BatchId;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.FlightEndpoint;
-import io.openwit.follower.metastore.BatchHistory.Listed;
+import io.openwit.follower.metastore.PostgresBatchHistory.Listed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -51,7 +51,7 @@ final class LossWatchState {
     /// The log epoch of the node's WAL at the last search; 0 before the first.
     long searchedLog;
 
-    /// The value of [WatchedNode.Start#keptEnd] at the start at which that WAL began.
+    /// The value of [LossWatchNode.Start#keptEnd] at the start at which that WAL began.
     long keptEnd;
 
     Optional<String> lostArchive = Optional.empty();

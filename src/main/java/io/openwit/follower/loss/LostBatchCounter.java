@@ -1,7 +1,7 @@
 package io.openwit.follower.loss;
 
 import io.openwit.base.telemetry.Alarms;
-import io.openwit.follower.metastore.BatchHistory.Listed;
+import io.openwit.follower.metastore.PostgresBatchHistory.Listed;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.EnumMap;

@@ -6,12 +6,12 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
-import io.openwit.follower.metastore.BatchHistory.Cursor;
-import io.openwit.follower.metastore.BatchHistory.Listed;
-import io.openwit.follower.metastore.BatchHistory.Logs;
-import io.openwit.follower.metastore.BatchHistory.Page;
-import io.openwit.follower.metastore.NodeBatches;
-import io.openwit.follower.metastore.StartedOutput;
+import io.openwit.follower.metastore.NodeBatchQuery;
+import io.openwit.follower.metastore.OutputStateAtStart;
+import io.openwit.follower.metastore.PostgresBatchHistory.Cursor;
+import io.openwit.follower.metastore.PostgresBatchHistory.Listed;
+import io.openwit.follower.metastore.PostgresBatchHistory.Logs;
+import io.openwit.follower.metastore.PostgresBatchHistory.Page;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -41,12 +41,12 @@ public final class OutputLossWatch extends PagedBatchScan {
     private final Path directory;
     private final long epoch;
     private final long walEnd;
-    private final NodeBatches history;
+    private final NodeBatchQuery history;
     private final Disk disk;
     private final LossAlarms alarms;
 
     /// The outputs of the lost WALs that the count has yet to cover, by log epoch.
-    private final NavigableMap<Long, List<StartedOutput>> lost = new TreeMap<>();
+    private final NavigableMap<Long, List<OutputStateAtStart>> lost = new TreeMap<>();
 
     private final Map<Subject, LostBatchCounter> tallies = new LinkedHashMap<>();
 
@@ -68,7 +68,7 @@ public final class OutputLossWatch extends PagedBatchScan {
     /// @param epoch of this start
     /// @param walEnd where the WAL ended at this start; 0 if the node had none
     public OutputLossWatch(
-            Path data, long epoch, long walEnd, NodeBatches history, Disk disk, Clocks clocks, Alarms alarms)
+            Path data, long epoch, long walEnd, NodeBatchQuery history, Disk disk, Clocks clocks, Alarms alarms)
             throws IOException {
         super(clocks);
         this.epoch = epoch;
@@ -138,13 +138,13 @@ public final class OutputLossWatch extends PagedBatchScan {
 
     private void count(Listed batch) {
         boolean isKept = batch.logEpoch() == copiedLog && batch.endPosition() <= walEnd;
-        List<StartedOutput> behind = lost.getOrDefault(batch.logEpoch(), List.of()).stream()
+        List<OutputStateAtStart> behind = lost.getOrDefault(batch.logEpoch(), List.of()).stream()
                 .filter(output -> !isKept && output.position() < batch.endPosition())
                 .toList();
         if (behind.isEmpty()) {
             lost.remove(batch.logEpoch()); // the outputs have passed all earlier batches too
         }
-        for (StartedOutput output : behind) {
+        for (OutputStateAtStart output : behind) {
             if (output.takes(batch.tenant(), batch.signal()) && !isRecovered.test(batch.id().epoch())) {
                 tallies.computeIfAbsent(new Subject(output.name(), batch.logEpoch()), _ -> new LostBatchCounter(batch))
                         .add(batch, LostBatchCounter.Copy.EARLIER_DISK, false);

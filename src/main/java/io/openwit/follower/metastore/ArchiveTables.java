@@ -3,7 +3,7 @@ package io.openwit.follower.metastore;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.MetastoreConfigException;
-import io.openwit.base.postgres.Sql;
+import io.openwit.base.postgres.SqlWithParameters;
 import io.openwit.follower.metastore.ArchiveFileRow.Place;
 import java.io.IOException;
 import java.time.LocalDate;
@@ -60,10 +60,11 @@ public final class ArchiveTables {
         change(connection -> {
             String delete = "delete from openwit_archive_files where node = ?";
             if (change.anew()) {
-                Sql.of(connection, delete + " and day = ?", node.value(), change.day()).update();
+                SqlWithParameters.of(connection, delete + " and day = ?", node.value(), change.day()).update();
             }
-            Sql.batch(connection, delete + " and file = ?", change.gone(), file -> List.of(node.value(), file));
-            Sql.batch(connection, UPSERT, change.files(), row -> columns(change.day(), row));
+            SqlWithParameters.batch(connection, delete + " and file = ?", change.gone(),
+                    file -> List.of(node.value(), file));
+            SqlWithParameters.batch(connection, UPSERT, change.files(), row -> columns(change.day(), row));
         });
     }
 
@@ -92,8 +93,8 @@ public final class ArchiveTables {
     /// @throws IOException Postgres cannot be reached, or failed
     public void writeGaps(Map<Long, Long> gaps) throws IOException {
         change(connection -> {
-            Sql.of(connection, "delete from openwit_archive_gaps where node = ?", node.value()).update();
-            Sql.batch(
+            SqlWithParameters.of(connection, "delete from openwit_archive_gaps where node = ?", node.value()).update();
+            SqlWithParameters.batch(
                     connection,
                     "insert into openwit_archive_gaps (node, first_position, end_position) values (?, ?, ?)",
                     gaps.entrySet(), gap -> List.of(node.value(), gap.getKey(), gap.getValue()));
@@ -104,14 +105,16 @@ public final class ArchiveTables {
     ///
     /// @throws IOException Postgres cannot be reached, or failed
     public void keepDays(Collection<LocalDate> days) throws IOException {
-        change(connection -> Sql.of(connection, "delete from openwit_archive_files where node = ? and day <> all (?)",
-                node.value(), connection.createArrayOf("date", days.toArray())).update());
+        change(connection -> SqlWithParameters
+                .of(connection, "delete from openwit_archive_files where node = ? and day <> all (?)",
+                        node.value(), connection.createArrayOf("date", days.toArray()))
+                .update());
     }
 
     /// @return empty if Postgres knows no file of the node's archive
     /// @throws IOException Postgres cannot be reached, or failed
     public Optional<ArchiveExtent> extent() throws IOException {
-        return database.ask(connection -> Sql.of(connection, """
+        return database.ask(connection -> SqlWithParameters.of(connection, """
                 select count(distinct day), min(day), max(day), sum(rows)::bigint, sum(bytes)::bigint
                 from openwit_archive_files where node = ? having count(*) > 0""", node.value())
                 .first(row -> new ArchiveExtent(
@@ -123,7 +126,7 @@ public final class ArchiveTables {
     ///
     /// @throws IOException Postgres cannot be reached, or failed
     public Total total() throws IOException {
-        return database.ask(connection -> Sql.of(connection, """
+        return database.ask(connection -> SqlWithParameters.of(connection, """
                 select count(*), coalesce(sum(rows), 0)::bigint from openwit_archive_files
                 where node = ?""", node.value()).one(row -> new Total(row.getLong(1), row.getLong(2))));
     }

@@ -1,6 +1,6 @@
 package io.openwit.follower.metastore;
 
-import io.openwit.base.postgres.Sql;
+import io.openwit.base.postgres.SqlWithParameters;
 import io.openwit.follower.metastore.MetadataTables.Known;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -21,15 +21,16 @@ final class BatchInsert {
     private BatchInsert() {}
 
     /// @param days creates the partitions that the batches need
-    static void run(Connection connection, Known log, List<BatchRow> batches, BatchDays days) throws SQLException {
-        List<BatchRow> fresh = withoutKnownCopies(connection, batches);
+    static void run(Connection connection, Known log, List<BatchTableRow> batches, BatchTablePartitions days)
+            throws SQLException {
+        List<BatchTableRow> fresh = withoutKnownCopies(connection, batches);
         if (fresh.isEmpty()) {
             return;
         }
         days.make(connection, daysOf(fresh));
         // Each parameter is the array of a whole column. So the statement is the same for any number of batches, and
         // Postgres plans it once.
-        Sql.of(connection, """
+        SqlWithParameters.of(connection, """
                 insert into openwit_batches (node, log_epoch, id, incarnation, epoch, sequence, tenant, signal,
                 follower, segment, segment_offset, position, end_position, rows, duplicates, bytes, min_time, max_time,
                 sources, arrival)
@@ -48,21 +49,21 @@ final class BatchInsert {
                 numbers(fresh, batch -> batch.id().sequence()),
                 texts(fresh, batch -> batch.tenant().value()),
                 texts(fresh, batch -> batch.signal().label()),
-                texts(fresh, BatchRow::follower),
-                numbers(fresh, BatchRow::segment),
-                numbers(fresh, BatchRow::segmentOffset),
-                numbers(fresh, BatchRow::position),
-                numbers(fresh, BatchRow::endPosition),
+                texts(fresh, BatchTableRow::follower),
+                numbers(fresh, BatchTableRow::segment),
+                numbers(fresh, BatchTableRow::segmentOffset),
+                numbers(fresh, BatchTableRow::position),
+                numbers(fresh, BatchTableRow::endPosition),
                 numbers(fresh, batch -> (long) batch.rows()),
                 numbers(fresh, batch -> (long) batch.duplicates()),
-                numbers(fresh, BatchRow::sourceBytes),
+                numbers(fresh, BatchTableRow::sourceBytes),
                 numbers(fresh, batch -> batch.minTimeNanos() == Long.MAX_VALUE ? null : batch.minTimeNanos()),
                 numbers(fresh, batch -> batch.maxTimeNanos() == Long.MIN_VALUE ? null : batch.maxTimeNanos()),
-                texts(fresh, BatchRow::sourcesJson),
+                texts(fresh, BatchTableRow::sourcesJson),
                 numbers(fresh, batch -> Math.floorDiv(batch.arrivalNanos(), NANOS_PER_MICRO))).update();
     }
 
-    private static List<LocalDate> daysOf(List<BatchRow> batches) {
+    private static List<LocalDate> daysOf(List<BatchTableRow> batches) {
         return batches.stream()
                 .mapToLong(batch -> Math.floorDiv(batch.arrivalNanos(), NANOS_PER_DAY))
                 .distinct()
@@ -72,11 +73,12 @@ final class BatchInsert {
 
     /// The driver sends an array of `String` or `Long` in binary form, and an array of `Object` as text that Postgres
     /// has to parse.
-    private static String[] texts(List<BatchRow> batches, Function<BatchRow, String> value) {
+    private static String[] texts(List<BatchTableRow> batches, Function<BatchTableRow, String> value) {
         return batches.stream().map(value).toArray(String[]::new);
     }
 
-    private static @Nullable Long[] numbers(List<BatchRow> batches, Function<BatchRow, @Nullable Long> value) {
+    private static @Nullable Long[] numbers(List<BatchTableRow> batches,
+            Function<BatchTableRow, @Nullable Long> value) {
         return batches.stream().map(value).toArray(Long[]::new);
     }
 
@@ -84,19 +86,19 @@ final class BatchInsert {
     ///
     /// The arrival is part of the primary key, and a copy has another arrival than its original. So `on conflict` does
     /// not recognise it.
-    private static List<BatchRow> withoutKnownCopies(Connection connection, List<BatchRow> batches)
+    private static List<BatchTableRow> withoutKnownCopies(Connection connection, List<BatchTableRow> batches)
             throws SQLException {
         Object[] copies = batches.stream()
-                .filter(BatchRow::copy)
+                .filter(BatchTableRow::copy)
                 .map(batch -> batch.id().toString())
                 .toArray();
         if (copies.length == 0) {
             return batches;
         }
         Set<String> known = new HashSet<>();
-        Sql.of(connection, "select id from openwit_batches where id = any (?)",
+        SqlWithParameters.of(connection, "select id from openwit_batches where id = any (?)",
                 connection.createArrayOf("text", copies)).forEach(row -> known.add(row.getString(1)));
-        List<BatchRow> fresh = new ArrayList<>(batches);
+        List<BatchTableRow> fresh = new ArrayList<>(batches);
         fresh.removeIf(batch -> batch.copy() && !known.add(batch.id().toString()));
         return fresh;
     }

@@ -5,7 +5,7 @@ import static io.openwit.base.postgres.MetadataDatabase.time;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.MetastoreConfigException;
-import io.openwit.base.postgres.Sql;
+import io.openwit.base.postgres.SqlWithParameters;
 import io.openwit.base.postgres.StaleNodeException;
 import java.io.IOException;
 import java.sql.Connection;
@@ -43,7 +43,7 @@ public final class BatchTables implements MetadataTables {
             returning log_epoch, position, writes""";
 
     private final MetadataDatabase database;
-    private final BatchDays days;
+    private final BatchTablePartitions days;
     private final OutputRanges outputs;
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
@@ -51,7 +51,7 @@ public final class BatchTables implements MetadataTables {
     /// @param maxBytes the limit for the table of batches and its indexes; beyond it the oldest days are deleted early
     public BatchTables(MetadataDatabase database, int keptDays, long maxBytes) {
         this.database = database;
-        days = new BatchDays(keptDays, maxBytes);
+        days = new BatchTablePartitions(keptDays, maxBytes);
         outputs = new OutputRanges(keptDays);
     }
 
@@ -69,7 +69,7 @@ public final class BatchTables implements MetadataTables {
     ///
     /// @throws IOException Postgres cannot be reached, or failed
     public OptionalLong lastEpoch(NodeId node) throws IOException {
-        return database.ask(connection -> Sql
+        return database.ask(connection -> SqlWithParameters
                 .of(connection, "select max(epoch) from openwit_nodes where node = ?", node.value())
                 .value(Long.class).map(OptionalLong::of).orElse(OptionalLong.empty()));
     }
@@ -78,7 +78,7 @@ public final class BatchTables implements MetadataTables {
     public Known recordStart(NodeStart start, List<String> followed, long atNanos) throws IOException {
         return database.changeAndAsk(connection -> {
             Known known = record(connection, start);
-            int inserted = Sql.of(connection, """
+            int inserted = SqlWithParameters.of(connection, """
                     insert into openwit_nodes as known (node, epoch, incarnation, log_epoch, started_at)
                     values (?, ?, ?, ?, ?)
                     on conflict (node, epoch) do update set log_epoch = excluded.log_epoch
@@ -98,7 +98,8 @@ public final class BatchTables implements MetadataTables {
 
     private static Known record(Connection connection, NodeStart start) throws SQLException, StaleNodeException {
         long epoch = start.epoch();
-        return Sql.of(connection, RECORD, start.node().value(), epoch, epoch, start.freshWal(), start.freshWal())
+        return SqlWithParameters
+                .of(connection, RECORD, start.node().value(), epoch, epoch, start.freshWal(), start.freshWal())
                 .first(row -> new Known(start.node(), epoch, row.getLong(1), row.getLong(2), row.getLong(3)))
                 .orElseThrow(() -> stale(start.node(), epoch));
     }
@@ -109,7 +110,7 @@ public final class BatchTables implements MetadataTables {
     /// last of these acknowledgements may never have reached Postgres.
     private static void settleReleased(Connection connection, NodeStart start, Known known, List<String> followed)
             throws SQLException {
-        Sql.of(connection, """
+        SqlWithParameters.of(connection, """
                 update openwit_follower_positions set position = ?, at = now()
                 where node = ? and log_epoch = ? and position < ?
                 and follower ~ '^handoff([.][^:]*)?$' and follower <> all (?)""",
@@ -118,7 +119,7 @@ public final class BatchTables implements MetadataTables {
     }
 
     @Override
-    public Known write(Known before, long position, List<BatchRow> batches, List<PositionSample> samples)
+    public Known write(Known before, long position, List<BatchTableRow> batches, List<PositionSample> samples)
             throws IOException {
         return database.changeAndAsk(connection -> {
             Known after = next(connection, before, position);
@@ -131,7 +132,7 @@ public final class BatchTables implements MetadataTables {
     /// Locks the node's row in `openwit_logs`, checks that it is as the last write left it, and updates it.
     private static Known next(Connection connection, Known before, long position)
             throws SQLException, StaleNodeException {
-        int updated = Sql.of(connection, """
+        int updated = SqlWithParameters.of(connection, """
                 update openwit_logs set position = ?, writes = writes + 1
                 where node = ? and epoch = ? and log_epoch = ? and writes = ?""",
                 position, before.node().value(), before.epoch(), before.logEpoch(), before.writes()).update();
@@ -146,7 +147,8 @@ public final class BatchTables implements MetadataTables {
     ///
     /// @throws StaleNodeException a later start of the node has written already
     static void refuseStale(Connection connection, NodeId node, long epoch) throws SQLException, StaleNodeException {
-        Sql latest = Sql.of(connection, "select epoch from openwit_logs where node = ? for share", node.value());
+        SqlWithParameters latest = SqlWithParameters.of(connection,
+                "select epoch from openwit_logs where node = ? for share", node.value());
         if (latest.value(Long.class).orElse(epoch) > epoch) {
             throw stale(node, epoch);
         }
@@ -165,7 +167,7 @@ public final class BatchTables implements MetadataTables {
         Function<PositionSample, List<?>> columns = sample -> List.of(
                 log.node().value(), sample.follower(), log.logEpoch(), sample.position(), time(sample.atNanos()));
         // A follower may go back at a start and reach a position twice. The time of the first one is kept.
-        Sql.batch(connection, """
+        SqlWithParameters.batch(connection, """
                 insert into openwit_follower_history (node, follower, log_epoch, position, at)
                 values (?, ?, ?, ?, ?) on conflict do nothing""", samples, columns);
         // The position never decreases. A batch that is stored stays stored when its follower starts again further
@@ -173,7 +175,7 @@ public final class BatchTables implements MetadataTables {
         Map<String, PositionSample> latest = new TreeMap<>();
         samples.forEach(sample -> latest.merge(
                 sample.follower(), sample, (one, other) -> one.position() > other.position() ? one : other));
-        Sql.batch(connection, """
+        SqlWithParameters.batch(connection, """
                 insert into openwit_follower_positions as known (node, follower, log_epoch, position, at)
                 values (?, ?, ?, ?, ?)
                 on conflict (node, follower, log_epoch) do update
@@ -195,16 +197,18 @@ public final class BatchTables implements MetadataTables {
         return database.changeAndAsk(connection -> {
             Known after = next(connection, before, before.position());
             if (told == null) {
-                Sql.of(connection, "delete from openwit_batch_failures where node = ?", node.value()).update();
+                SqlWithParameters.of(connection, "delete from openwit_batch_failures where node = ?", node.value())
+                        .update();
             }
-            Sql.batch(connection, "delete from openwit_batch_failures where id = ?", gone, it -> List.of(it.key()));
+            SqlWithParameters.batch(connection, "delete from openwit_batch_failures where id = ?", gone,
+                    it -> List.of(it.key()));
             insertFailures(connection, node, fresh);
             return after;
         });
     }
 
     private static void insertFailures(Connection connection, NodeId node, Set<FailedBatch> fresh) throws SQLException {
-        Sql.batch(connection, """
+        SqlWithParameters.batch(connection, """
                 insert into openwit_batch_failures (id, node, stage, message, at) values (?, ?, ?, ?, ?)
                 on conflict (id) do update
                 set stage = excluded.stage, message = excluded.message, at = excluded.at""",
@@ -212,7 +216,7 @@ public final class BatchTables implements MetadataTables {
     }
 
     @Override
-    public Known writeGap(Known before, SkippedBatches.Gap gap) throws IOException {
+    public Known writeGap(Known before, OutputGapSource.Gap gap) throws IOException {
         long[] bounds = gap.bounds().read();
         return database.changeAndAsk(connection -> {
             Known after = next(connection, before, before.position());
@@ -239,7 +243,8 @@ public final class BatchTables implements MetadataTables {
     public void forgetOld(long nowNanos) throws IOException {
         OffsetDateTime now = time(nowNanos);
         database.change(connection -> {
-            Sql.of(connection, "delete from openwit_follower_history where at < ?", now.minusDays(DAYS_OF_HISTORY))
+            SqlWithParameters
+                    .of(connection, "delete from openwit_follower_history where at < ?", now.minusDays(DAYS_OF_HISTORY))
                     .update();
             days.dropOld(connection, now.toLocalDate());
         });

@@ -45,7 +45,8 @@ public interface MetadataTables {
     /// @throws StaleNodeException the node has been started again since; nothing was written
     /// @throws IOException Postgres cannot be reached, failed, or was restored from an old snapshot; [#recordStart]
     ///     then returns what it has
-    Known write(Known before, long position, List<BatchRow> batches, List<PositionSample> samples) throws IOException;
+    Known write(Known before, long position, List<BatchTableRow> batches, List<PositionSample> samples)
+            throws IOException;
 
     /// Replaces the list of the node's FAILED batches. Throws the same exceptions as [#write].
     ///
@@ -54,7 +55,7 @@ public interface MetadataTables {
     Known writeFailed(Known before, @Nullable List<FailedBatch> told, List<FailedBatch> now) throws IOException;
 
     /// Records batches that an output has skipped. Throws the same exceptions as [#write].
-    Known writeGap(Known before, SkippedBatches.Gap gap) throws IOException;
+    Known writeGap(Known before, OutputGapSource.Gap gap) throws IOException;
 
     /// Creates the partitions for today and tomorrow, so that no write has to.
     ///

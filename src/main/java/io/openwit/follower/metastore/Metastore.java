@@ -8,8 +8,8 @@ import io.openwit.base.stepper.Backoff;
 import io.openwit.base.stepper.FollowerPacer;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.base.telemetry.LoopTimes.State;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.base.telemetry.ThreadLoopTimes.State;
 import io.openwit.follower.ReportedPosition;
 import io.openwit.follower.metastore.MetadataTables.Known;
 import io.openwit.wal.FollowerCursor;
@@ -75,13 +75,13 @@ public final class Metastore implements Stepper {
     private final List<ReportedPosition> watched;
     private final Function<Frame, String> followerOf;
     private final Supplier<List<FailedBatch>> failed;
-    private final SkippedBatches skipped;
+    private final OutputGapSource skipped;
     private final Clocks clocks;
     private final RandomGenerator random;
     private final Telemetry telemetry;
 
     private final FollowerPacer pace;
-    private final List<BatchRow> pending = new ArrayList<>();
+    private final List<BatchTableRow> pending = new ArrayList<>();
     private final ArrayDeque<PositionSample> samples = new ArrayDeque<>();
     private final Map<String, Long> lastSampled = new HashMap<>();
 
@@ -137,7 +137,7 @@ public final class Metastore implements Stepper {
             List<ReportedPosition> watched,
             Function<Frame, String> followerOf,
             Supplier<List<FailedBatch>> failed,
-            SkippedBatches skipped,
+            OutputGapSource skipped,
             Clocks clocks,
             RandomGenerator random,
             Telemetry telemetry) {
@@ -318,7 +318,7 @@ public final class Metastore implements Stepper {
                 return;
             }
             if (!frame.isErased()) {
-                pending.add(BatchRow.of(frame, followerOf.apply(frame)));
+                pending.add(BatchTableRow.of(frame, followerOf.apply(frame)));
             }
             readTo = frame.end();
         }
@@ -375,7 +375,7 @@ public final class Metastore implements Stepper {
     private Known writeGaps(Known before) throws IOException {
         Known after = before;
         Set<String> present = new HashSet<>();
-        for (SkippedBatches.Gap gap : skipped.list()) {
+        for (OutputGapSource.Gap gap : skipped.list()) {
             present.add(gap.name());
             if (toldGaps.add(gap.name())) {
                 after = tables.writeGap(after, gap);
@@ -391,7 +391,7 @@ public final class Metastore implements Stepper {
         telemetry.alarms().clear(Alarm.POSTGRES_UNREACHABLE);
         samples.clear();
         toldPositions = Map.copyOf(lastSampled);
-        for (BatchRow batch : pending) {
+        for (BatchTableRow batch : pending) {
             telemetry.followed(NAME, batch.id(), batch.arrivalNanos());
         }
         pending.clear();

@@ -2,7 +2,7 @@ package io.openwit.follower.metastore;
 
 import io.openwit.base.model.NodeId;
 import io.openwit.base.postgres.MetadataDatabase;
-import io.openwit.base.postgres.Sql;
+import io.openwit.base.postgres.SqlWithParameters;
 import io.openwit.follower.ReportedPosition;
 import java.io.IOException;
 import java.sql.Connection;
@@ -66,11 +66,12 @@ public final class NodeBacklogs {
     public List<NodeBacklog> except(NodeId own) throws IOException {
         return database.ask(connection -> {
             List<NodeBacklog> nodes = new ArrayList<>();
-            Sql positions = Sql.of(connection, POSITIONS, ReportedPosition.SENT, own.value(),
-                    ReportedPosition.ALL_OUTPUTS, ReportedPosition.ARCHIVED, MAX_FOLLOWERS);
+            SqlWithParameters positions =
+                    SqlWithParameters.of(connection, POSITIONS, ReportedPosition.SENT, own.value(),
+                            ReportedPosition.ALL_OUTPUTS, ReportedPosition.ARCHIVED, MAX_FOLLOWERS);
             positions.forEach(row -> {
                 if (nodes.isEmpty() || !nodes.getLast().node.equals(row.getString(1))) {
-                    Instant now = Sql.instant(row, "now");
+                    Instant now = SqlWithParameters.instant(row, "now");
                     nodes.add(new NodeBacklog(row.getString(1), now, row.getLong(3), new ArrayList<>()));
                 }
                 NodeBacklog node = nodes.getLast();
@@ -87,7 +88,7 @@ public final class NodeBacklogs {
         FollowerLag lag = new FollowerLag(follower, bytes, bytes == 0 ? 0L : null, Duration.ZERO);
         for (int limit : SEARCHED_BATCHES) {
             if (lag.rows == null) {
-                lag = Sql.of(connection, BATCHES, position, node.node, logEpoch, limit).one(row -> {
+                lag = SqlWithParameters.of(connection, BATCHES, position, node.node, logEpoch, limit).one(row -> {
                     OffsetDateTime oldest = row.getObject(3, OffsetDateTime.class);
                     Duration age = oldest != null && oldest.toInstant().isBefore(node.asOf)
                             ? Duration.between(oldest.toInstant(), node.asOf)

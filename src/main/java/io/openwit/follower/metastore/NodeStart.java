@@ -10,7 +10,7 @@ import java.util.List;
 /// @param freshWal whether the node has another WAL than at its last start, whose positions begin at 0 again
 /// @param logEnd where the WAL ended at this start, in bytes since it began
 public record NodeStart(
-        NodeId node, long epoch, int incarnation, boolean freshWal, long logEnd, List<StartedOutput> outputs) {
+        NodeId node, long epoch, int incarnation, boolean freshWal, long logEnd, List<OutputStateAtStart> outputs) {
     /// A start without outputs.
     public NodeStart(NodeId node, long epoch, int incarnation, boolean freshWal, long logEnd) {
         this(node, epoch, incarnation, freshWal, logEnd, List.of());

@@ -6,7 +6,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.PostgresPrivileges;
-import io.openwit.base.postgres.Sql;
+import io.openwit.base.postgres.SqlWithParameters;
 import io.openwit.base.postgres.StaleNodeException;
 import io.openwit.follower.metastore.MetadataTables.Known;
 import java.sql.Array;
@@ -62,17 +62,17 @@ final class OutputRanges {
     }
 
     private static boolean holds(Connection connection, String condition) throws SQLException {
-        return Sql.of(connection, "select " + condition).one(row -> row.getBoolean(1));
+        return SqlWithParameters.of(connection, "select " + condition).one(row -> row.getBoolean(1));
     }
 
     /// The outputs that each WAL of the node had last, by log epoch, with the positions that Postgres knows.
-    static NavigableMap<Long, List<StartedOutput>> last(Connection connection, NodeId node) throws SQLException {
-        NavigableMap<Long, List<StartedOutput>> outputs = new TreeMap<>();
+    static NavigableMap<Long, List<OutputStateAtStart>> last(Connection connection, NodeId node) throws SQLException {
+        NavigableMap<Long, List<OutputStateAtStart>> outputs = new TreeMap<>();
         if (!isReadable(connection)) {
             return outputs;
         }
-        Sql.of(connection, OPEN, node.value()).forEach(row -> outputs
-                .computeIfAbsent(row.getLong("log_epoch"), _ -> new ArrayList<>()).add(new StartedOutput(
+        SqlWithParameters.of(connection, OPEN, node.value()).forEach(row -> outputs
+                .computeIfAbsent(row.getLong("log_epoch"), _ -> new ArrayList<>()).add(new OutputStateAtStart(
                         row.getString("output"), row.getString("identity"),
                         set(row.getArray("signals"), Signal::ofLabel), set(row.getArray("tenants"), TenantId::new),
                         row.getLong("position"))));
@@ -85,18 +85,18 @@ final class OutputRanges {
 
     /// Records how the outputs differ from those of the last start that Postgres knows. May be called again.
     void recordStart(Connection connection, NodeStart start, Known log) throws SQLException, StaleNodeException {
-        Map<String, StartedOutput> former = new HashMap<>();
+        Map<String, OutputStateAtStart> former = new HashMap<>();
         last(connection, log.node()).getOrDefault(log.logEpoch(), List.of())
                 .forEach(output -> former.put(output.name(), output));
         if (former.isEmpty() && start.outputs().isEmpty()) {
             return;
         }
         ifAllowed(connection, log, _ -> {
-            List<StartedOutput> gone = new ArrayList<>(former.values());
+            List<OutputStateAtStart> gone = new ArrayList<>(former.values());
             start.outputs().forEach(output -> gone.remove(former.get(output.name())));
-            for (StartedOutput output : start.outputs()) {
-                StartedOutput before = former.get(output.name());
-                List<StartedOutput> alike =
+            for (OutputStateAtStart output : start.outputs()) {
+                OutputStateAtStart before = former.get(output.name());
+                List<OutputStateAtStart> alike =
                         gone.stream().filter(it -> it.identity().equals(output.identity())).toList();
                 if (before == null && alike.size() == 1 && rename(connection, log, alike.getFirst(), output)) {
                     before = alike.getFirst();
@@ -104,16 +104,16 @@ final class OutputRanges {
                 }
                 begin(connection, log, output, before);
             }
-            for (StartedOutput output : gone) {
+            for (OutputStateAtStart output : gone) {
                 remove(connection, log, output, start.logEnd());
             }
         });
     }
 
     /// Gives an output the ranges of its former name, unless its new name has ranges of its own.
-    private static boolean rename(Connection connection, Known log, StartedOutput from, StartedOutput to)
+    private static boolean rename(Connection connection, Known log, OutputStateAtStart from, OutputStateAtStart to)
             throws SQLException {
-        return Sql.of(connection, """
+        return SqlWithParameters.of(connection, """
                 update openwit_output_ranges r set output = ? where node = ? and log_epoch = ? and output = ?
                 and not exists (select from openwit_output_ranges o
                                 where o.node = r.node and o.log_epoch = r.log_epoch and o.output = ?)""",
@@ -122,20 +122,21 @@ final class OutputRanges {
 
     /// The settings of a start also count for the backlog, so its range replaces all that begin at its position or
     /// later. That includes a gap which a crash has kept the position from passing.
-    private static void begin(Connection connection, Known log, StartedOutput output, @Nullable StartedOutput before)
+    private static void begin(Connection connection, Known log, OutputStateAtStart output,
+            @Nullable OutputStateAtStart before)
             throws SQLException {
         String node = log.node().value();
         boolean isUnchanged = before != null && before.position() <= output.position()
-                && before.equals(new StartedOutput(
+                && before.equals(new OutputStateAtStart(
                         before.name(), output.identity(), output.signals(), output.tenants(), before.position()));
-        Sql.of(connection, "delete from openwit_output_ranges" + OF_OUTPUT
+        SqlWithParameters.of(connection, "delete from openwit_output_ranges" + OF_OUTPUT
                 + " and first_position >= ? and (kind <> 'SENDS' or not ?)",
                 node, log.logEpoch(), output.name(), output.position(), isUnchanged).update();
         if (isUnchanged) {
             return;
         }
         end(connection, log, output, output.position());
-        Sql.of(connection, """
+        SqlWithParameters.of(connection, """
                 insert into openwit_output_ranges
                 (node, log_epoch, output, kind, first_position, identity, signals, tenants)
                 values (?, ?, ?, 'SENDS', ?, ?, ?, ?)""",
@@ -144,7 +145,7 @@ final class OutputRanges {
                 output.tenants().stream().map(TenantId::value).sorted().toArray(String[]::new)).update();
     }
 
-    private static void remove(Connection connection, Known log, StartedOutput output, long logEnd)
+    private static void remove(Connection connection, Known log, OutputStateAtStart output, long logEnd)
             throws SQLException {
         end(connection, log, output, logEnd);
         if (output.position() < logEnd) {
@@ -152,8 +153,9 @@ final class OutputRanges {
         }
     }
 
-    private static void end(Connection connection, Known log, StartedOutput output, long position) throws SQLException {
-        Sql.of(connection, "update openwit_output_ranges set end_position = ?, at = now()" + OF_OUTPUT
+    private static void end(Connection connection, Known log, OutputStateAtStart output, long position)
+            throws SQLException {
+        SqlWithParameters.of(connection, "update openwit_output_ranges set end_position = ?, at = now()" + OF_OUTPUT
                 + " and kind = 'SENDS' and (end_position is null or end_position > ?)",
                 position, log.node().value(), log.logEpoch(), output.name(), position).update();
     }
@@ -166,7 +168,7 @@ final class OutputRanges {
 
     private static void insert(Connection connection, Known log, String output, String kind, long[] bounds)
             throws SQLException {
-        Sql.of(connection, """
+        SqlWithParameters.of(connection, """
                 insert into openwit_output_ranges (node, log_epoch, output, kind, first_position, end_position, bounds)
                 values (?, ?, ?, ?, ?, ?, ?) on conflict (node, log_epoch, output, kind, first_position)
                 do update set end_position = excluded.end_position, bounds = excluded.bounds""",
@@ -181,10 +183,10 @@ final class OutputRanges {
         Savepoint before = connection.setSavepoint();
         try {
             if (holds(connection, "to_regclass('openwit_output_ranges') is null")) {
-                Sql.execute(connection, CREATE);
+                SqlWithParameters.execute(connection, CREATE);
             }
             change.run(connection);
-            Sql.of(connection, """
+            SqlWithParameters.of(connection, """
                     delete from openwit_output_ranges
                     where node = ? and end_position is not null and now() - at > ? * interval '1 day'""",
                     log.node().value(), keptDays + 1.0).update();

@@ -9,7 +9,7 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.MetadataDatabase;
-import io.openwit.base.postgres.Sql;
+import io.openwit.base.postgres.SqlWithParameters;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Wal;
 import java.io.IOException;
@@ -48,7 +48,7 @@ public record PostgresEraser(MetadataDatabase database, Wal wal, FollowerCursor 
 
     @Override
     public Optional<String> describe(TenantId tenant) throws IOException {
-        long batches = database.ask(connection -> Sql.of(connection,
+        long batches = database.ask(connection -> SqlWithParameters.of(connection,
                 "select count(*) from (select from openwit_batches where tenant = ? and node = ? limit ?) own",
                 tenant.value(), wal.node().value(), MAX_COUNTED).one(row -> row.getLong(1)));
         return batches == 0
@@ -68,13 +68,13 @@ public record PostgresEraser(MetadataDatabase database, Wal wal, FollowerCursor 
                 return Optional.of("Postgres does not have all earlier batches yet; see alarm postgres-unreachable");
             }
             for (int i = 0; i < MAX_TRANSACTIONS; i++) {
-                long deleted = database.changeAndAsk(connection -> Sql.of(connection, DELETE_BATCHES,
+                long deleted = database.changeAndAsk(connection -> SqlWithParameters.of(connection, DELETE_BATCHES,
                         tenant, cut.node().value(), cut.epoch(), cut.sequence(), takingPart, erasure.ordered(),
                         BATCHES_PER_TRANSACTION).one(row -> row.getLong(1)));
                 // Fewer rows than the limit prove nothing, because another node may have deleted the same ones.
                 if (deleted == 0) {
                     // The node's index writes the rows of later files again.
-                    database.change(connection -> Sql.of(connection,
+                    database.change(connection -> SqlWithParameters.of(connection,
                             "delete from openwit_archive_files where tenant = ? and (node = ? or node <> all (?))",
                             tenant, cut.node().value(), takingPart).update());
                     return Optional.empty();

@@ -2,7 +2,7 @@ package io.openwit.follower.metastore;
 
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.openwit.base.model.BatchHeader.SourceRange;
-import io.openwit.base.postgres.Sql;
+import io.openwit.base.postgres.SqlWithParameters;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -28,7 +28,7 @@ final class SourcesJson {
     }
 
     static List<SourceRange> parse(Connection connection, String text) throws SQLException {
-        return Sql.of(connection, """
+        return SqlWithParameters.of(connection, """
                 select * from jsonb_to_recordset(?::jsonb)
                   as source (topic text, "partition" int, "first" bigint, "last" bigint)""", text)
                 .list(row -> new SourceRange(row.getString(1), row.getInt(2), row.getLong(3), row.getLong(4)));

@@ -10,7 +10,7 @@ import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchivedFile;
 import io.openwit.follower.archive.CatalogueEntry.Archived;
 import io.openwit.follower.handoff.WalRange;
-import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.handoff.select.OutputSelection;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
 import java.io.IOException;
@@ -33,7 +33,7 @@ final class FilledGapCheck {
     private final Disk disk;
     private final ArchiveReader archive;
     private final WalVerifier wal;
-    private final GapBatches gaps;
+    private final GapBatchFinder gaps;
 
     private final Map<OutputGap, Set<Obstacle>> obstacles = new LinkedHashMap<>();
     private final Set<OutputGap> touched = new HashSet<>();
@@ -66,7 +66,7 @@ final class FilledGapCheck {
     }
 
     /// @param data the data directory of the node, which may lack the WAL
-    FilledGapCheck(Disk disk, Path data, ArchiveReader archive, GapBatches gaps) {
+    FilledGapCheck(Disk disk, Path data, ArchiveReader archive, GapBatchFinder gaps) {
         this.disk = disk;
         this.archive = archive;
         this.gaps = gaps;
@@ -79,7 +79,7 @@ final class FilledGapCheck {
     /// @param selection of the output
     /// @param part of the archive that the restore has sent
     /// @return the obstacles of each gap, in WAL order; none for a gap that is filled
-    Map<OutputGap, Set<Obstacle>> run(Selection selection, ArchiveSelection part, Answers answers)
+    Map<OutputGap, Set<Obstacle>> run(OutputSelection selection, ArchiveSelection part, Answers answers)
             throws IOException {
         if (!obstacles.isEmpty()) {
             checkEnds();
@@ -99,7 +99,7 @@ final class FilledGapCheck {
 
     private void checkEnds() throws IOException {
         OptionalLong archivedTo = archivedTo();
-        for (GapBatches.Known known : gaps.gaps()) {
+        for (GapBatchFinder.Known known : gaps.gaps()) {
             long end = known.gap().span().end();
             if (archivedTo.isEmpty() || known.wal().isReplacedBefore(end) || wal.isReplaced(known.start(), end)) {
                 noteIf(!known.wal().reaches(end), known.gap(), Obstacle.NEVER_ARCHIVED);
@@ -117,7 +117,7 @@ final class FilledGapCheck {
                 : OptionalLong.of(wal.firstBatch(position.get()).map(WalPosition::bytes).orElse(Long.MAX_VALUE));
     }
 
-    private void checkBatches(ArchivedFile file, Selection selection, ArchiveSelection part, Answers answers)
+    private void checkBatches(ArchivedFile file, OutputSelection selection, ArchiveSelection part, Answers answers)
             throws IOException {
         if (!selection.takes(file.tenant(), file.signal())) {
             return;
@@ -138,7 +138,7 @@ final class FilledGapCheck {
     private void checkLosses() throws IOException {
         List<WalRange> skipped = archive.skipped();
         // Read again, because retention may have deleted a day since the restore began.
-        for (GapBatches.Known known : GapBatches.read(disk, archive, List.copyOf(obstacles.keySet())).gaps()) {
+        for (GapBatchFinder.Known known : GapBatchFinder.read(disk, archive, List.copyOf(obstacles.keySet())).gaps()) {
             OutputGap gap = known.gap();
             boolean isSkipped = known.ranges().stream().anyMatch(range -> skipped.stream().anyMatch(range::overlaps));
             boolean isPending = of(gap).contains(Obstacle.NOT_ARCHIVED_YET);

@@ -2,7 +2,7 @@ package io.openwit.follower.output;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.base.keys.ValueType.WrongValueException;
+import io.openwit.base.keys.ConfigValueType.WrongValueException;
 import io.openwit.base.net.HostParser;
 import java.net.URI;
 import java.net.URISyntaxException;

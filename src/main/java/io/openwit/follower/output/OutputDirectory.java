@@ -17,7 +17,7 @@ import java.util.Optional;
 /// DATA_DIR/outputs/NAME/
 ///   identity.txt   see [OutputConfig#identity]; missing once it is removed
 ///   former.txt     the identity of a removed output that has gaps
-///   progress.txt   see [ProgressFile]
+///   progress.txt   see [OutputProgressFile]
 ///   gaps/          see [OutputGap]
 ///   deadletter/    the rows that its backend has rejected
 /// ```

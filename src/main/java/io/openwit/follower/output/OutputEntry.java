@@ -4,16 +4,16 @@ import static java.util.stream.Collectors.joining;
 
 import io.openwit.base.keys.Config.Setting;
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.Settings;
+import io.openwit.base.keys.ConfigValues;
 import org.jspecify.annotations.Nullable;
 
 /// The values of the [OutputKeys] in one entry of `outputs`, with the place where each one was set. It has a name and
 /// exactly one endpoint. Entries with the same values are equal, wherever they stand. Immutable.
-public final class OutputEntry extends Settings {
+public final class OutputEntry extends ConfigValues {
     private final String origin;
 
     /// @param origin such as `FILE:LINE: outputs[NAME]`
-    OutputEntry(Settings settings, String origin) {
+    OutputEntry(ConfigValues settings, String origin) {
         super(settings);
         this.origin = origin;
     }

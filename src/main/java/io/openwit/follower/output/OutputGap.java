@@ -4,7 +4,7 @@ import io.openwit.base.disk.ChecksummedText;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.WalStart;
+import io.openwit.base.model.WalEpochStart;
 import io.openwit.follower.handoff.WalRange;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
@@ -50,7 +50,8 @@ public record OutputGap(WalRange span, Path file) {
     /// Creates the file of a gap. It is durable when this returns.
     ///
     /// @param ranges at least one, in WAL order
-    public static OutputGap leave(OutputDirectory output, WalStart start, List<WalRange> ranges) throws IOException {
+    public static OutputGap leave(OutputDirectory output, WalEpochStart start, List<WalRange> ranges)
+            throws IOException {
         WalRange span = new WalRange(ranges.getFirst().first(), ranges.getLast().end());
         Path file = output.gaps().resolve(span.first() + "-" + span.end() + ".txt");
         List<String> lines = new ArrayList<>(List.of(start.node() + " " + start.epoch()));
@@ -85,11 +86,11 @@ public record OutputGap(WalRange span, Path file) {
     }
 
     /// The start of the node that has left the gap; empty if the file is damaged or deleted.
-    public Optional<WalStart> start(Disk disk) throws IOException {
+    public Optional<WalEpochStart> start(Disk disk) throws IOException {
         try {
             return ChecksummedText.read(disk, file, KIND, lines -> {
                 String[] words = lines.get(0).split(" ", 2);
-                return new WalStart(new NodeId(words[0]), Long.parseLong(words[1]));
+                return new WalEpochStart(new NodeId(words[0]), Long.parseLong(words[1]));
             });
         } catch (DamagedFileException _) {
             return Optional.empty();

@@ -3,18 +3,18 @@ package io.openwit.follower.output;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 
-import io.openwit.base.keys.ValueType;
+import io.openwit.base.keys.ConfigValueType;
 import io.openwit.base.keys.YamlException;
-import io.openwit.base.keys.YamlForm;
 import io.openwit.base.keys.YamlReader;
+import io.openwit.base.keys.YamlStructureReader;
 import io.openwit.base.keys.YamlValue;
 import io.openwit.base.keys.YamlValue.Empty;
 import io.openwit.base.keys.YamlValue.Field;
 import io.openwit.base.keys.YamlValue.Fields;
 import io.openwit.base.keys.YamlValue.Items;
 import io.openwit.base.keys.YamlValue.Text;
-import io.openwit.base.reload.InvalidFileException;
-import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.reload.InvalidConfigFileException;
+import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.follower.handoff.otlp.HeaderSyntax;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
 import java.nio.file.Path;
@@ -35,26 +35,26 @@ public final class OutputHeaders {
     private static final Pattern COMMENT = Pattern.compile("(^|\\s)#.*");
     private static final String FORM = "each header must have the form Name: value";
 
-    static final ValueType<Map<String, String>> TYPE =
-            new ValueType<>("{Name: value, …}", OutputHeaders::read, OutputHeaders::show, false);
+    static final ConfigValueType<Map<String, String>> TYPE =
+            new ConfigValueType<>("{Name: value, …}", OutputHeaders::read, OutputHeaders::show, false);
 
     private OutputHeaders() {}
 
     /// Reads lines of the form `Name: value`, or YAML. In both, `#` begins a comment.
     ///
-    /// @throws InvalidFileException the file cannot be read or has mistakes
-    public static Map<String, String> ofFile(Path file) throws InvalidFileException {
-        return ofFile(file, ReloadedFiles.read(file));
+    /// @throws InvalidConfigFileException the file cannot be read or has mistakes
+    public static Map<String, String> ofFile(Path file) throws InvalidConfigFileException {
+        return ofFile(file, WatchedConfigFiles.read(file));
     }
 
     /// As [#ofFile(Path)], for a file that has been read.
-    public static Map<String, String> ofFile(Path file, byte[] content) throws InvalidFileException {
+    public static Map<String, String> ofFile(Path file, byte[] content) throws InvalidConfigFileException {
         String text = new String(content, UTF_8).replaceFirst("^\\uFEFF", "");
-        YamlForm form = new YamlForm(file);
+        YamlStructureReader form = new YamlStructureReader(file);
         Map<String, String> headers = YAML_LINE.matcher(text).find() ? ofYaml(text, form) : ofLines(text, form);
         form.failIfMistaken();
         if (headers.isEmpty()) {
-            throw new InvalidFileException(file + ": has no header");
+            throw new InvalidConfigFileException(file + ": has no header");
         }
         return headers;
     }
@@ -67,7 +67,7 @@ public final class OutputHeaders {
                         + " neither begins with grpc- nor ends in -bin");
     }
 
-    private static Map<String, String> ofYaml(String text, YamlForm form) {
+    private static Map<String, String> ofYaml(String text, YamlStructureReader form) {
         try {
             return read(YamlReader.read(text, System::getenv), form);
         } catch (YamlException e) {
@@ -77,7 +77,7 @@ public final class OutputHeaders {
         }
     }
 
-    private static Map<String, String> ofLines(String text, YamlForm form) {
+    private static Map<String, String> ofLines(String text, YamlStructureReader form) {
         Map<String, String> headers = new LinkedHashMap<>();
         List<String> lines = text.lines().toList();
         for (int i = 0; i < lines.size(); i++) {
@@ -92,7 +92,7 @@ public final class OutputHeaders {
         return headers;
     }
 
-    private static Map<String, String> read(YamlValue value, YamlForm form) {
+    private static Map<String, String> read(YamlValue value, YamlStructureReader form) {
         Map<String, String> headers = new LinkedHashMap<>();
         if (value instanceof Fields(Map<String, Field> fields, _)) {
             fields.forEach((name, field) -> {
@@ -108,7 +108,8 @@ public final class OutputHeaders {
         return headers;
     }
 
-    private static void add(String name, String written, int line, Map<String, String> headers, YamlForm form) {
+    private static void add(String name, String written, int line, Map<String, String> headers,
+            YamlStructureReader form) {
         String value = written.strip();
         if (!HeaderSyntax.isName(name, Protocol.HTTP)) {
             form.wrong(line, FORM + ", with a name of letters, digits and signs such as - and _");

@@ -1,23 +1,23 @@
 package io.openwit.follower.output;
 
-import static io.openwit.base.keys.ValueType.BOOLEAN;
-import static io.openwit.base.keys.ValueType.GIB;
-import static io.openwit.base.keys.ValueType.KIB;
-import static io.openwit.base.keys.ValueType.MIB;
-import static io.openwit.base.keys.ValueType.PATH;
-import static io.openwit.base.keys.ValueType.TEXT;
-import static io.openwit.base.keys.ValueType.TIB;
-import static io.openwit.base.keys.ValueType.choice;
-import static io.openwit.base.keys.ValueType.decimal;
-import static io.openwit.base.keys.ValueType.optional;
-import static io.openwit.base.keys.ValueType.size;
-import static io.openwit.base.keys.ValueType.time;
+import static io.openwit.base.keys.ConfigValueType.BOOLEAN;
+import static io.openwit.base.keys.ConfigValueType.GIB;
+import static io.openwit.base.keys.ConfigValueType.KIB;
+import static io.openwit.base.keys.ConfigValueType.MIB;
+import static io.openwit.base.keys.ConfigValueType.PATH;
+import static io.openwit.base.keys.ConfigValueType.TEXT;
+import static io.openwit.base.keys.ConfigValueType.TIB;
+import static io.openwit.base.keys.ConfigValueType.choice;
+import static io.openwit.base.keys.ConfigValueType.decimal;
+import static io.openwit.base.keys.ConfigValueType.optional;
+import static io.openwit.base.keys.ConfigValueType.size;
+import static io.openwit.base.keys.ConfigValueType.time;
 
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.KeySection;
+import io.openwit.base.keys.ConfigKeySection;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.tls.TlsKeys;
+import io.openwit.base.tls.TlsConfigKeys;
 import io.openwit.follower.archive.ArchiveConfig.OnLag;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
@@ -43,10 +43,10 @@ public final class OutputKeys {
 
     static final String FLIGHT = "flight";
 
-    private static final KeySection ENTRY = new KeySection();
+    private static final ConfigKeySection ENTRY = new ConfigKeySection();
 
     /// The keys by which an output proves who it is, and verifies its backend.
-    public record Access(ConfigKey<Optional<Path>> tokenFile, TlsKeys tls) {}
+    public record Access(ConfigKey<Optional<Path>> tokenFile, TlsConfigKeys tls) {}
 
     public static final ConfigKey<String> NAME = ENTRY.key(
             "name", OutputTypes.NAME, "",
@@ -152,7 +152,7 @@ public final class OutputKeys {
         return new Access(
                 ENTRY.key(section + ".token_file", optional(PATH), Optional.empty(),
                         "file with a bearer token; read again when it changes"),
-                new TlsKeys(
+                new TlsConfigKeys(
                         ENTRY.key(section + ".tls", optional(BOOLEAN), Optional.empty(),
                                 "whether the backend uses TLS; by default if its endpoint begins with " + secureSchemes
                                         + "; the node's section tls does not apply to outputs"),

@@ -4,10 +4,10 @@ import io.openwit.base.disk.Disk;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveRestore;
 import io.openwit.follower.archive.ArchiveSelection;
-import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.handoff.select.OutputSelection;
 import io.openwit.follower.output.FilledGapCheck.Obstacle;
-import io.openwit.follower.resend.AnsweredBatches;
 import io.openwit.follower.resend.Resend;
+import io.openwit.follower.resend.ResendCheckpoint;
 import io.openwit.follower.resend.ResendProgress;
 import io.openwit.follower.resend.ResendTarget;
 import java.io.IOException;
@@ -42,7 +42,7 @@ public final class OutputRestore {
     /// @param gapsOnly whether only the batches of the output's gaps are sent
     public record Request(OutputConfig output, ArchiveSelection part, boolean allRows, boolean gapsOnly) {
         /// The rows to send.
-        public Selection selection() {
+        public OutputSelection selection() {
             return allRows ? output.selection().withAllRows() : output.selection();
         }
     }
@@ -91,17 +91,17 @@ public final class OutputRestore {
     /// @param to has [Request#selection]
     /// @param resends gives the loop for the opened state
     /// @throws IOException the backend or the disk failed; the same request continues
-    public Result run(ResendTarget to, Path state, Function<AnsweredBatches, Resend> resends)
+    public Result run(ResendTarget to, Path state, Function<ResendCheckpoint, Resend> resends)
             throws IOException, InterruptedException {
-        GapBatches gapBatches = GapBatches.read(disk, archive, gaps);
+        GapBatchFinder gapBatches = GapBatchFinder.read(disk, archive, gaps);
         FilledGapCheck review = new FilledGapCheck(disk, data, archive, gapBatches);
         ArchiveRestore restore = new ArchiveRestore(
                 archive, request.part, (_, batch) -> !request.gapsOnly || !gapBatches.gapsOf(batch).isEmpty(), to);
         boolean fillsGaps = directory.ownerOfGaps().map(request.output::deliversAs).orElse(true);
         boolean fillsGapsInPassing = fillsGaps && !request.gapsOnly && !gaps.isEmpty();
         // Both files are locked before anything is sent.
-        try (AnsweredBatches answered = open(state, request.gapsOnly);
-                AnsweredBatches ofGaps = fillsGapsInPassing ? open(stateOf(key(true)), true) : null) {
+        try (ResendCheckpoint answered = open(state, request.gapsOnly);
+                ResendCheckpoint ofGaps = fillsGapsInPassing ? open(stateOf(key(true)), true) : null) {
             ResendProgress counts = resends.apply(answered).run(restore);
             Result result = fillsGaps
                     ? result(counts, review, removeFilled(review, answered, ofGaps == null ? answered : ofGaps))
@@ -113,14 +113,14 @@ public final class OutputRestore {
         }
     }
 
-    private AnsweredBatches open(Path state, boolean ofGaps) throws IOException {
-        return AnsweredBatches.open(disk, state, "output " + key(ofGaps));
+    private ResendCheckpoint open(Path state, boolean ofGaps) throws IOException {
+        return ResendCheckpoint.open(disk, state, "output " + key(ofGaps));
     }
 
     /// @param ofGaps takes the answered batches of the gaps, and is deleted with the last gap
     /// @return the gaps that stay
     private Map<OutputGap, Set<Obstacle>> removeFilled(
-            FilledGapCheck review, AnsweredBatches answered, AnsweredBatches ofGaps) throws IOException {
+            FilledGapCheck review, ResendCheckpoint answered, ResendCheckpoint ofGaps) throws IOException {
         FilledGapCheck.Answers answers = id -> {
             if (answered.contains(id) && !ofGaps.contains(id)) {
                 ofGaps.add(id);

@@ -3,8 +3,8 @@ package io.openwit.follower.output;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Wiring;
-import io.openwit.base.reload.InvalidFileException;
-import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.reload.InvalidConfigFileException;
+import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.follower.FollowerDescription;
@@ -15,7 +15,7 @@ import io.openwit.follower.deadletter.DeadLetterRoute;
 import io.openwit.follower.deadletter.DeadLetterService;
 import io.openwit.follower.deadletter.RecipientDeadLetters;
 import io.openwit.follower.handoff.BacklogSkipper;
-import io.openwit.follower.handoff.Delivery;
+import io.openwit.follower.handoff.BatchDelivery;
 import io.openwit.follower.handoff.DeliveryBacklog;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
@@ -30,10 +30,10 @@ import io.openwit.follower.handoff.otlp.OtlpDelivery;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint;
 import io.openwit.follower.handoff.otlp.OtlpHandoff;
 import io.openwit.follower.handoff.otlp.OtlpResender;
-import io.openwit.follower.handoff.otlp.ProgressFile;
+import io.openwit.follower.handoff.otlp.OutputProgressFile;
 import io.openwit.follower.handoff.otlp.client.BackendClient;
-import io.openwit.follower.metastore.SkippedBatches;
-import io.openwit.follower.metastore.StartedOutput;
+import io.openwit.follower.metastore.OutputGapSource;
+import io.openwit.follower.metastore.OutputStateAtStart;
 import io.openwit.follower.resend.ResendTarget;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.WalVerifier;
@@ -66,14 +66,15 @@ public final class OutputService extends HandoffService {
     private final DeadLetterService deadLetters;
     private final List<Running> outputs = new ArrayList<>();
     private final List<OutputDirectory> directories;
-    private final SkippedBatches gapFiles;
+    private final OutputGapSource gapFiles;
     private final HeadersFiles headers;
     private Predicate<OutputDirectory> isRepaired = _ -> false;
 
     /// Opens the `otlp.headers_file` of outputs.
     public interface HeadersFiles {
         /// @return empty if the output has no such file
-        Optional<ReloadedFiles<OtlpEndpoint>> open(String output, OtlpEndpoint started) throws InvalidFileException;
+        Optional<WatchedConfigFiles<OtlpEndpoint>> open(String output, OtlpEndpoint started)
+                throws InvalidConfigFileException;
     }
 
     /// @param replay the way for the batches of a lost WAL
@@ -95,7 +96,7 @@ public final class OutputService extends HandoffService {
         this.deadLetters = deadLetters;
         this.configs = configs;
         this.headers = headers;
-        OutputChanges changes = new OutputChanges(disk, wiring.directory().path(), node.wal());
+        OutputChangeDetector changes = new OutputChangeDetector(disk, wiring.directory().path(), node.wal());
         try {
             // An isolated start has no outputs and no remote storage, and keeps their positions, so the WAL keeps their
             // rows.
@@ -108,7 +109,7 @@ public final class OutputService extends HandoffService {
             for (OutputConfig config : configs) {
                 outputs.add(open(config));
             }
-        } catch (InvalidFileException e) {
+        } catch (InvalidConfigFileException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e);
         }
         gapFiles = changes.gapsOf(outputs.stream().map(Running::directory).toList());
@@ -120,7 +121,7 @@ public final class OutputService extends HandoffService {
         }
     }
 
-    private Running open(OutputConfig config) throws IOException, InvalidFileException {
+    private Running open(OutputConfig config) throws IOException, InvalidConfigFileException {
         OutputDirectory directory = OutputDirectory.of(disk, wiring.directory().path(), config.name());
         FollowerCursor follower = node.wal().follower(directory.follower(), true);
         Recipient.Output recipient =
@@ -137,7 +138,7 @@ public final class OutputService extends HandoffService {
                 connector = () -> route.resenders().apply(OtlpResender.PATIENCE).countingRejectedAsRefused();
                 DeliveryBacklog<OtlpDelivery> backlog = backlog(follower, recipient, refused);
                 OtlpClient client = BackendClient.following(current, tls, wiring.clocks());
-                ProgressFile progress = new ProgressFile(disk, directory.progress());
+                OutputProgressFile progress = new OutputProgressFile(disk, directory.progress());
                 yield new Handoff(backlog, new OtlpHandoff(endpoint, client, backlog, progress));
             }
             case OutputConfig.Backend.Flight(HandoffConfig configured) -> {
@@ -155,10 +156,11 @@ public final class OutputService extends HandoffService {
         return new Running(config, directory, follower, handoff, replay);
     }
 
-    private Supplier<OtlpEndpoint> withCurrentHeaders(String name, OtlpEndpoint started) throws InvalidFileException {
-        Optional<ReloadedFiles<OtlpEndpoint>> file = headers.open(name, started);
+    private Supplier<OtlpEndpoint> withCurrentHeaders(String name, OtlpEndpoint started)
+            throws InvalidConfigFileException {
+        Optional<WatchedConfigFiles<OtlpEndpoint>> file = headers.open(name, started);
         file.ifPresent(reloaded -> wiring.loops().start("headers-file-" + name, reloaded));
-        return () -> file.map(ReloadedFiles::current).orElse(started);
+        return () -> file.map(WatchedConfigFiles::current).orElse(started);
     }
 
     private DeadLetterRoute.Otlp route(
@@ -174,7 +176,7 @@ public final class OutputService extends HandoffService {
                 deadLetter -> recipient.count(deadLetter.signal(), Recipient.Result.SENT, deadLetter.rows()));
     }
 
-    private <D extends Delivery> DeliveryBacklog<D> backlog(FollowerCursor follower, Recipient recipient,
+    private <D extends BatchDelivery> DeliveryBacklog<D> backlog(FollowerCursor follower, Recipient recipient,
             RecipientDeadLetters refused) {
         return new DeliveryBacklog<>(
                 follower, recipient, Handoff.MAX_WINDOW / configs.size(), refused.letters(), deadLetters.writer(),
@@ -246,15 +248,15 @@ public final class OutputService extends HandoffService {
     }
 
     /// The outputs for Postgres. Call this before [#takeOver].
-    public List<StartedOutput> started() {
+    public List<OutputStateAtStart> started() {
         return outputs.stream()
-                .map(output -> new StartedOutput(
+                .map(output -> new OutputStateAtStart(
                         output.config.name(), output.config.identity(), output.config.selection().signals(),
                         output.config.selection().tenants(), output.handoff.storedBytes()))
                 .toList();
     }
 
-    public SkippedBatches gaps() {
+    public OutputGapSource gaps() {
         return gapFiles;
     }
 

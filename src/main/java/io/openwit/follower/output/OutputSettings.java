@@ -1,12 +1,12 @@
 package io.openwit.follower.output;
 
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.KeySection;
+import io.openwit.base.keys.ConfigKeySection;
 import java.util.List;
 
 /// The keys for the list of outputs. [OutputKeys] has those of one entry.
 public final class OutputSettings {
-    public static final KeySection SECTION = new KeySection();
+    public static final ConfigKeySection SECTION = new ConfigKeySection();
 
     public static final ConfigKey<List<OutputEntry>> OUTPUTS = SECTION.key(
             "outputs", OutputsReader.TYPE, List.of(),

@@ -1,7 +1,7 @@
 package io.openwit.follower.output;
 
-import io.openwit.base.keys.ValueType;
-import io.openwit.base.keys.ValueType.WrongValueException;
+import io.openwit.base.keys.ConfigValueType;
+import io.openwit.base.keys.ConfigValueType.WrongValueException;
 import io.openwit.base.keys.YamlValue;
 import io.openwit.base.keys.YamlValue.Items;
 import io.openwit.base.model.TenantId;
@@ -24,22 +24,22 @@ final class OutputTypes {
 
     private static final int NUMBERS_OF_A_LEVEL = 4;
 
-    static final ValueType<String> NAME =
-            ValueType.ofText("1 to 64 of A-Z a-z 0-9 . _ -, beginning with a letter or a digit", text -> {
+    static final ConfigValueType<String> NAME =
+            ConfigValueType.ofText("1 to 64 of A-Z a-z 0-9 . _ -, beginning with a letter or a digit", text -> {
                 if (!NAME_FORM.matcher(text).matches()) {
                     throw new IllegalArgumentException();
                 }
                 return text;
             }, text -> text);
 
-    static final ValueType<TenantId> TENANT =
-            ValueType.ofText("a tenant's name: 1 to 64 of A-Z a-z 0-9 _ -", TenantId::new, TenantId::value);
+    static final ConfigValueType<TenantId> TENANT =
+            ConfigValueType.ofText("a tenant's name: 1 to 64 of A-Z a-z 0-9 _ -", TenantId::new, TenantId::value);
 
-    static final ValueType<OtlpAddress> OTLP_ADDRESS =
-            ValueType.ofText("a URL", OtlpAddress::parse, OtlpAddress::toString);
+    static final ConfigValueType<OtlpAddress> OTLP_ADDRESS =
+            ConfigValueType.ofText("a URL", OtlpAddress::parse, OtlpAddress::toString);
 
     /// The message does not quote the text, because a query or a whole URL may hold a secret.
-    static final ValueType<String> OTLP_PATH = ValueType.ofText("a path", text -> {
+    static final ConfigValueType<String> OTLP_PATH = ConfigValueType.ofText("a path", text -> {
         if (!PATH_FORM.matcher(text).matches()) {
             throw new WrongValueException("must be a path such as /v2/trace/otlp, with special characters"
                     + " percent-encoded; the host and a query belong in otlp.endpoint");
@@ -47,8 +47,8 @@ final class OutputTypes {
         return text;
     }, text -> text);
 
-    static final ValueType<FlightEndpoint> FLIGHT_ENDPOINT =
-            ValueType.ofText("grpc://HOST:PORT or grpc+tls://HOST:PORT", text -> {
+    static final ConfigValueType<FlightEndpoint> FLIGHT_ENDPOINT =
+            ConfigValueType.ofText("grpc://HOST:PORT or grpc+tls://HOST:PORT", text -> {
                 if (text.contains("@") || text.contains("?")) {
                     throw new WrongValueException("takes neither credentials nor a query: set flight.token_file");
                 }
@@ -60,7 +60,7 @@ final class OutputTypes {
             }, FlightEndpoint::toString);
 
     /// A severity number of OpenTelemetry.
-    static final ValueType<Integer> SEVERITY = ValueType.ofText(
+    static final ConfigValueType<Integer> SEVERITY = ConfigValueType.ofText(
             "TRACE, DEBUG, INFO, WARN, ERROR or FATAL, a step above one such as INFO2, or a number, 1 to 24",
             OutputTypes::severity,
             OutputTypes::severityName);
@@ -68,9 +68,9 @@ final class OutputTypes {
     private OutputTypes() {}
 
     /// A list with at least one entry, because an empty one could be taken for none as well as for all.
-    static <T> ValueType<List<T>> someOf(ValueType<T> type) {
-        ValueType<List<T>> list = ValueType.list(type);
-        return new ValueType<>(list.form(), (value, parts) -> {
+    static <T> ConfigValueType<List<T>> someOf(ConfigValueType<T> type) {
+        ConfigValueType<List<T>> list = ConfigValueType.list(type);
+        return new ConfigValueType<>(list.form(), (value, parts) -> {
             List<T> entries = list.reader().read(value, parts);
             boolean hasWrongEntries = value instanceof Items(List<YamlValue> items, _) && !items.isEmpty();
             if (entries.isEmpty() && !hasWrongEntries) {

@@ -3,9 +3,9 @@ package io.openwit.follower.output;
 import static java.util.stream.Collectors.joining;
 
 import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.ConfigValueType;
 import io.openwit.base.keys.SettingsReader;
-import io.openwit.base.keys.ValueType;
-import io.openwit.base.keys.YamlForm;
+import io.openwit.base.keys.YamlStructureReader;
 import io.openwit.base.keys.YamlValue;
 import io.openwit.base.keys.YamlValue.Field;
 import io.openwit.base.keys.YamlValue.Fields;
@@ -22,7 +22,7 @@ import java.util.function.IntFunction;
 
 /// Reads the entries of `outputs`, and notes each mistake with its line. An entry with a mistake is left out.
 public final class OutputsReader {
-    static final ValueType<List<OutputEntry>> TYPE = new ValueType<>(
+    static final ConfigValueType<List<OutputEntry>> TYPE = new ConfigValueType<>(
             "a list of {name, otlp or flight, …}",
             OutputsReader::read,
             entries -> entries.stream().map(OutputEntry::toString).collect(joining(", ", "[", "]")),
@@ -42,7 +42,7 @@ public final class OutputsReader {
         this.mistakes = mistakes;
     }
 
-    private static List<OutputEntry> read(YamlValue value, YamlForm form) {
+    private static List<OutputEntry> read(YamlValue value, YamlStructureReader form) {
         OutputsReader reader = new OutputsReader(form::placed);
         List<OutputEntry> entries = new ArrayList<>();
         List<YamlValue> items = form.items(value, "the outputs", "[" + EXAMPLE + "]");

@@ -23,7 +23,7 @@ import io.openwit.follower.handoff.LocalStorageConnection;
 import io.openwit.follower.handoff.flight.EpochAnnouncer;
 import io.openwit.follower.handoff.flight.FlightHandoff;
 import io.openwit.follower.handoff.flight.FlightResender;
-import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.handoff.select.OutputSelection;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.WalPosition;
@@ -215,7 +215,7 @@ public final class StorageHandoffService extends HandoffService {
     /// The way to an endpoint of a lost start. As in the WAL, batches keep an endpoint that has left the configuration.
     public WalCopyReplayTarget replayTo(Destination earlier) {
         Destination to = earlier.among(endpoints()).orElse(earlier);
-        return WalCopyReplayTarget.of(Selection.ALL, () -> new FlightResender(config(to), wiring.clocks()),
+        return WalCopyReplayTarget.of(OutputSelection.ALL, () -> new FlightResender(config(to), wiring.clocks()),
                 deadLetters.letters());
     }
 

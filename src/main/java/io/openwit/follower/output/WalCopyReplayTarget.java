@@ -3,8 +3,8 @@ package io.openwit.follower.output;
 import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.follower.handoff.DeadLetterCodec;
-import io.openwit.follower.handoff.select.Selection;
-import io.openwit.follower.resend.AnsweredBatches;
+import io.openwit.follower.handoff.select.OutputSelection;
+import io.openwit.follower.resend.ResendCheckpoint;
 import io.openwit.follower.resend.ResendTarget;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -13,8 +13,8 @@ import java.util.Optional;
 /// A storage endpoint or an output of a node that recovers from the copy of its WAL.
 ///
 /// @param answered the batches that it has taken in earlier replays, for a recipient that would store them again
-public record WalCopyReplayTarget(ResendTarget way, Optional<AnsweredBatches> answered, RejectedRows rejections) {
-    static WalCopyReplayTarget of(Selection selection, ResendTarget.Connector connector,
+public record WalCopyReplayTarget(ResendTarget way, Optional<ResendCheckpoint> answered, RejectedRows rejections) {
+    static WalCopyReplayTarget of(OutputSelection selection, ResendTarget.Connector connector,
             BatchDeadLetterStore deadLetters) {
         return new WalCopyReplayTarget(new ResendTarget(selection, connector), Optional.empty(),
                 (deadLetter, sealed) -> {
@@ -30,7 +30,7 @@ public record WalCopyReplayTarget(ResendTarget way, Optional<AnsweredBatches> an
         return new WalCopyReplayTarget(ResendTarget.closed(why), Optional.empty(), (_, _) -> {});
     }
 
-    public WalCopyReplayTarget remembering(AnsweredBatches state) {
+    public WalCopyReplayTarget remembering(ResendCheckpoint state) {
         return new WalCopyReplayTarget(way, Optional.of(state), rejections);
     }
 

@@ -2,14 +2,14 @@ package io.openwit.follower.output;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.BatchHeader;
-import io.openwit.base.model.BatchOrigin;
+import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.SelectedRows;
 import io.openwit.follower.handoff.UndeliveredWalBatches;
-import io.openwit.follower.handoff.otlp.ProgressFile;
-import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.handoff.otlp.OutputProgressFile;
+import io.openwit.follower.handoff.select.OutputSelection;
 import io.openwit.follower.resend.BatchSource;
 import io.openwit.follower.resend.Resend;
 import io.openwit.follower.resend.ResendTarget;
@@ -66,10 +66,10 @@ public final class WalReplay implements BatchSource {
         });
     }
 
-    /// The rows behind an output's position, except what its [ProgressFile] shows as taken or done.
+    /// The rows behind an output's position, except what its [OutputProgressFile] shows as taken or done.
     ///
     /// @param progress empty for a Flight endpoint, which drops the batches that it has
-    public static WalReplay toOutput(WalVerifier wal, WalPosition first, Optional<ProgressFile> progress,
+    public static WalReplay toOutput(WalVerifier wal, WalPosition first, Optional<OutputProgressFile> progress,
             ResendTarget to) {
         return new WalReplay(wal, first, List.of(to), (batch, resend) -> {
             if (!to.selection().takes(batch.header().tenant(), batch.header().signal())) {
@@ -145,9 +145,10 @@ public final class WalReplay implements BatchSource {
 
         private void send(StoredBatch batch, ByteBuffer sealed, Way its) throws IOException, InterruptedException {
             BatchHeader header = batch.header();
-            Optional<BatchOrigin> origin = header.origin().map(name -> new BatchOrigin(name, batch.duplicates()));
+            Optional<GatewayBatchName> origin =
+                    header.origin().map(name -> new GatewayBatchName(name, batch.duplicates()));
             try {
-                SelectedRows rows = resend.filter().of(header.signal(), sealed, its.rows, Selection.ALL);
+                SelectedRows rows = resend.filter().of(header.signal(), sealed, its.rows, OutputSelection.ALL);
                 BatchToResend kept = new BatchToResend(
                         batch.id(), origin, header.tenant(), header.signal(), rows.count(), rows.sealed());
                 resend.send(its.to, kept, rows.sealed().remaining());

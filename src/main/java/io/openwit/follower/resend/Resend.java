@@ -24,7 +24,7 @@ import java.util.function.UnaryOperator;
 ///
 /// Besides the batches in flight, one batch is in memory at a time. Owned by one thread, and used for one run.
 public final class Resend {
-    private final Optional<AnsweredBatches> state;
+    private final Optional<ResendCheckpoint> state;
     private final Listener listener;
     private final DuplicateRowFilter filter = new DuplicateRowFilter();
     private final Map<ResendTarget, Resender> connections = new LinkedHashMap<>();
@@ -57,7 +57,7 @@ public final class Resend {
     }
 
     /// @param state what earlier runs have delivered; takes the answers of this run
-    public Resend(Optional<AnsweredBatches> state, Listener listener) {
+    public Resend(Optional<ResendCheckpoint> state, Listener listener) {
         this.state = state;
         this.listener = listener;
     }

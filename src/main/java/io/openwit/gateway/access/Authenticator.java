@@ -1,6 +1,6 @@
 package io.openwit.gateway.access;
 
-import io.openwit.base.keys.Settings;
+import io.openwit.base.keys.ConfigValues;
 import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Signal;
@@ -28,14 +28,14 @@ public final class Authenticator {
     private record Wanted(TenantId tenant, String header) {}
 
     /// @param tokens null if authentication is switched off
-    public Authenticator(@Nullable Tokens tokens, Settings keys) {
+    public Authenticator(@Nullable Tokens tokens, ConfigValues keys) {
         this.tokens = tokens;
         tokenHeader = keys.get(AccessSettings.TOKEN_HEADER).toLowerCase(Locale.ROOT);
         tenantHeader = keys.get(AccessSettings.TENANT_HEADER).map(name -> name.toLowerCase(Locale.ROOT));
     }
 
     /// @param signal null if the client has not named it yet
-    public Authentication authenticate(Peer peer, @Nullable Signal signal) {
+    public Authentication authenticate(ClientInfo peer, @Nullable Signal signal) {
         Wanted wanted;
         try {
             wanted = wanted(peer);
@@ -67,7 +67,7 @@ public final class Authenticator {
     /// Null if the client names no tenant.
     ///
     /// @throws IllegalArgumentException a name is invalid, or two headers differ; the message has no value of them
-    private @Nullable Wanted wanted(Peer peer) {
+    private @Nullable Wanted wanted(ClientInfo peer) {
         Wanted wanted = named(peer.header().apply(TENANT_HEADER), "X-OpenWit-Tenant");
         if (tenantHeader.isPresent()) {
             wanted = agreed(wanted, named(peer.header().apply(tenantHeader.get()), tenantHeader.get()));

@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.reload.InvalidFileException;
-import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.reload.InvalidConfigFileException;
+import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
@@ -25,13 +25,13 @@ import java.util.Set;
 /// previous tokens stay valid, and the alarm `tokens-file` is raised. Thread-safe.
 public final class TokenFile implements Tokens {
     private final Clocks clocks;
-    private final ReloadedFiles<TokenSet> file;
+    private final WatchedConfigFiles<TokenSet> file;
 
-    /// @throws InvalidFileException the file cannot be read or is invalid
+    /// @throws InvalidConfigFileException the file cannot be read or is invalid
     public static TokenFile open(Path file, Clocks clocks, Telemetry telemetry)
-            throws InvalidFileException {
+            throws InvalidConfigFileException {
         return new TokenFile(
-                ReloadedFiles.open(
+                WatchedConfigFiles.open(
                         Alarm.TOKENS_FILE,
                         List.of(file),
                         (contents, before) -> tokens(file, contents.getFirst(), before),
@@ -41,11 +41,11 @@ public final class TokenFile implements Tokens {
     }
 
     /// Reads a tokens file once.
-    public static TokenSet read(Path file) throws InvalidFileException {
-        return tokens(file, ReloadedFiles.read(file), Optional.empty());
+    public static TokenSet read(Path file) throws InvalidConfigFileException {
+        return tokens(file, WatchedConfigFiles.read(file), Optional.empty());
     }
 
-    private TokenFile(ReloadedFiles<TokenSet> file, Clocks clocks) {
+    private TokenFile(WatchedConfigFiles<TokenSet> file, Clocks clocks) {
         this.file = file;
         this.clocks = clocks;
     }
@@ -80,16 +80,16 @@ public final class TokenFile implements Tokens {
     }
 
     private static TokenSet tokens(Path file, byte[] content, Optional<TokenSet> before)
-            throws InvalidFileException {
+            throws InvalidConfigFileException {
         TokenSet found;
         try {
             found = TokensFileParser.parse(file, UTF_8.newDecoder().decode(ByteBuffer.wrap(content)).toString());
         } catch (CharacterCodingException e) {
-            throw new InvalidFileException(file + ": not UTF-8");
+            throw new InvalidConfigFileException(file + ": not UTF-8");
         }
         // A file that is being copied, or that a full disk has truncated, must not lock all clients out.
         if (!found.hasList() && before.isPresent() && !before.get().tokens().isEmpty()) {
-            throw new InvalidFileException(file + ": has no tokens; to revoke the last one, write tokens: []");
+            throw new InvalidConfigFileException(file + ": has no tokens; to revoke the last one, write tokens: []");
         }
         return found;
     }

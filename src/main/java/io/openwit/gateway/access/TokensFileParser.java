@@ -1,7 +1,7 @@
 package io.openwit.gateway.access;
 
-import io.openwit.base.keys.ValueType;
-import io.openwit.base.keys.YamlForm;
+import io.openwit.base.keys.ConfigValueType;
+import io.openwit.base.keys.YamlStructureReader;
 import io.openwit.base.keys.YamlValue;
 import io.openwit.base.keys.YamlValue.Empty;
 import io.openwit.base.keys.YamlValue.Field;
@@ -9,7 +9,7 @@ import io.openwit.base.keys.YamlValue.Fields;
 import io.openwit.base.keys.YamlValue.Text;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.reload.InvalidFileException;
+import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.gateway.limits.Quota;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -33,9 +33,9 @@ public final class TokensFileParser {
     private static final List<String> QUOTA_FIELDS =
             List.of("bytes_per_second", "rows_per_second", "burst_seconds", "connections");
 
-    private static final ValueType<Instant> TIME =
-            ValueType.ofText("a time, such as 2027-01-01T00:00:00Z", Instant::parse, String::valueOf);
-    private static final ValueType<Double> BURST = ValueType.ofText(
+    private static final ConfigValueType<Instant> TIME =
+            ConfigValueType.ofText("a time, such as 2027-01-01T00:00:00Z", Instant::parse, String::valueOf);
+    private static final ConfigValueType<Double> BURST = ConfigValueType.ofText(
             "more than 0 and at most " + (int) Quota.MAX_BURST_SECONDS + ", such as 2",
             Double::parseDouble, String::valueOf)
             .where(seconds -> seconds > 0 && seconds <= Quota.MAX_BURST_SECONDS);
@@ -43,9 +43,9 @@ public final class TokensFileParser {
     private TokensFileParser() {}
 
     /// @param file for messages
-    /// @throws InvalidFileException the text is invalid; the exception has all mistakes
-    public static TokenSet parse(Path file, String text) throws InvalidFileException {
-        YamlForm form = new YamlForm(file);
+    /// @throws InvalidConfigFileException the text is invalid; the exception has all mistakes
+    public static TokenSet parse(Path file, String text) throws InvalidConfigFileException {
+        YamlStructureReader form = new YamlStructureReader(file);
         YamlValue document = form.document(text);
         Map<String, Field> sections =
                 document instanceof Empty ? Map.of() : form.fields(document, "a tokens file", SECTIONS);
@@ -57,7 +57,7 @@ public final class TokensFileParser {
         return new TokenSet(found, quotasOfTenants);
     }
 
-    private static List<Token> tokens(YamlForm form, YamlValue value) {
+    private static List<Token> tokens(YamlStructureReader form, YamlValue value) {
         List<Token> tokens = new ArrayList<>();
         Map<String, Integer> lineOfId = new HashMap<>();
         Map<String, Integer> lineOfHash = new HashMap<>();
@@ -76,7 +76,7 @@ public final class TokensFileParser {
         return tokens;
     }
 
-    private static Optional<Token> token(YamlForm form, YamlValue item) {
+    private static Optional<Token> token(YamlStructureReader form, YamlValue item) {
         Map<String, Field> fields = form.fields(item, "a token", TOKEN_FIELDS);
         if (fields.isEmpty()) {
             return Optional.empty();
@@ -97,7 +97,7 @@ public final class TokensFileParser {
         }
     }
 
-    private static Set<Signal> signals(YamlForm form, @Nullable Field field) {
+    private static Set<Signal> signals(YamlStructureReader form, @Nullable Field field) {
         if (field == null) {
             return Set.of(Signal.values());
         }
@@ -113,7 +113,7 @@ public final class TokensFileParser {
         return signals;
     }
 
-    private static Map<TenantId, Quota> quotas(YamlForm form, YamlValue section) {
+    private static Map<TenantId, Quota> quotas(YamlStructureReader form, YamlValue section) {
         if (section instanceof Empty) {
             return Map.of();
         }
@@ -134,8 +134,9 @@ public final class TokensFileParser {
         return quotas;
     }
 
-    private static ValueType<Long> amount(String example) {
-        return ValueType.ofText("a number of 1 or more, such as " + example, ValueType::bytes, String::valueOf)
+    private static ConfigValueType<Long> amount(String example) {
+        return ConfigValueType
+                .ofText("a number of 1 or more, such as " + example, ConfigValueType::bytes, String::valueOf)
                 .where(amount -> amount > 0);
     }
 }

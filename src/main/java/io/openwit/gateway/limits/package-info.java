@@ -1,7 +1,8 @@
 /// Limits the memory of the gateway, and what each tenant may send.
 ///
 /// 1. [MemoryPermits] counts the bytes and requests in flight. A [RequestBody] takes permits as it grows, in arrays of
-///    the [BufferPool]. [TranscodingMemory] and [ArrowMemory] take them while a request is converted to protobuf.
+///    the [BufferPool]. [TranscodingBuffers] and [ArrowMemoryPermits] take them while a request is converted to
+///    protobuf.
 /// 2. [Quotas] applies the [Quota] of each tenant. [TenantQuotaUsage] counts what the tenant has used, in a
 ///    [QuotaBucket] for each rate.
 /// 3. [Jitter] spreads the delays that throttled clients are asked to wait.

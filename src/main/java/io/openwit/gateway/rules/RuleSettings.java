@@ -1,17 +1,17 @@
 package io.openwit.gateway.rules;
 
-import static io.openwit.base.keys.ValueType.BOOLEAN;
-import static io.openwit.base.keys.ValueType.DURATION_TEXT;
-import static io.openwit.base.keys.ValueType.MIB;
-import static io.openwit.base.keys.ValueType.choice;
-import static io.openwit.base.keys.ValueType.integer;
-import static io.openwit.base.keys.ValueType.list;
-import static io.openwit.base.keys.ValueType.size;
+import static io.openwit.base.keys.ConfigValueType.BOOLEAN;
+import static io.openwit.base.keys.ConfigValueType.DURATION_TEXT;
+import static io.openwit.base.keys.ConfigValueType.MIB;
+import static io.openwit.base.keys.ConfigValueType.choice;
+import static io.openwit.base.keys.ConfigValueType.integer;
+import static io.openwit.base.keys.ConfigValueType.list;
+import static io.openwit.base.keys.ConfigValueType.size;
 
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.KeySection;
-import io.openwit.base.keys.Settings;
-import io.openwit.base.keys.ValueType;
+import io.openwit.base.keys.ConfigKeySection;
+import io.openwit.base.keys.ConfigValueType;
+import io.openwit.base.keys.ConfigValues;
 import io.openwit.base.keys.YamlValue;
 import io.openwit.wire.redact.SensitiveKind;
 import io.openwit.wire.redact.UserPattern;
@@ -26,16 +26,18 @@ import java.util.concurrent.TimeUnit;
 
 /// The keys for the validation and normalisation of rows.
 public final class RuleSettings {
-    public static final KeySection SECTION = new KeySection();
+    public static final ConfigKeySection SECTION = new ConfigKeySection();
 
-    private static final ValueType<String> ATTRIBUTE_KEY = ValueType.ofText(
+    private static final ConfigValueType<String> ATTRIBUTE_KEY = ConfigValueType.ofText(
             "a key, or the beginning of keys with one * at its end, such as internal.*", text -> text, text -> text)
             .where(text -> !text.isEmpty() && text.matches("[^*]*\\*?"));
-    private static final ValueType<String> NEW_KEY =
-            ValueType.ofText("the new name of the key", text -> text, text -> text).where(text -> !text.isEmpty());
+    private static final ConfigValueType<String> NEW_KEY =
+            ConfigValueType.ofText("the new name of the key", text -> text, text -> text)
+                    .where(text -> !text.isEmpty());
 
-    private static final ValueType<String> PATTERN =
-            new ValueType<>("a regular expression in single quotes", (value, _) -> pattern(value), text -> text, false);
+    private static final ConfigValueType<String> PATTERN =
+            new ConfigValueType<>("a regular expression in single quotes", (value, _) -> pattern(value), text -> text,
+                    false);
 
     public static final ConfigKey<Integer> MAX_ATTRIBUTES = SECTION.key(
             "validation.max_attributes", integer(1, 65_536), 1024,
@@ -79,7 +81,7 @@ public final class RuleSettings {
             "whether drop and hash also reach into nested values, into a body that is a map, and into texts with"
                     + " JSON; read again when the file changes");
     public static final ConfigKey<Optional<Path>> HASH_KEY_FILE = SECTION.key(
-            "normalisation.hash_key_file", ValueType.optional(ValueType.PATH), Optional.empty(),
+            "normalisation.hash_key_file", ConfigValueType.optional(ConfigValueType.PATH), Optional.empty(),
             "file with a secret of at least 16 bytes, the same on all gateways; with it a hash is an HMAC-SHA256, and"
                     + " without it a SHA-256; read again when the configuration file changes");
     public static final ConfigKey<List<SensitiveKind>> REDACT_FIND = SECTION.key(
@@ -134,12 +136,12 @@ public final class RuleSettings {
             UserPattern.of(text);
             return text;
         } catch (IllegalArgumentException e) {
-            throw new ValueType.WrongValueException("is not a valid pattern of RE2: " + e.getMessage());
+            throw new ConfigValueType.WrongValueException("is not a valid pattern of RE2: " + e.getMessage());
         }
     }
 
     /// The limits for one row.
-    public static ReaderLimits limits(Settings keys) {
+    public static ReaderLimits limits(ConfigValues keys) {
         return new ReaderLimits(
                 keys.get(MAX_ATTRIBUTES),
                 Math.toIntExact(keys.get(MAX_VALUE_BYTES)),

@@ -2,8 +2,8 @@ package io.openwit.gateway.rules;
 
 import static java.util.stream.Collectors.joining;
 
-import io.openwit.base.keys.ValueType;
-import io.openwit.base.keys.YamlForm;
+import io.openwit.base.keys.ConfigValueType;
+import io.openwit.base.keys.YamlStructureReader;
 import io.openwit.base.keys.YamlValue;
 import io.openwit.base.keys.YamlValue.Empty;
 import io.openwit.base.keys.YamlValue.Field;
@@ -29,19 +29,19 @@ import org.jspecify.annotations.Nullable;
 /// Reads the entries of `validation.schemas`, and notes each mistake with its line.
 public final class SchemaReader {
     public static final String ALL_TENANTS = "*";
-    static final ValueType<List<TenantSchema>> TYPE = new ValueType<>(
+    static final ConfigValueType<List<TenantSchema>> TYPE = new ConfigValueType<>(
             "a list of {tenant, signal, attributes, unknown}", SchemaReader::read, SchemaReader::show, false);
     private static final List<String> SCHEMA_FIELDS = List.of("tenant", "signal", "attributes", "unknown");
     private static final List<String> DECLARED_FIELDS = List.of("type", "required", "values");
 
-    private final YamlForm form;
+    private final YamlStructureReader form;
 
-    private SchemaReader(YamlForm form) {
+    private SchemaReader(YamlStructureReader form) {
         this.form = form;
     }
 
     /// @param form takes the mistakes; entries with a mistake are left out
-    static List<TenantSchema> read(YamlValue value, YamlForm form) {
+    static List<TenantSchema> read(YamlValue value, YamlStructureReader form) {
         SchemaReader reader = new SchemaReader(form);
         Map<TenantSchema, Integer> lines = new LinkedHashMap<>();
         for (YamlValue item : form.items(value, "the schemas",
@@ -125,7 +125,8 @@ public final class SchemaReader {
     private boolean isTrue(String key, Field field) {
         String text = field.value() instanceof Text(String written, _) ? written : "";
         if (!text.equals("true") && !text.equals("false")) {
-            form.wrong(field.line(), key + ": required must be true or false, not " + ValueType.quoted(field.value()));
+            form.wrong(field.line(),
+                    key + ": required must be true or false, not " + ConfigValueType.quoted(field.value()));
         }
         return text.equals("true");
     }
@@ -141,7 +142,7 @@ public final class SchemaReader {
                 values.add(stored(type, item));
             } catch (IllegalArgumentException _) {
                 form.wrong(item.line(), key + ": each of its values must be a" + (type == Type.INT ? "n " : " ")
-                        + label(type) + ", not " + ValueType.quoted(item));
+                        + label(type) + ", not " + ConfigValueType.quoted(item));
             }
         }
         return values;
@@ -173,7 +174,7 @@ public final class SchemaReader {
                 return Optional.of(constant);
             }
         }
-        form.wrong(field.line(), what + " must be " + names + ", not " + ValueType.quoted(field.value()));
+        form.wrong(field.line(), what + " must be " + names + ", not " + ConfigValueType.quoted(field.value()));
         return Optional.empty();
     }
 

@@ -2,7 +2,7 @@ package io.openwit.gateway.rules;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.wire.rules.SeenKey;
+import io.openwit.wire.rules.AttributeTypeCounts;
 import io.openwit.wire.rules.SeenKeys;
 import java.util.List;
 import java.util.Map;
@@ -49,7 +49,7 @@ public final class SeenSchemas {
         return new Schema(seen.keys().stream().map(SeenSchemas::key).toList(), seen.isComplete());
     }
 
-    private static Key key(SeenKey seen) {
+    private static Key key(AttributeTypeCounts seen) {
         Map<String, Long> types = seen.types();
         String first = seen.firstType();
         long conflicts = types.entrySet().stream()

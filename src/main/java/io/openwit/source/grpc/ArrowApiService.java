@@ -17,7 +17,7 @@ import io.openwit.base.tls.ServerTls;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.access.Authentication;
 import io.openwit.gateway.access.Caller;
-import io.openwit.gateway.access.Peer;
+import io.openwit.gateway.access.ClientInfo;
 import io.openwit.source.SourceRejections;
 import io.openwit.wire.otlp.answer.OtlpAnswers;
 import io.openwit.wire.otlp.answer.RpcStatus;
@@ -56,7 +56,7 @@ final class ArrowApiService implements ServerCallHandler<InputStream, byte[]> {
 
     @Override
     public ServerCall.Listener<InputStream> startCall(ServerCall<InputStream, byte[]> call, Metadata headers) {
-        Peer peer = new Peer(
+        ClientInfo peer = new ClientInfo(
                 SOURCE,
                 String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)),
                 ServerTls.clientName(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)),
@@ -67,7 +67,7 @@ final class ArrowApiService implements ServerCallHandler<InputStream, byte[]> {
             return switch (gateway.authenticate(peer, null, trace)) {
                 case Authentication.Known known -> {
                     Throttled overQuota =
-                            gateway.count(known.caller(), () -> GrpcConnection.of(call), SOURCE);
+                            gateway.count(known.caller(), () -> GrpcConnectionSetup.of(call), SOURCE);
                     yield overQuota == null
                             ? open(call, peer, known.caller())
                             : refuse(call, OtlpAnswers.status(overQuota));
@@ -87,7 +87,7 @@ final class ArrowApiService implements ServerCallHandler<InputStream, byte[]> {
         return new ServerCall.Listener<>() {};
     }
 
-    private ArrowClientStream open(ServerCall<InputStream, byte[]> call, Peer peer, Caller caller) {
+    private ArrowClientStream open(ServerCall<InputStream, byte[]> call, ClientInfo peer, Caller caller) {
         ArrowClientStream stream =
                 new ArrowClientStream(call, gateway, peer, caller, MessageSizeLimiter.current(), rejections,
                         streams::remove);

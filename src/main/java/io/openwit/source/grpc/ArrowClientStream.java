@@ -17,13 +17,13 @@ import io.openwit.gateway.Gateway;
 import io.openwit.gateway.PendingAnswer;
 import io.openwit.gateway.access.Authentication;
 import io.openwit.gateway.access.Caller;
-import io.openwit.gateway.access.Peer;
+import io.openwit.gateway.access.ClientInfo;
 import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.source.SourceRejections;
-import io.openwit.wire.bulk.AnsweredStream;
-import io.openwit.wire.bulk.AnsweredStream.Slot;
 import io.openwit.wire.bulk.ArrowClientRequest;
+import io.openwit.wire.bulk.OrderedResponseStream;
+import io.openwit.wire.bulk.OrderedResponseStream.Slot;
 import io.openwit.wire.otlp.answer.OtlpAnswers;
 import io.openwit.wire.otlp.answer.RpcStatus;
 import java.io.IOException;
@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// gRPC calls the methods of the listener one after the other, each on a virtual thread. The gateway's threads send the
 /// answers. The methods of [MessageSizeLimiter.Excess] run on the connection's thread.
-final class ArrowClientStream extends AnsweredStream<InputStream, byte[]> implements MessageSizeLimiter.Excess {
+final class ArrowClientStream extends OrderedResponseStream<InputStream, byte[]> implements MessageSizeLimiter.Excess {
     /// While requests with this many bytes have no answer, the next one is not read. The permits of the gateway limit
     /// the requests of all streams together.
     static final long MAX_BYTES_IN_FLIGHT = 16 << 20;
@@ -58,7 +58,7 @@ final class ArrowClientStream extends AnsweredStream<InputStream, byte[]> implem
             "the token of this stream has expired or was removed; open a new stream with a valid one");
 
     private final Gateway gateway;
-    private final Peer peer;
+    private final ClientInfo peer;
     private final String streamKey;
     private final MessageSizeLimiter limiter;
     private final SourceRejections rejections;
@@ -87,7 +87,7 @@ final class ArrowClientStream extends AnsweredStream<InputStream, byte[]> implem
     ArrowClientStream(
             ServerCall<InputStream, byte[]> call,
             Gateway gateway,
-            Peer peer,
+            ClientInfo peer,
             Caller caller,
             MessageSizeLimiter limiter,
             SourceRejections rejections,

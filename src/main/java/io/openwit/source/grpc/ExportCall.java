@@ -15,7 +15,7 @@ import io.openwit.gateway.Gateway;
 import io.openwit.gateway.PendingAnswer;
 import io.openwit.gateway.access.Authentication;
 import io.openwit.gateway.access.Caller;
-import io.openwit.gateway.access.Peer;
+import io.openwit.gateway.access.ClientInfo;
 import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.CountedConnection;
 import io.openwit.gateway.limits.RequestBody;
@@ -24,7 +24,7 @@ import io.openwit.source.BodyReader.Packing;
 import io.openwit.source.CorruptBodyException;
 import io.openwit.source.LargeBodyException;
 import io.openwit.source.SourceRejections;
-import io.openwit.source.grpc.ArrivingMessage.FramingException;
+import io.openwit.source.grpc.GrpcMessageReceiver.FramingException;
 import io.openwit.wire.otlp.answer.OtlpAnswers;
 import io.openwit.wire.otlp.answer.RpcStatus;
 import io.openwit.wire.otlp.answer.RpcStatus.Code;
@@ -50,11 +50,11 @@ final class ExportCall {
     private static final double RESERVED_SHARE = 0.25;
 
     private final Source source;
-    private final ExportAnswers answers;
-    private final CallTimer timer;
+    private final ExportResponseWriter answers;
+    private final GrpcCallTimeouts timer;
     private final int stream;
     private final ExportCallHeaders head;
-    private final ArrivingMessage message;
+    private final GrpcMessageReceiver message;
 
     /// Null before the call is authenticated.
     private @Nullable TenantId tenant;
@@ -72,10 +72,10 @@ final class ExportCall {
     private RequestTrace trace = RequestTrace.NONE;
     private @Nullable PendingAnswer pending;
     private @Nullable ChannelFuture answer;
-    private long deadlineNanos = CallTimer.NEVER;
+    private long deadlineNanos = GrpcCallTimeouts.NEVER;
 
     /// When a message that is still arriving is checked next.
-    private long slowNanos = CallTimer.NEVER;
+    private long slowNanos = GrpcCallTimeouts.NEVER;
 
     /// [Gateway#shortages] at the last check of a message that has used up its time; negative before that.
     private long shortages = -1;
@@ -90,17 +90,18 @@ final class ExportCall {
             Gateway gateway, BodyReader bodies, SourceRejections rejections, Executor virtualThreads,
             long patienceNanos) {}
 
-    ExportCall(Source source, ExportAnswers answers, CallTimer timer, int stream, ExportCallHeaders head) {
+    ExportCall(Source source, ExportResponseWriter answers, GrpcCallTimeouts timer, int stream,
+            ExportCallHeaders head) {
         this.source = source;
         this.answers = answers;
         this.timer = timer;
         this.stream = stream;
         this.head = head;
-        message = new ArrivingMessage(source.bodies, head.compression());
+        message = new GrpcMessageReceiver(source.bodies, head.compression());
     }
 
     /// Admits or refuses the call by its headers alone.
-    void begin(Peer peer, CountedConnection connection) {
+    void begin(ClientInfo peer, CountedConnection connection) {
         try {
             trace = source.gateway.trace(SOURCE, peer.header());
             switch (source.gateway.authenticate(peer, head.signal(), trace)) {
@@ -136,7 +137,7 @@ final class ExportCall {
         }
         if (isLast) {
             end();
-        } else if (body != null && slowNanos == CallTimer.NEVER) {
+        } else if (body != null && slowNanos == GrpcCallTimeouts.NEVER) {
             slowNanos = timer.checkIn(source.patienceNanos);
         }
     }
@@ -308,7 +309,7 @@ final class ExportCall {
     private void over() {
         isOver = true;
         stopReceiving();
-        deadlineNanos = CallTimer.NEVER;
+        deadlineNanos = GrpcCallTimeouts.NEVER;
     }
 
     /// Further bytes of the call are discarded.
@@ -318,6 +319,6 @@ final class ExportCall {
             body.close();
             body = null;
         }
-        slowNanos = CallTimer.NEVER;
+        slowNanos = GrpcCallTimeouts.NEVER;
     }
 }

@@ -4,7 +4,7 @@ import io.grpc.Codec;
 import io.grpc.Decompressor;
 import io.grpc.DecompressorRegistry;
 import io.grpc.KnownLength;
-import io.openwit.base.disk.BlockInput;
+import io.openwit.base.disk.BlockInputStream;
 import io.openwit.gateway.limits.BufferPool;
 import io.openwit.source.Compression;
 import java.io.IOException;
@@ -72,7 +72,7 @@ final class GrpcCompressions {
         }
     }
 
-    private static final class Limited extends BlockInput {
+    private static final class Limited extends BlockInputStream {
         private final InputStream in;
         private final int maxBytes;
         private final Runnable release;

@@ -1,19 +1,19 @@
 package io.openwit.source.grpc;
 
-import static io.openwit.base.keys.ValueType.KIB;
-import static io.openwit.base.keys.ValueType.MIB;
-import static io.openwit.base.keys.ValueType.PORT;
-import static io.openwit.base.keys.ValueType.TEXT;
-import static io.openwit.base.keys.ValueType.integer;
-import static io.openwit.base.keys.ValueType.size;
+import static io.openwit.base.keys.ConfigValueType.KIB;
+import static io.openwit.base.keys.ConfigValueType.MIB;
+import static io.openwit.base.keys.ConfigValueType.PORT;
+import static io.openwit.base.keys.ConfigValueType.TEXT;
+import static io.openwit.base.keys.ConfigValueType.integer;
+import static io.openwit.base.keys.ConfigValueType.size;
 
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.KeySection;
-import io.openwit.base.tls.TlsKeys;
+import io.openwit.base.keys.ConfigKeySection;
+import io.openwit.base.tls.TlsConfigKeys;
 
 /// The keys for the OTLP/gRPC source.
 public final class GrpcSettings {
-    public static final KeySection SECTION = new KeySection();
+    public static final ConfigKeySection SECTION = new ConfigKeySection();
 
     public static final ConfigKey<String> GRPC_BIND = SECTION.key(
             "ingestion.grpc.bind", TEXT, "127.0.0.1",
@@ -29,8 +29,8 @@ public final class GrpcSettings {
     public static final ConfigKey<Integer> GRPC_MAX_CONNECTIONS = SECTION.key(
             "ingestion.grpc.max_connections", integer(16, 1_000_000), 16_384,
             "open connections; beyond it each new one evicts another one, if possible an idle one");
-    public static final TlsKeys GRPC_TLS =
-            TlsKeys.ofServer(SECTION, "ingestion.grpc.tls", "the OTLP/gRPC port", TlsKeys.AS_TENANT);
+    public static final TlsConfigKeys GRPC_TLS =
+            TlsConfigKeys.ofServer(SECTION, "ingestion.grpc.tls", "the OTLP/gRPC port", TlsConfigKeys.AS_TENANT);
 
     private GrpcSettings() {}
 }

@@ -36,7 +36,7 @@ import java.util.stream.Stream;
 
 /// The OTLP/gRPC source: the three `Export` services, the Arrow API, and the health service.
 ///
-/// gRPC's server has the port and the connections. [ExportStreams] serves `Export` directly on their frames.
+/// gRPC's server has the port and the connections. [ExportFrameInterceptor] serves `Export` directly on their frames.
 ///
 /// Every limit is set here or in [GrpcServerLimits], even if it equals gRPC's default, because no other component
 /// limits the clients.
@@ -104,7 +104,7 @@ public final class OtlpGrpcServer implements OtlpSource {
         NettyServerBuilder builder = GrpcServerLimits.builder(
                 new InetSocketAddress(address.host(), address.port()),
                 GrpcServerLimits.around(credentials,
-                        (http2, next) -> new GrpcConnection(http2, next, exports, open, tls.isPresent())))
+                        (http2, next) -> new GrpcConnectionSetup(http2, next, exports, open, tls.isPresent())))
                 .executor(virtualThreads)
                 // [MessageSizeLimiter] limits the size of each message, and of all messages together.
                 .maxInboundMessageSize(Integer.MAX_VALUE)

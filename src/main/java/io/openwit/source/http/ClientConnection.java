@@ -15,7 +15,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.openwit.base.net.RequestHeadDeadline;
 import io.openwit.base.tls.NettyTls;
 import io.openwit.base.tls.ServerTls;
-import io.openwit.gateway.access.Peer;
+import io.openwit.gateway.access.ClientInfo;
 import io.openwit.gateway.limits.CountedConnection;
 import java.io.IOException;
 import java.util.List;
@@ -35,7 +35,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     private static final ByteBuf HTTP2_START = Unpooled.wrappedBuffer("PRI * HTTP/2".getBytes(US_ASCII));
 
     private final SocketChannel channel;
-    private final ConnectionLoop loop;
+    private final EventLoopConnections loop;
     private final String address;
     private final CountedConnection counted = new CountedConnection();
     private final PartialFrameCumulator partialFrames = new PartialFrameCumulator();
@@ -56,7 +56,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         void check(long nowNanos, boolean isQuiet);
     }
 
-    ClientConnection(SocketChannel channel, ConnectionLoop loop) {
+    ClientConnection(SocketChannel channel, EventLoopConnections loop) {
         this.channel = channel;
         this.loop = loop;
         address = String.valueOf(channel.remoteAddress());
@@ -80,7 +80,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         return channel;
     }
 
-    ConnectionLoop loop() {
+    EventLoopConnections loop() {
         return loop;
     }
 
@@ -101,8 +101,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
         return partialFrames;
     }
 
-    Peer peer(RequestHead head) {
-        return new Peer(HttpExportHandler.SOURCE, address, certificateName, head::header);
+    ClientInfo peer(RequestHead head) {
+        return new ClientInfo(HttpExportHandler.SOURCE, address, certificateName, head::header);
     }
 
     /// When bytes last arrived, or an answer was last sent.

@@ -9,7 +9,8 @@ import io.openwit.base.telemetry.Telemetry;
 import io.prometheus.metrics.core.datapoints.GaugeDataPoint;
 
 /// Limits the number of open connections. Further clients wait in the kernel's queue and get no answer, so an alarm
-/// stands as long as the limit is reached. In that time [ConnectionLoop] closes idle connections early, to make room.
+/// stands as long as the limit is reached. In that time [EventLoopConnections] closes idle connections early, to make
+/// room.
 ///
 /// It is a handler of the listening socket, whose event loop counts the connections. Netty accepts up to 16 of them
 /// in one step, so a few more than the limit may be open.

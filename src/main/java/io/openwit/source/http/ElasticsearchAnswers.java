@@ -7,7 +7,7 @@ import static java.util.stream.Collectors.joining;
 
 import io.openwit.wire.elasticsearch.ElasticsearchTranscoder;
 import io.openwit.wire.elasticsearch.ElasticsearchTranscoder.Action;
-import io.openwit.wire.encoding.ShortText;
+import io.openwit.wire.encoding.TextTruncator;
 import io.openwit.wire.otlp.answer.OtlpAnswers;
 import io.openwit.wire.otlp.answer.RpcStatus;
 import java.util.List;
@@ -90,7 +90,7 @@ final class ElasticsearchAnswers {
 
     private static String failure(int status, String reason) {
         return "\"status\":" + status + ",\"error\":{\"type\":\"illegal_argument_exception\",\"reason\":"
-                + quoted(ShortText.of(reason, RpcStatus.MAX_MESSAGE_CHARS)) + "}";
+                + quoted(TextTruncator.of(reason, RpcStatus.MAX_MESSAGE_CHARS)) + "}";
     }
 
     private static String quoted(String text) {

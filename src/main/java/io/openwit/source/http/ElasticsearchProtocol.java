@@ -3,7 +3,7 @@ package io.openwit.source.http;
 import static io.netty.handler.codec.http.HttpResponseStatus.SERVICE_UNAVAILABLE;
 
 import io.netty.handler.codec.http.HttpHeaderNames;
-import io.openwit.base.model.HttpPath;
+import io.openwit.base.model.HttpPathDescription;
 import io.openwit.base.model.Signal;
 import io.openwit.gateway.Encoding;
 import io.openwit.gateway.limits.RequestBody;
@@ -54,9 +54,9 @@ final class ElasticsearchProtocol extends HttpProtocol {
     }
 
     @Override
-    public List<HttpPath> paths() {
+    public List<HttpPathDescription> paths() {
         return List.of(
-                new HttpPath(
+                new HttpPathDescription(
                         "POST", ROOT + "/_bulk",
                         "Takes log records as Elasticsearch bulk; also with `PUT`, and as `/es/INDEX/_bulk`.",
                         CALLERS,
@@ -64,13 +64,13 @@ final class ElasticsearchProtocol extends HttpProtocol {
                                 + " those of `/v1/logs`.",
                         "200 when the rows are in the WAL, with an item for each action: 201, or 400 if it is rejected."
                                 + " 413 beyond " + ElasticsearchTranscoder.MAX_ACTIONS + " actions." + ERRORS),
-                new HttpPath(
+                new HttpPathDescription(
                         "POST", ROOT + "/INDEX/_doc",
                         "Takes one document as a log record; also with `PUT`, with an id at the end, and with"
                                 + " `_create` or a type in place of `_doc`.",
                         CALLERS, "Those of `/es/_bulk`.",
                         "201 when the row is in the WAL, or 400 if it is rejected." + ERRORS),
-                new HttpPath(
+                new HttpPathDescription(
                         "GET", ROOT, "Tells the version in `ingestion.http.elasticsearch_version`.", "Any client.", "",
                         "200, also below `/es` for the licence, the cluster's health, templates, policies, pipelines,"
                                 + " data streams and the creation of an index. The node keeps none of these."));

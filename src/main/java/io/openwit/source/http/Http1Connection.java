@@ -70,7 +70,7 @@ final class Http1Connection extends ChannelInboundHandlerAdapter implements Clie
         // With one more byte the last read does not fill its buffer, so no empty read follows.
         return exchange.missingBytes < 0
                 ? CHUNKED_READ_BYTES
-                : (int) Math.min(exchange.missingBytes, ConnectionLoop.MAX_READ_BYTES - 1) + 1;
+                : (int) Math.min(exchange.missingBytes, EventLoopConnections.MAX_READ_BYTES - 1) + 1;
     }
 
     @Override

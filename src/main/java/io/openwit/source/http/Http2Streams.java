@@ -20,7 +20,7 @@ import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2EventAdapter;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
-import io.openwit.base.net.Http2Guard;
+import io.openwit.base.net.Http2FloodGuard;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -43,7 +43,7 @@ final class Http2Streams extends Http2EventAdapter implements ClientConnection.P
 
     /// The handlers of the connection, in their order.
     ChannelHandler[] handlers() {
-        Http2Guard guard = new Http2Guard(
+        Http2FloodGuard guard = new Http2FloodGuard(
                 codec,
                 client.headDeadline(),
                 () -> new DefaultHttp2Headers().status(REQUEST_HEADER_FIELDS_TOO_LARGE.codeAsText()),

@@ -17,7 +17,7 @@ import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
 import io.openwit.gateway.Encoding;
-import io.openwit.wire.encoding.ShortText;
+import io.openwit.wire.encoding.TextTruncator;
 import io.openwit.wire.otlp.answer.OtlpAnswers;
 import io.openwit.wire.otlp.answer.RpcStatus;
 import io.openwit.wire.otlp.answer.RpcStatus.Code;
@@ -95,7 +95,7 @@ record HttpAnswer(HttpResponseStatus status, String type, byte[] body, Map<Strin
         long all = accepted.rows() + accepted.duplicates() + accepted.rejected();
         return ofText(
                 BAD_REQUEST, "rejected " + accepted.rejected() + " of " + all + " rows, and stored any others: "
-                        + ShortText.of(accepted.notice(), RpcStatus.MAX_MESSAGE_CHARS) + "\n");
+                        + TextTruncator.of(accepted.notice(), RpcStatus.MAX_MESSAGE_CHARS) + "\n");
     }
 
     static HttpAnswer ofText(HttpResponseStatus status, String text) {

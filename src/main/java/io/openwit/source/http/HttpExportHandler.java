@@ -19,7 +19,7 @@ import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.access.Authentication;
 import io.openwit.gateway.access.Caller;
-import io.openwit.gateway.access.Peer;
+import io.openwit.gateway.access.ClientInfo;
 import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.source.BodyReader;
@@ -38,7 +38,7 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the paths of all [HttpProtocol]s: checks the head of each request, and refuses the request or lets a
-/// [HttpExport] receive its body. Thread-safe; it never blocks an event loop.
+/// [HttpExportCall] receive its body. Thread-safe; it never blocks an event loop.
 final class HttpExportHandler {
     /// The label of this source in metrics.
     static final String SOURCE = "http";
@@ -62,7 +62,7 @@ final class HttpExportHandler {
     private final HttpRejections rejections;
     private final UnknownPathLog unknownPaths = new UnknownPathLog();
     private final Duration throttleWait;
-    private final HttpExport.Source source;
+    private final HttpExportCall.Source source;
     private final Semaphore slots;
     private final FairShares shares;
     private volatile boolean closing;
@@ -82,7 +82,7 @@ final class HttpExportHandler {
         rejections = new HttpRejections(new SourceRejections(SOURCE, telemetry.metrics()));
         slots = new Semaphore(maxRequests);
         shares = gateway.newShares();
-        source = new HttpExport.Source(
+        source = new HttpExportCall.Source(
                 gateway,
                 new BodyReader(HttpSettings.maxPayloadBytes(config)),
                 new HttpDryRuns(gateway.dryRun(), rejections),
@@ -173,7 +173,7 @@ final class HttpExportHandler {
 
     private @Nullable HttpAnswer takeSlot(HttpExchange exchange, RequestHead head, Target target, boolean json) {
         Signal signal = target.protocol.signal();
-        Peer peer = target.protocol.peer(exchange.client().peer(head));
+        ClientInfo peer = target.protocol.peer(exchange.client().peer(head));
         exchange.trace(gateway.trace(SOURCE, peer.header()));
         if (closing) {
             return rejections.unavailable("stopping", "the server is stopping", json).closing();
@@ -250,7 +250,7 @@ final class HttpExportHandler {
         ExportRequest request = new ExportRequest(
                 caller, target.protocol.signal(), plan.encoding(), body, head.header(IDEMPOTENCY_KEY), null, 0,
                 head.asksFor(COUNT_ROWS), SOURCE, exchange.trace(), plan.transcoder());
-        exchange.admit(new HttpExport(source, exchange, request, plan, charset, HttpDryRuns.isAsked(head), wait));
+        exchange.admit(new HttpExportCall(source, exchange, request, plan, charset, HttpDryRuns.isAsked(head), wait));
         return null;
     }
 

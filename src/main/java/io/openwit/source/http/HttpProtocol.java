@@ -4,11 +4,11 @@ import static io.netty.handler.codec.http.HttpResponseStatus.SERVICE_UNAVAILABLE
 import static io.netty.handler.codec.http.HttpResponseStatus.TOO_MANY_REQUESTS;
 
 import io.openwit.base.keys.Config;
-import io.openwit.base.model.HttpPath;
+import io.openwit.base.model.HttpPathDescription;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Signal;
 import io.openwit.gateway.Encoding;
-import io.openwit.gateway.access.Peer;
+import io.openwit.gateway.access.ClientInfo;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.source.BodyReader.Packing;
 import io.openwit.wire.transcode.Transcoder;
@@ -77,7 +77,7 @@ public abstract class HttpProtocol {
     }
 
     /// The paths, for the reference. The first one is the usual path for rows.
-    public abstract List<HttpPath> paths();
+    public abstract List<HttpPathDescription> paths();
 
     /// @param path as [RequestTarget#path] returns it
     abstract boolean owns(String path);
@@ -100,7 +100,7 @@ public abstract class HttpProtocol {
     }
 
     /// The client, with its headers read as the protocol's senders mean them.
-    Peer peer(Peer client) {
+    ClientInfo peer(ClientInfo client) {
         return client.meaningOrgId();
     }
 

@@ -1,21 +1,21 @@
 package io.openwit.source.http;
 
-import static io.openwit.base.keys.ValueType.ORIGIN;
-import static io.openwit.base.keys.ValueType.PORT;
-import static io.openwit.base.keys.ValueType.TEXT;
-import static io.openwit.base.keys.ValueType.integer;
-import static io.openwit.base.keys.ValueType.list;
+import static io.openwit.base.keys.ConfigValueType.ORIGIN;
+import static io.openwit.base.keys.ConfigValueType.PORT;
+import static io.openwit.base.keys.ConfigValueType.TEXT;
+import static io.openwit.base.keys.ConfigValueType.integer;
+import static io.openwit.base.keys.ConfigValueType.list;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.KeySection;
-import io.openwit.base.tls.TlsKeys;
+import io.openwit.base.keys.ConfigKeySection;
+import io.openwit.base.tls.TlsConfigKeys;
 import java.time.Duration;
 import java.util.List;
 
 /// The keys for the OTLP/HTTP source.
 public final class HttpSettings {
-    public static final KeySection SECTION = new KeySection();
+    public static final ConfigKeySection SECTION = new ConfigKeySection();
 
     public static final ConfigKey<String> HTTP_BIND = SECTION.key(
             "ingestion.http.bind", TEXT, "127.0.0.1",
@@ -45,8 +45,8 @@ public final class HttpSettings {
     public static final ConfigKey<String> ELASTICSEARCH_VERSION = SECTION.key(
             "ingestion.http.elasticsearch_version", TEXT, "8.19.0",
             "version that /es reports; some shippers refuse a server that is older than they are");
-    public static final TlsKeys HTTP_TLS =
-            TlsKeys.ofServer(SECTION, "ingestion.http.tls", "the OTLP/HTTP port", TlsKeys.AS_TENANT);
+    public static final TlsConfigKeys HTTP_TLS =
+            TlsConfigKeys.ofServer(SECTION, "ingestion.http.tls", "the OTLP/HTTP port", TlsConfigKeys.AS_TENANT);
 
     /// Metric readers send every 60 seconds and should find their connection open.
     private static final Duration HTTP_IDLE = Duration.ofSeconds(120);

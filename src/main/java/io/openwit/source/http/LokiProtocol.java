@@ -2,7 +2,7 @@ package io.openwit.source.http;
 
 import static io.netty.handler.codec.http.HttpResponseStatus.OK;
 
-import io.openwit.base.model.HttpPath;
+import io.openwit.base.model.HttpPathDescription;
 import io.openwit.base.model.Signal;
 import io.openwit.gateway.Encoding;
 import io.openwit.source.BodyReader.Packing;
@@ -11,7 +11,7 @@ import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loki.LokiJsonTranscoder;
 import io.openwit.wire.loki.LokiTranscoder;
-import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.otlp.answer.RequestReadResult;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.transcode.Transcoder;
 import java.util.List;
@@ -25,14 +25,15 @@ final class LokiProtocol extends HttpProtocol {
     private static final String READY = "/ready";
 
     @Override
-    public List<HttpPath> paths() {
+    public List<HttpPathDescription> paths() {
         return List.of(
-                new HttpPath(
+                new HttpPathDescription(
                         "POST", PUSH, "Takes log records as a Loki push.", CALLERS,
                         "`Content-Type`: `application/json`; with any other type, the body is protobuf in a snappy"
                                 + " block unless it begins with `{`. Other headers are those of `/v1/logs`.",
                         "204 when the rows are in the WAL. 400 if some are rejected; the others are stored." + ERRORS),
-                new HttpPath("GET", READY, "Tells Loki's clients that the port is open.", "Any client.", "", "200."));
+                new HttpPathDescription("GET", READY, "Tells Loki's clients that the port is open.", "Any client.", "",
+                        "200."));
     }
 
     @Override
@@ -70,7 +71,7 @@ final class LokiProtocol extends HttpProtocol {
     }
 
     /// No push in protobuf begins with a brace.
-    private static void anyToProtobuf(byte[] body, int length, RowRules rules, ByteSink out, ReadResult result)
+    private static void anyToProtobuf(byte[] body, int length, RowRules rules, ByteSink out, RequestReadResult result)
             throws MalformedRequestException {
         Transcoder transcoder = length > 0 && body[0] == '{' ? LokiJsonTranscoder::toProtobuf : new LokiTranscoder();
         transcoder.toProtobuf(body, length, rules, out, result);

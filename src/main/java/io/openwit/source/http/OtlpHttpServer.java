@@ -118,12 +118,12 @@ public final class OtlpHttpServer implements OtlpSource {
     }
 
     private ChannelHandler connections(MultiThreadIoEventLoopGroup group) {
-        Map<EventExecutor, ConnectionLoop> byLoop = new HashMap<>();
+        Map<EventExecutor, EventLoopConnections> byLoop = new HashMap<>();
         for (EventExecutor executor : group) {
             PartialFrameLimit partialFrames =
                     new PartialFrameLimit(PartialFrameLimit.SOURCE_BYTES / group.executorCount());
-            ConnectionLoop loop =
-                    new ConnectionLoop(config, idleTimeout, exports, clocks, limit::isReached, partialFrames);
+            EventLoopConnections loop =
+                    new EventLoopConnections(config, idleTimeout, exports, clocks, limit::isReached, partialFrames);
             loop.checkOn(executor);
             byLoop.put(executor, loop);
         }
@@ -132,7 +132,7 @@ public final class OtlpHttpServer implements OtlpSource {
         return new ChannelInitializer<SocketChannel>() {
             @Override
             protected void initChannel(SocketChannel channel) {
-                ConnectionLoop loop = Objects.requireNonNull(byLoop.get(channel.eventLoop()));
+                EventLoopConnections loop = Objects.requireNonNull(byLoop.get(channel.eventLoop()));
                 ClientConnection client = new ClientConnection(channel, loop);
                 loop.add(client);
                 open.add(channel);

@@ -1,9 +1,9 @@
 package io.openwit.source.http;
 
-import io.openwit.base.model.HttpPath;
+import io.openwit.base.model.HttpPathDescription;
 import io.openwit.base.model.Signal;
 import io.openwit.gateway.Encoding;
-import io.openwit.gateway.access.Peer;
+import io.openwit.gateway.access.ClientInfo;
 import io.openwit.source.BodyReader.Packing;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -36,7 +36,7 @@ final class OtlpProtocol extends HttpProtocol {
     }
 
     @Override
-    public List<HttpPath> paths() {
+    public List<HttpPathDescription> paths() {
         String purpose = switch (signal) {
             case LOGS -> "Takes log records: an OTLP request, lines of JSON, or lines of plain text.";
             case TRACES -> "Takes spans as an OTLP request.";
@@ -49,7 +49,7 @@ final class OtlpProtocol extends HttpProtocol {
                 .collect(Collectors.joining(", "));
         String parameters =
                 "`Content-Type`: " + types + ". `Content-Encoding`: " + ContentEncodings.NAMES + ".\n  " + HEADERS;
-        return List.of(new HttpPath("POST", path, purpose, CALLERS, parameters, ANSWERS));
+        return List.of(new HttpPathDescription("POST", path, purpose, CALLERS, parameters, ANSWERS));
     }
 
     @Override
@@ -79,7 +79,7 @@ final class OtlpProtocol extends HttpProtocol {
     }
 
     @Override
-    Peer peer(Peer client) {
+    ClientInfo peer(ClientInfo client) {
         return client;
     }
 

@@ -4,7 +4,7 @@ import static io.netty.handler.codec.http.HttpResponseStatus.BAD_REQUEST;
 import static io.netty.handler.codec.http.HttpResponseStatus.OK;
 
 import io.netty.handler.codec.http.HttpHeaderNames;
-import io.openwit.base.model.HttpPath;
+import io.openwit.base.model.HttpPathDescription;
 import io.openwit.base.model.Signal;
 import io.openwit.gateway.Encoding;
 import io.openwit.source.BodyReader.Packing;
@@ -28,13 +28,14 @@ final class RemoteWriteProtocol extends HttpProtocol {
     private static final String SAMPLES_WRITTEN = WRITTEN + "Samples-Written";
 
     @Override
-    public List<HttpPath> paths() {
+    public List<HttpPathDescription> paths() {
         String parameters = "`Content-Type`: `application/x-protobuf` for 1.0, and with `;proto=" + V2 + "` for 2.0."
                 + " The body is a snappy block, or in zstd. Other headers are those of `/v1/logs`.";
         String answers = "204 when the points are in the WAL. 400 if some are rejected; the others are stored. The"
                 + " headers `" + WRITTEN + "…-Written` count them. `GET` answers 200." + ERRORS;
         String purpose = "Takes metric points as Prometheus remote write.";
-        return PATHS.stream().map(path -> new HttpPath("POST", path, purpose, CALLERS, parameters, answers)).toList();
+        return PATHS.stream().map(path -> new HttpPathDescription("POST", path, purpose, CALLERS, parameters, answers))
+                .toList();
     }
 
     @Override

@@ -1,6 +1,6 @@
 package io.openwit.source.http;
 
-import io.openwit.wire.encoding.ShortText;
+import io.openwit.wire.encoding.TextTruncator;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.logging.Logger;
@@ -29,6 +29,6 @@ final class UnknownPathLog {
     }
 
     private static String printable(String text) {
-        return ShortText.of(text, MAX_CHARS).replaceAll("[^!-~]", "_");
+        return TextTruncator.of(text, MAX_CHARS).replaceAll("[^!-~]", "_");
     }
 }

@@ -35,7 +35,7 @@ final class BrokerHealth {
     private static final int MAX_DETAIL = 1_000;
 
     private final KafkaClient client;
-    private final List<TopicRule> topics;
+    private final List<TopicMapping> topics;
     private final Telemetry telemetry;
     private long nextLookNanos;
     private long nextAskNanos;
@@ -48,7 +48,7 @@ final class BrokerHealth {
     /// Why nothing is read; null if Kafka can be read.
     private @Nullable String failure;
 
-    BrokerHealth(KafkaClient client, List<TopicRule> topics, Clocks clocks, Telemetry telemetry) {
+    BrokerHealth(KafkaClient client, List<TopicMapping> topics, Clocks clocks, Telemetry telemetry) {
         this.client = client;
         this.topics = topics;
         this.telemetry = telemetry;
@@ -115,7 +115,7 @@ final class BrokerHealth {
     }
 
     private void findMissing(List<String> there) throws KafkaFailure {
-        List<TopicRule> missing =
+        List<TopicMapping> missing =
                 topics.stream().filter(rule -> there.stream().noneMatch(rule::matches)).toList();
         topics.stream()
                 .filter(rule -> !missing.contains(rule))
@@ -138,7 +138,7 @@ final class BrokerHealth {
 
     /// Explains why no topic matches a rule. For a pattern both reasons are possible, because the brokers list only the
     /// topics that this node may see.
-    private static String whyMissing(TopicRule rule, Set<String> hidden) {
+    private static String whyMissing(TopicMapping rule, Set<String> hidden) {
         return rule.topic()
                 .map(name -> hidden.contains(name)
                         ? "this node has no permission to see topic " + name + ": it needs READ"

@@ -18,10 +18,10 @@ final class DamagedBatchFetcher {
 
     private final KafkaClient client;
     private final AssignedPartitions partitions;
-    private final LostRecords lost;
+    private final LostRecordAlarm lost;
     private final Clocks clocks;
 
-    DamagedBatchFetcher(KafkaClient client, AssignedPartitions partitions, LostRecords lost, Clocks clocks) {
+    DamagedBatchFetcher(KafkaClient client, AssignedPartitions partitions, LostRecordAlarm lost, Clocks clocks) {
         this.client = client;
         this.partitions = partitions;
         this.lost = lost;
@@ -32,7 +32,7 @@ final class DamagedBatchFetcher {
     ///
     /// @param batch as in [KafkaClient.Receiver#damaged]
     void add(PartitionReader reader, long batch, String why) {
-        DamagedBatch damaged = reader.damagedBatch();
+        DamagedKafkaBatch damaged = reader.damagedBatch();
         if (damaged != null) {
             damaged.damaged(batch);
             goOn(reader, damaged);
@@ -48,7 +48,7 @@ final class DamagedBatchFetcher {
     private void goPast(PartitionReader reader, long batch, String why) {
         try {
             Range range = requireNonNull(client.ranges(List.of(reader.partition())).get(reader.partition()));
-            DamagedBatch damaged = new DamagedBatch(batch, why, reader.next(), range.end());
+            DamagedKafkaBatch damaged = new DamagedKafkaBatch(batch, why, reader.next(), range.end());
             reader.search(damaged);
             goOn(reader, damaged);
         } catch (KafkaFailure e) {
@@ -60,7 +60,7 @@ final class DamagedBatchFetcher {
     ///
     /// @return whether the record only helps to find the end of a damaged batch, and is read again later
     boolean hear(PartitionReader reader) {
-        DamagedBatch damaged = reader.damagedBatch();
+        DamagedKafkaBatch damaged = reader.damagedBatch();
         if (damaged == null) {
             return false;
         }
@@ -79,7 +79,7 @@ final class DamagedBatchFetcher {
         }
     }
 
-    private void goOn(PartitionReader reader, DamagedBatch damaged) {
+    private void goOn(PartitionReader reader, DamagedKafkaBatch damaged) {
         if (damaged.isFound()) {
             reader.lose(damaged);
             partitions.readable(reader.partition());

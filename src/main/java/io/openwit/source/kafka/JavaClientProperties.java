@@ -1,7 +1,7 @@
 package io.openwit.source.kafka;
 
 import io.openwit.base.model.FailureText;
-import io.openwit.base.reload.InvalidFileException;
+import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.tls.Pkcs8;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -124,7 +124,7 @@ final class JavaClientProperties {
     private static String inPkcs8(String key, Map<String, String> properties) throws KafkaFailure {
         try {
             return Pkcs8.of(key, Path.of(properties.getOrDefault("ssl.key.location", "ssl.key.pem")));
-        } catch (InvalidFileException e) {
+        } catch (InvalidConfigFileException e) {
             throw new KafkaFailure("Apache's Java client cannot use the key: " + e.getMessage(), e);
         }
     }

@@ -55,7 +55,7 @@ final class JavaKafkaClient implements KafkaClient {
 
     private final Properties properties = new Properties();
     private final Pattern topics;
-    private final BrokerQueries queries;
+    private final KafkaAdminQueries queries;
     private KafkaConsumer<ByteBuffer, ByteBuffer> consumer;
 
     /// The ids of the topics that [#consumer] may know. The admin client's thread adds them.
@@ -78,7 +78,8 @@ final class JavaKafkaClient implements KafkaClient {
     /// @param subscription a regular expression
     /// @param queries closed with this
     /// @throws KafkaFailure the properties are wrong
-    JavaKafkaClient(Map<String, String> properties, String subscription, BrokerQueries queries) throws KafkaFailure {
+    JavaKafkaClient(Map<String, String> properties, String subscription, KafkaAdminQueries queries)
+            throws KafkaFailure {
         this.queries = queries;
         topics = Pattern.compile(subscription);
         this.properties.putAll(properties);
@@ -127,7 +128,7 @@ final class JavaKafkaClient implements KafkaClient {
 
     @Override
     public CompletableFuture<BrokerSurvey> survey(Set<Partition> own) {
-        // Acts one survey late, so that [RecreatedTopics] has committed the start of the new topic by then.
+        // Acts one survey late, so that [RecreatedTopicWatch] has committed the start of the new topic by then.
         isOutdated = hasRecreatedTopic;
         return queries.survey(topics, own).thenApply(survey -> {
             survey.topicIds().forEach((topic, id) -> {

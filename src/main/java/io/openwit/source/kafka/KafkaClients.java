@@ -32,7 +32,7 @@ public enum KafkaClients {
     /// @param properties in librdkafka's names; `bootstrap.servers` and `group.id` are among them
     /// @throws KafkaFailure librdkafka is asked for but not installed, or a property is unknown; the message says what
     ///     to do
-    public KafkaClient open(Map<String, String> properties, List<TopicRule> topics) throws KafkaFailure {
+    public KafkaClient open(Map<String, String> properties, List<TopicMapping> topics) throws KafkaFailure {
         Map<String, String> all = new TreeMap<>(properties);
         all.putIfAbsent("client.id", "openwit");
         all.putIfAbsent("check.crcs", "true");
@@ -42,7 +42,7 @@ public enum KafkaClients {
         fix(all, STRATEGY, COOPERATIVE);
         fix(all, PROTOCOL, CLASSIC);
         String subscription =
-                topics.stream().map(TopicRule::subscription).collect(Collectors.joining("|", "^(", ")$"));
+                topics.stream().map(TopicMapping::subscription).collect(Collectors.joining("|", "^(", ")$"));
         KafkaClient client = open(all, subscription);
         LOG.log(Level.INFO, "Kafka is read by {0}: topics={1}", new Object[] {client.name(), topics});
         return client;
@@ -67,7 +67,7 @@ public enum KafkaClients {
             LOG.info(e.getMessage() + "; using Apache's Java client, which needs more memory");
         }
         return library == null
-                ? new JavaKafkaClient(JavaClientProperties.of(all), subscription, new BrokerQueries(all))
-                : new LibrdkafkaClient(library, all, subscription, new BrokerQueries(all));
+                ? new JavaKafkaClient(JavaClientProperties.of(all), subscription, new KafkaAdminQueries(all))
+                : new LibrdkafkaClient(library, all, subscription, new KafkaAdminQueries(all));
     }
 }

@@ -32,10 +32,10 @@ final class KafkaDeadLetter {
 
     /// @param record copied within the limits of this class
     /// @param wallNanos nanoseconds since 1970
-    static InputDeadLetter of(KafkaRecord record, TopicRule rule, String reason, long wallNanos) {
+    static InputDeadLetter of(KafkaRecord record, TopicMapping rule, String reason, long wallNanos) {
         Partition partition = record.partition();
         List<KafkaRecord.Header> headers = record.headers();
-        Optional<TopicRule.Stream> stream = rule.findStream(partition.topic(), headers);
+        Optional<TopicMapping.Stream> stream = rule.findStream(partition.topic(), headers);
         ByteBuffer value = record.value();
         int bytes = value == null ? 0 : value.remaining();
         boolean isLarge = bytes > MAX_VALUE_BYTES;
@@ -43,8 +43,8 @@ final class KafkaDeadLetter {
         return new InputDeadLetter(
                 Instant.ofEpochSecond(0, wallNanos),
                 KafkaSource.SOURCE,
-                stream.map(TopicRule.Stream::tenant).orElse(null),
-                stream.map(TopicRule.Stream::signal).orElse(null),
+                stream.map(TopicMapping.Stream::tenant).orElse(null),
+                stream.map(TopicMapping.Stream::signal).orElse(null),
                 isLarge ? why + " (the value of " + bytes + " bytes is too large to keep; the broker has it)" : why,
                 0,
                 new SourceRange(partition.topic(), partition.number(), record.offset(), record.offset()),

@@ -1,14 +1,14 @@
 package io.openwit.source.kafka;
 
-import static io.openwit.base.keys.ValueType.TABLE;
-import static io.openwit.base.keys.ValueType.TEXT;
-import static io.openwit.base.keys.ValueType.choice;
-import static io.openwit.base.keys.ValueType.optional;
-import static io.openwit.base.keys.ValueType.secret;
+import static io.openwit.base.keys.ConfigValueType.TABLE;
+import static io.openwit.base.keys.ConfigValueType.TEXT;
+import static io.openwit.base.keys.ConfigValueType.choice;
+import static io.openwit.base.keys.ConfigValueType.optional;
+import static io.openwit.base.keys.ConfigValueType.secret;
 
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.KeySection;
-import io.openwit.base.keys.Settings;
+import io.openwit.base.keys.ConfigKeySection;
+import io.openwit.base.keys.ConfigValues;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +16,7 @@ import java.util.Optional;
 
 /// The keys for the Kafka source.
 public final class KafkaSettings {
-    public static final KeySection SECTION = new KeySection();
+    public static final ConfigKeySection SECTION = new ConfigKeySection();
 
     public static final ConfigKey<Optional<String>> KAFKA_BROKERS = SECTION.key(
             "ingestion.kafka.brokers", optional(TEXT), Optional.empty(),
@@ -50,7 +50,7 @@ public final class KafkaSettings {
 
     private KafkaSettings() {}
 
-    public static Duration commitInterval(Settings keys) {
+    public static Duration commitInterval(ConfigValues keys) {
         return Duration.ofMillis(Long.parseLong(keys.all(KAFKA_PROPERTIES).getOrDefault(COMMIT_INTERVAL, "1000")));
     }
 }

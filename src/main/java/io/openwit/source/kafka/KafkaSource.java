@@ -1,7 +1,7 @@
 package io.openwit.source.kafka;
 
 import io.openwit.base.deadletter.InputDeadLetterStore;
-import io.openwit.base.keys.Settings;
+import io.openwit.base.keys.ConfigValues;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
@@ -13,8 +13,8 @@ import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.Stepper;
-import io.openwit.base.telemetry.LoopTimes.State;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.base.telemetry.ThreadLoopTimes.State;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.GatewaySettings;
@@ -82,8 +82,8 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private final RejectedRecords rejectedRecords;
     private final InFlightRecords inFlight;
     private final OffsetCommitter commits;
-    private final RecreatedTopics recreatedTopics;
-    private final PartitionWatch watch;
+    private final RecreatedTopicWatch recreatedTopics;
+    private final StalledPartitionWatch watch;
 
     /// The internal error that was logged last. All records of a batch have the same one.
     private @Nullable Throwable loggedMistake;
@@ -102,12 +102,12 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     /// @param client already subscribed; closed with this source
     /// @param virtualThreads runs the writes of dead letters
     public KafkaSource(
-            Settings keys,
-            List<TopicRule> topics,
+            ConfigValues keys,
+            List<TopicMapping> topics,
             KafkaClient client,
             Gateway gateway,
             InputDeadLetterStore deadLetters,
-            KnownTopics knownTopics,
+            TopicIdFile knownTopics,
             Clocks clocks,
             Telemetry telemetry,
             Executor virtualThreads) {
@@ -115,7 +115,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         this.gateway = gateway;
         this.clocks = clocks;
         this.telemetry = telemetry;
-        LostRecords lost = new LostRecords(telemetry);
+        LostRecordAlarm lost = new LostRecordAlarm(telemetry);
         brokers = new BrokerHealth(client, topics, clocks, telemetry);
         partitions = new AssignedPartitions(client, clocks, telemetry);
         startOffsets = new StartOffsetChooser(keys, topics, client, lost, clocks, telemetry);
@@ -124,8 +124,8 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         inFlight = new InFlightRecords(gateway, keys.get(GatewaySettings.BUFFER_BYTES) / BUFFER_SHARE);
         commits = new OffsetCommitter(client, KafkaSettings.commitInterval(keys), clocks, telemetry);
         nextStatusNanos = clocks.monotonicNanos();
-        recreatedTopics = new RecreatedTopics(client, partitions, startOffsets, knownTopics, lost, nextStatusNanos);
-        watch = new PartitionWatch(client, partitions, telemetry);
+        recreatedTopics = new RecreatedTopicWatch(client, partitions, startOffsets, knownTopics, lost, nextStatusNanos);
+        watch = new StalledPartitionWatch(client, partitions, telemetry);
         status = new KafkaStatus(client.name(), null, List.of());
     }
 
@@ -277,7 +277,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             settle(reader, offset, "empty");
             return;
         }
-        TopicRule.Stream stream;
+        TopicMapping.Stream stream;
         try {
             stream = reader.rule().streamOf(reader.partition().topic(), record.headers());
         } catch (IllegalArgumentException e) {
@@ -308,7 +308,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         }
     }
 
-    private void submit(PartitionReader reader, KafkaRecord record, TopicRule.Stream stream, RequestBody body) {
+    private void submit(PartitionReader reader, KafkaRecord record, TopicMapping.Stream stream, RequestBody body) {
         long offset = record.offset();
         Partition partition = reader.partition();
         SourceRange place = new SourceRange(partition.topic(), partition.number(), offset, offset);

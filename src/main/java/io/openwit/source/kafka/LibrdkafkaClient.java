@@ -42,7 +42,7 @@ final class LibrdkafkaClient implements KafkaClient {
     private final Librdkafka library;
     private final Map<String, String> properties;
     private final Pattern topics;
-    private final BrokerQueries queries;
+    private final KafkaAdminQueries queries;
     private final Arena arena = Arena.ofShared();
     private final MemorySegment client;
 
@@ -73,7 +73,7 @@ final class LibrdkafkaClient implements KafkaClient {
     /// @param subscription a regular expression that begins with `^`
     /// @param queries closed with this
     /// @throws KafkaFailure the properties are wrong
-    LibrdkafkaClient(Librdkafka library, Map<String, String> properties, String subscription, BrokerQueries queries)
+    LibrdkafkaClient(Librdkafka library, Map<String, String> properties, String subscription, KafkaAdminQueries queries)
             throws KafkaFailure {
         this.library = library;
         this.properties = properties;

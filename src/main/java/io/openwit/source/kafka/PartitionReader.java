@@ -20,7 +20,7 @@ final class PartitionReader {
     private static final long NEVER = Long.MAX_VALUE;
 
     private final Partition partition;
-    private final TopicRule rule;
+    private final TopicMapping rule;
 
     private final PartitionOffsets offsets;
 
@@ -50,7 +50,7 @@ final class PartitionReader {
     private @Nullable TopicId topic;
 
     /// The damaged batch that the partition is skipping; null if there is none.
-    private @Nullable DamagedBatch damaged;
+    private @Nullable DamagedKafkaBatch damaged;
 
     private boolean paused;
     private long resumeNanos;
@@ -76,7 +76,7 @@ final class PartitionReader {
     /// @param known progress of the partition so far
     /// @param isCommitted whether the group knows that progress; otherwise it is committed at once, or a restart would
     ///     begin elsewhere
-    PartitionReader(Partition partition, TopicRule rule, long begin, CommittedProgress known, boolean isCommitted) {
+    PartitionReader(Partition partition, TopicMapping rule, long begin, CommittedProgress known, boolean isCommitted) {
         this.partition = partition;
         this.rule = rule;
         offsets = new PartitionOffsets(begin, known);
@@ -89,7 +89,7 @@ final class PartitionReader {
         return partition;
     }
 
-    TopicRule rule() {
+    TopicMapping rule() {
         return rule;
     }
 
@@ -182,17 +182,17 @@ final class PartitionReader {
     }
 
     @Nullable
-    DamagedBatch damagedBatch() {
+    DamagedKafkaBatch damagedBatch() {
         return damaged;
     }
 
     /// Starts the search for the end of a damaged batch. Records that come during the search are read again after it.
-    void search(DamagedBatch batch) {
+    void search(DamagedKafkaBatch batch) {
         damaged = batch;
     }
 
     /// Continues after a damaged batch whose end has been found. Its records are lost.
-    void lose(DamagedBatch batch) {
+    void lose(DamagedKafkaBatch batch) {
         damaged = null;
         damages = 0;
         position = offsets.next();
@@ -337,7 +337,7 @@ final class PartitionReader {
         return new PartitionStatus(
                 partition,
                 rule.toString(),
-                rule.findStream(partition.topic(), List.of()).map(TopicRule.Stream::tenant),
+                rule.findStream(partition.topic(), List.of()).map(TopicMapping.Stream::tenant),
                 offsets.toRead(),
                 committed == null ? -1 : committed.next(),
                 end,

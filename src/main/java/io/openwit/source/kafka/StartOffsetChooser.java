@@ -2,7 +2,7 @@ package io.openwit.source.kafka;
 
 import static java.util.Objects.requireNonNull;
 
-import io.openwit.base.keys.Settings;
+import io.openwit.base.keys.ConfigValues;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
@@ -40,10 +40,10 @@ final class StartOffsetChooser {
     /// Partitions in one lookup.
     private static final int MAX_TOGETHER = 1_000;
 
-    private final List<TopicRule> topics;
+    private final List<TopicMapping> topics;
     private final boolean fromEarliest;
     private final KafkaClient client;
-    private final LostRecords lost;
+    private final LostRecordAlarm lost;
     private final Clocks clocks;
     private final Telemetry telemetry;
 
@@ -73,7 +73,7 @@ final class StartOffsetChooser {
     private record Retry(int failures, long nanos) {}
 
     StartOffsetChooser(
-            Settings keys, List<TopicRule> topics, KafkaClient client, LostRecords lost, Clocks clocks,
+            ConfigValues keys, List<TopicMapping> topics, KafkaClient client, LostRecordAlarm lost, Clocks clocks,
             Telemetry telemetry) {
         this.topics = topics;
         fromEarliest = keys.get(KafkaSettings.KAFKA_OFFSET_RESET) == KafkaSettings.OffsetReset.EARLIEST;
@@ -161,18 +161,18 @@ final class StartOffsetChooser {
     }
 
     private PartitionStatus status(Partition partition, CommittedProgress known) {
-        Optional<TopicRule> rule = ruleOf(partition);
+        Optional<TopicMapping> rule = ruleOf(partition);
         return new PartitionStatus(
                 partition,
-                rule.map(TopicRule::toString).orElse(""),
-                rule.flatMap(its -> its.findStream(partition.topic(), List.of())).map(TopicRule.Stream::tenant),
+                rule.map(TopicMapping::toString).orElse(""),
+                rule.flatMap(its -> its.findStream(partition.topic(), List.of())).map(TopicMapping.Stream::tenant),
                 known.next(),
                 -1,
                 OptionalLong.empty(),
                 Optional.empty());
     }
 
-    private Optional<TopicRule> ruleOf(Partition partition) {
+    private Optional<TopicMapping> ruleOf(Partition partition) {
         return topics.stream().filter(each -> each.matches(partition.topic())).findFirst();
     }
 

@@ -1,26 +1,26 @@
 package io.openwit.storage.config;
 
-import static io.openwit.base.keys.ValueType.GIB;
-import static io.openwit.base.keys.ValueType.HTTP_URL;
-import static io.openwit.base.keys.ValueType.MIB;
-import static io.openwit.base.keys.ValueType.TEXT;
-import static io.openwit.base.keys.ValueType.TIB;
-import static io.openwit.base.keys.ValueType.choice;
-import static io.openwit.base.keys.ValueType.integer;
-import static io.openwit.base.keys.ValueType.optional;
-import static io.openwit.base.keys.ValueType.secret;
-import static io.openwit.base.keys.ValueType.size;
+import static io.openwit.base.keys.ConfigValueType.GIB;
+import static io.openwit.base.keys.ConfigValueType.HTTP_URL;
+import static io.openwit.base.keys.ConfigValueType.MIB;
+import static io.openwit.base.keys.ConfigValueType.TEXT;
+import static io.openwit.base.keys.ConfigValueType.TIB;
+import static io.openwit.base.keys.ConfigValueType.choice;
+import static io.openwit.base.keys.ConfigValueType.integer;
+import static io.openwit.base.keys.ConfigValueType.optional;
+import static io.openwit.base.keys.ConfigValueType.secret;
+import static io.openwit.base.keys.ConfigValueType.size;
 import static io.openwit.base.objects.ObjectSettings.OBJECT_URL;
 
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.KeySection;
+import io.openwit.base.keys.ConfigKeySection;
 import io.openwit.base.objects.ObjectUrl;
 import java.net.URI;
 import java.util.Optional;
 
 /// The keys for the lake.
 public final class LakeSettings {
-    public static final KeySection SECTION = new KeySection();
+    public static final ConfigKeySection SECTION = new ConfigKeySection();
 
     public static final ConfigKey<Optional<ObjectUrl>> LAKE_WAREHOUSE = SECTION.key(
             "lake.warehouse", optional(OBJECT_URL), Optional.empty(),
@@ -34,8 +34,8 @@ public final class LakeSettings {
     public static final ConfigKey<Long> LAKE_QUERY_CACHE = SECTION.key(
             "lake.query_cache_bytes", size(MIB, 1024 * TIB), 4 * GIB,
             "room on the disk of storage for the files of the lake that queries read; a query that needs more fails");
-    public static final ConfigKey<LakeMaintainer> LAKE_MAINTENANCE = SECTION.key(
-            "lake.maintenance", choice(LakeMaintainer.class), LakeMaintainer.INTERNAL,
+    public static final ConfigKey<LakeMaintenanceMode> LAKE_MAINTENANCE = SECTION.key(
+            "lake.maintenance", choice(LakeMaintenanceMode.class), LakeMaintenanceMode.INTERNAL,
             "internal: the node that commits merges files, expires snapshots and deletes orphans; external: a catalog"
                     + " or another engine does, and the node only drops old days");
     public static final ConfigKey<Optional<String>> LAKE_ADVERTISE = SECTION.key(

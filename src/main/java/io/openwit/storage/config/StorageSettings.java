@@ -1,24 +1,24 @@
 package io.openwit.storage.config;
 
-import static io.openwit.base.keys.ValueType.ANY;
-import static io.openwit.base.keys.ValueType.HOST_PORT;
-import static io.openwit.base.keys.ValueType.MIB;
-import static io.openwit.base.keys.ValueType.PATH;
-import static io.openwit.base.keys.ValueType.TIB;
-import static io.openwit.base.keys.ValueType.integer;
-import static io.openwit.base.keys.ValueType.optional;
-import static io.openwit.base.keys.ValueType.size;
+import static io.openwit.base.keys.ConfigValueType.ANY;
+import static io.openwit.base.keys.ConfigValueType.HOST_PORT;
+import static io.openwit.base.keys.ConfigValueType.MIB;
+import static io.openwit.base.keys.ConfigValueType.PATH;
+import static io.openwit.base.keys.ConfigValueType.TIB;
+import static io.openwit.base.keys.ConfigValueType.integer;
+import static io.openwit.base.keys.ConfigValueType.optional;
+import static io.openwit.base.keys.ConfigValueType.size;
 
 import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.ConfigKeySection;
 import io.openwit.base.keys.HostPort;
-import io.openwit.base.keys.KeySection;
-import io.openwit.base.tls.TlsKeys;
+import io.openwit.base.tls.TlsConfigKeys;
 import java.nio.file.Path;
 import java.util.Optional;
 
 /// The keys for the storage node.
 public final class StorageSettings {
-    public static final KeySection SECTION = new KeySection();
+    public static final ConfigKeySection SECTION = new ConfigKeySection();
 
     public static final ConfigKey<HostPort> STORAGE_BIND = SECTION.key(
             "storage_node.flight.bind_addr", HOST_PORT, new HostPort("127.0.0.1", 9401),
@@ -26,8 +26,8 @@ public final class StorageSettings {
     public static final ConfigKey<Optional<Path>> STORAGE_TOKENS = SECTION.key(
             "storage_node.tokens_file", optional(PATH), Optional.empty(),
             "tokens file with the tokens of the ingest nodes; read again when it changes");
-    public static final TlsKeys STORAGE_TLS = TlsKeys.ofServer(
-            SECTION, "storage_node.tls", "the Flight port of storage", TlsKeys.AS_TOKEN);
+    public static final TlsConfigKeys STORAGE_TLS = TlsConfigKeys.ofServer(
+            SECTION, "storage_node.tls", "the Flight port of storage", TlsConfigKeys.AS_TOKEN);
     public static final ConfigKey<Integer> STORAGE_RETENTION_DAYS = SECTION.key(
             "storage_node.retention.days", integer(0, 36_500), 0,
             "days for which storage keeps rows, by the time of the newest row in their batch; older rows are also"

@@ -6,8 +6,8 @@ import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.storage.files.BatchRanges.Range;
-import io.openwit.storage.files.BatchRanges.Run;
+import io.openwit.storage.files.BatchIdRanges.Range;
+import io.openwit.storage.files.BatchIdRanges.Run;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -121,7 +121,7 @@ public final class ConvertedBatchFilter {
     public final class Additions {
         private final Map<PageName, Page> added = new LinkedHashMap<>();
 
-        public void add(BatchRanges batches, LocalDate day) throws IOException {
+        public void add(BatchIdRanges batches, LocalDate day) throws IOException {
             // Rows without a time are never dropped.
             long keptUntil = day.equals(LocalDate.EPOCH) ? Long.MAX_VALUE : day.toEpochDay();
             for (Range range : batches.ranges()) {

@@ -2,7 +2,7 @@ package io.openwit.storage.files;
 
 import io.openwit.base.disk.CrashCounter;
 import io.openwit.base.disk.CrashCounter.Advice;
-import io.openwit.base.disk.IoWork;
+import io.openwit.base.disk.IoTask;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import java.io.Closeable;
@@ -46,7 +46,7 @@ public final class CrashLoopGuard implements Closeable {
     }
 
     /// Runs the work, and clears its alarm if it succeeds.
-    public <T> T run(String work, IoWork<T> steps) throws IOException {
+    public <T> T run(String work, IoTask<T> steps) throws IOException {
         T result = attempts.run(work, steps);
         telemetry.alarms().clear(Alarm.STORAGE_WORK_SET_ASIDE, work);
         return result;

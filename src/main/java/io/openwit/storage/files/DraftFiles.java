@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.system.Volume;
+import io.openwit.base.system.FileSystemVolume;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,7 +26,7 @@ public final class DraftFiles implements Closeable {
 
     /// A volume reports only failures that follow its opening, so it is opened before the first write. Empty if files
     /// are forced one by one.
-    private final Optional<Volume> volume;
+    private final Optional<FileSystemVolume> volume;
 
     /// The draft of each file that does not have its name yet.
     private final Map<Path, Path> drafts = new LinkedHashMap<>();
@@ -64,7 +64,7 @@ public final class DraftFiles implements Closeable {
         drafts.clear();
     }
 
-    private void publishTogether(Volume all) throws IOException {
+    private void publishTogether(FileSystemVolume all) throws IOException {
         all.force();
         for (Map.Entry<Path, Path> draft : drafts.entrySet()) {
             disk.createUnsyncedDirectories(requireNonNull(draft.getKey().getParent()));
@@ -92,7 +92,7 @@ public final class DraftFiles implements Closeable {
     /// Deletes the drafts that were not published. On a full disk they would take the room of others.
     @Override
     public void close() throws IOException {
-        try (Volume _ = volume.orElse(null)) {
+        try (FileSystemVolume _ = volume.orElse(null)) {
             for (Path draft : drafts.values()) {
                 disk.delete(draft);
             }

@@ -60,7 +60,7 @@ public final class MissingRowGaps {
     /// Tells whether batches of a partition are stored, or would have been dropped by now.
     interface Settled {
         /// @param batches empty if they are not known
-        boolean test(DayPartition partition, Optional<BatchRanges> batches) throws IOException;
+        boolean test(DayPartition partition, Optional<BatchIdRanges> batches) throws IOException;
     }
 
     /// Reads the notes of earlier runs.
@@ -137,7 +137,7 @@ public final class MissingRowGaps {
                 continue;
             }
             MissingRows gap = found.get();
-            SortedMap<DayPartition, Optional<BatchRanges>> others = new TreeMap<>(gap.batches());
+            SortedMap<DayPartition, Optional<BatchIdRanges>> others = new TreeMap<>(gap.batches());
             if (!others.keySet().removeIf(partition -> partition.tenant().equals(tenant))) {
                 continue;
             }
@@ -152,7 +152,7 @@ public final class MissingRowGaps {
     }
 
     private static boolean isSettled(MissingRows gap, Settled settled) throws IOException {
-        for (Map.Entry<DayPartition, Optional<BatchRanges>> part : gap.batches().entrySet()) {
+        for (Map.Entry<DayPartition, Optional<BatchIdRanges>> part : gap.batches().entrySet()) {
             if (!settled.test(part.getKey(), part.getValue())) {
                 return false;
             }

@@ -22,21 +22,22 @@ import java.util.TreeMap;
 ///
 /// @param batches the missing batches of each partition; empty where they are not known
 /// @param isAnywhere whether further rows of unknown partitions are missing
-public record MissingRows(Alarm alarm, String finding, SortedMap<DayPartition, Optional<BatchRanges>> batches,
+public record MissingRows(Alarm alarm, String finding, SortedMap<DayPartition, Optional<BatchIdRanges>> batches,
         boolean isAnywhere) {
     static final String KIND = "missing";
 
     private static final String UNKNOWN = "?";
 
-    static MissingRows of(Alarm alarm, String finding, DayPartition partition, Optional<BatchRanges> batches) {
+    static MissingRows of(Alarm alarm, String finding, DayPartition partition, Optional<BatchIdRanges> batches) {
         return new MissingRows(alarm, finding, new TreeMap<>(Map.of(partition, batches)), false);
     }
 
     public static MissingRows of(Alarm alarm, String finding, Collection<StagedBatch> lost, boolean isAnywhere) {
-        SortedMap<DayPartition, Optional<BatchRanges>> batches = new TreeMap<>();
+        SortedMap<DayPartition, Optional<BatchIdRanges>> batches = new TreeMap<>();
         for (StagedBatch batch : lost) {
-            BatchRanges ranges = batches.computeIfAbsent(batch.partition(), absent -> Optional.of(new BatchRanges()))
-                    .orElseThrow();
+            BatchIdRanges ranges =
+                    batches.computeIfAbsent(batch.partition(), absent -> Optional.of(new BatchIdRanges()))
+                            .orElseThrow();
             // A copy from another node has another id, but the same origin.
             ranges.add(batch.names().getLast());
         }
@@ -51,7 +52,7 @@ public record MissingRows(Alarm alarm, String finding, SortedMap<DayPartition, O
     List<String> lines() {
         List<String> lines = new ArrayList<>(List.of(alarm.label(), finding.replaceAll("\\p{Cntrl}+", " ")));
         batches.forEach(
-                (partition, ranges) -> lines.add(partition + " " + ranges.map(BatchRanges::encoded).orElse(UNKNOWN)));
+                (partition, ranges) -> lines.add(partition + " " + ranges.map(BatchIdRanges::encoded).orElse(UNKNOWN)));
         if (isAnywhere) {
             lines.add(UNKNOWN);
         }
@@ -59,7 +60,7 @@ public record MissingRows(Alarm alarm, String finding, SortedMap<DayPartition, O
     }
 
     static MissingRows parse(List<String> lines) {
-        SortedMap<DayPartition, Optional<BatchRanges>> batches = new TreeMap<>();
+        SortedMap<DayPartition, Optional<BatchIdRanges>> batches = new TreeMap<>();
         for (String line : lines.subList(2, lines.size())) {
             if (!line.equals(UNKNOWN)) {
                 int space = line.indexOf(' ');
@@ -67,7 +68,7 @@ public record MissingRows(Alarm alarm, String finding, SortedMap<DayPartition, O
                         DayPartition.parse(line.substring(0, space)),
                         Optional.of(line.substring(space + 1))
                                 .filter(text -> !text.equals(UNKNOWN))
-                                .map(BatchRanges::decode));
+                                .map(BatchIdRanges::decode));
             }
         }
         return new MissingRows(

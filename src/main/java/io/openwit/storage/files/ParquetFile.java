@@ -2,7 +2,7 @@ package io.openwit.storage.files;
 
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.model.Signal;
-import io.openwit.storage.files.BatchRanges.Range;
+import io.openwit.storage.files.BatchIdRanges.Range;
 import io.openwit.storage.parquet.FileTimes;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.parquet.ParquetSchema;
@@ -31,7 +31,7 @@ public record ParquetFile(
         boolean hasChecksums) {
     public static final String SUFFIX = ".parquet";
 
-    /// Key in the file's metadata. Its value lists the file's batches, in the format of [BatchRanges#encoded].
+    /// Key in the file's metadata. Its value lists the file's batches, in the format of [BatchIdRanges#encoded].
     public static final String BATCHES_KEY = "openwit.batches";
 
     /// Key in the file's metadata for the signal and the version of its columns.
@@ -40,12 +40,12 @@ public record ParquetFile(
     private static final Pattern NAME = Pattern.compile("[0-9]{10}\\.parquet");
 
     /// The key-value metadata of a file with these batches.
-    public static Map<String, String> metadata(Signal signal, BatchRanges batches) {
+    public static Map<String, String> metadata(Signal signal, BatchIdRanges batches) {
         return Map.of(BATCHES_KEY, batches.encoded(), SCHEMA_KEY, signal.schema());
     }
 
     /// @throws DamagedFileException the metadata is incomplete
-    public static ParquetFile of(Path path, DayPartition partition, ParquetFooter footer, BatchRanges batches)
+    public static ParquetFile of(Path path, DayPartition partition, ParquetFooter footer, BatchIdRanges batches)
             throws IOException {
         return new ParquetFile(
                 path,
@@ -62,13 +62,13 @@ public record ParquetFile(
     /// Reads the list of batches from a file's metadata.
     ///
     /// @throws DamagedFileException the file has no valid list
-    public static BatchRanges batches(Path path, ParquetFooter footer) throws DamagedFileException {
+    public static BatchIdRanges batches(Path path, ParquetFooter footer) throws DamagedFileException {
         String encoded = footer.metadata().get(BATCHES_KEY);
         if (encoded == null) {
             throw new DamagedFileException(path + " has no list of its batches");
         }
         try {
-            return BatchRanges.decode(encoded);
+            return BatchIdRanges.decode(encoded);
         } catch (IllegalArgumentException e) {
             throw new DamagedFileException(path + ": " + e.getMessage(), e);
         }

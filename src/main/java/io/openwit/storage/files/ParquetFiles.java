@@ -1,11 +1,11 @@
 package io.openwit.storage.files;
 
 import io.openwit.base.disk.DamagedFileException;
-import io.openwit.base.disk.IoWork;
+import io.openwit.base.disk.IoTask;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.storage.files.BatchRanges.Range;
+import io.openwit.storage.files.BatchIdRanges.Range;
 import io.openwit.storage.parquet.ParquetFooter;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -32,22 +32,22 @@ public final class ParquetFiles {
 
     private final StorageLayout layout;
     private final StorageCatalogue catalogue;
-    private final FileChecks checks;
+    private final ParquetChecksumVerifier checks;
     private final MissingRowGaps gaps;
     private final StorageQuarantine quarantine;
     private final Telemetry telemetry;
-    private final FileCache cache;
+    private final ParquetMetadataCache cache;
 
     /// The file that the alarm names because it could be neither read nor moved away.
     private final AtomicReference<@Nullable Path> unreadable = new AtomicReference<>();
 
     /// The metadata of a file, with its batches.
-    public record Described(ParquetFile file, BatchRanges batches) {}
+    public record Described(ParquetFile file, BatchIdRanges batches) {}
 
     ParquetFiles(
             StorageLayout layout,
             StorageCatalogue catalogue,
-            FileChecks checks,
+            ParquetChecksumVerifier checks,
             MissingRowGaps gaps,
             StorageQuarantine quarantine,
             Telemetry telemetry) {
@@ -57,7 +57,7 @@ public final class ParquetFiles {
         this.gaps = gaps;
         this.quarantine = quarantine;
         this.telemetry = telemetry;
-        cache = new FileCache(telemetry.metrics());
+        cache = new ParquetMetadataCache(telemetry.metrics());
     }
 
     /// The paths of the files that the view sees, oldest first, also of those that have disappeared. No file
@@ -152,7 +152,7 @@ public final class ParquetFiles {
         while (later.size() > 1) {
             ParquetFile file = later.removeFirst();
             List<ParquetFile> near = later.stream().filter(other -> other.mayHave(file.spans())).toList();
-            BatchRanges own = near.isEmpty() ? new BatchRanges() : batches(file).orElseGet(BatchRanges::new);
+            BatchIdRanges own = near.isEmpty() ? new BatchIdRanges() : batches(file).orElseGet(BatchIdRanges::new);
             List<ParquetFile> sharing = new ArrayList<>();
             for (ParquetFile other : near) {
                 batches(other).filter(own::meets).ifPresent(ranges -> sharing.add(other));
@@ -160,7 +160,7 @@ public final class ParquetFiles {
             if (sharing.isEmpty()) {
                 continue;
             }
-            BatchRanges others = batchesOf(sharing, file.spans());
+            BatchIdRanges others = batchesOf(sharing, file.spans());
             if (others.containsAll(own)) {
                 Optional<ParquetFile> damaged = firstDamaged(sharing, verified);
                 if (damaged.isPresent()) {
@@ -230,8 +230,8 @@ public final class ParquetFiles {
     }
 
     /// The batches of those files that may have a batch within the spans.
-    BatchRanges batchesOf(List<ParquetFile> files, List<Range> spans) throws IOException {
-        BatchRanges all = new BatchRanges();
+    BatchIdRanges batchesOf(List<ParquetFile> files, List<Range> spans) throws IOException {
+        BatchIdRanges all = new BatchIdRanges();
         for (ParquetFile file : files) {
             if (file.mayHave(spans)) {
                 batches(file).ifPresent(all::addAll);
@@ -241,8 +241,8 @@ public final class ParquetFiles {
     }
 
     /// @return empty if the file has become a gap
-    Optional<BatchRanges> batches(ParquetFile file) throws IOException {
-        Optional<BatchRanges> batches = cache.batches(file);
+    Optional<BatchIdRanges> batches(ParquetFile file) throws IOException {
+        Optional<BatchIdRanges> batches = cache.batches(file);
         if (batches.isEmpty()) {
             batches = describe(file.partition(), file.path()).map(Described::batches);
             batches.ifPresent(ranges -> cache.putBatches(file, ranges));
@@ -256,14 +256,14 @@ public final class ParquetFiles {
     public Optional<Described> describe(DayPartition partition, Path path) throws IOException {
         return read(partition, path, () -> {
             ParquetFooter footer = checks.readFooter(path);
-            BatchRanges batches = ParquetFile.batches(path, footer);
+            BatchIdRanges batches = ParquetFile.batches(path, footer);
             return new Described(ParquetFile.of(path, partition, footer, batches), batches);
         });
     }
 
     /// Verifies the checksums of a file that a view sees.
     ///
-    /// @param whole whether all bytes are read, or only those of [FileChecks#verifyPartly]
+    /// @param whole whether all bytes are read, or only those of [ParquetChecksumVerifier#verifyPartly]
     /// @return false if the file has become a gap
     public boolean verify(ParquetFile file, boolean whole) throws IOException {
         return read(file.partition(), file.path(), () -> {
@@ -278,12 +278,12 @@ public final class ParquetFiles {
     }
 
     /// Verifies a file whole, and reads its batches; empty if the file has become a gap.
-    public Optional<BatchRanges> verifiedBatches(ParquetFile file) throws IOException {
+    public Optional<BatchIdRanges> verifiedBatches(ParquetFile file) throws IOException {
         return verify(file, true) ? describe(file.partition(), file.path()).map(Described::batches) : Optional.empty();
     }
 
     /// A failed read may succeed later, so only wrong bytes and a missing file make a gap.
-    private <T> Optional<T> read(DayPartition partition, Path path, IoWork<T> reading) throws IOException {
+    private <T> Optional<T> read(DayPartition partition, Path path, IoTask<T> reading) throws IOException {
         try {
             try {
                 return Optional.of(reading.run());
@@ -294,7 +294,7 @@ public final class ParquetFiles {
         } catch (IOException e) {
             unreadable.set(path);
             telemetry.alarms().raise(Alarm.STORAGE_PARQUET_DAMAGED, path + " cannot be read: "
-                    + OneLine.of(e) + "; queries that need it fail; if that lasts,"
+                    + OneLineText.of(e) + "; queries that need it fail; if that lasts,"
                     + " move it away and send its rows again with `openwit archive restore`");
             throw e;
         }
@@ -330,7 +330,7 @@ public final class ParquetFiles {
                 + StorageLayout.nameOf(path) + ".damaged";
         boolean exists = layout.disk().exists(path);
         if (exists || !gaps.isOpen(name)) {
-            String text = exists ? OneLine.of(finding) : path + " has disappeared";
+            String text = exists ? OneLineText.of(finding) : path + " has disappeared";
             gaps.open(name, MissingRows.of(Alarm.STORAGE_PARQUET_DAMAGED, text, partition, lostBatches(path)));
             if (exists) {
                 quarantine.keep(path, name);
@@ -341,7 +341,7 @@ public final class ParquetFiles {
         forget(partition, path);
     }
 
-    private Optional<BatchRanges> lostBatches(Path path) {
+    private Optional<BatchIdRanges> lostBatches(Path path) {
         try {
             return Optional.of(ParquetFile.batches(path, checks.readFooter(path)));
         } catch (IOException e) {

@@ -1,7 +1,7 @@
 package io.openwit.storage.files;
 
 import io.openwit.base.model.BatchId;
-import io.openwit.storage.files.BatchRanges.Run;
+import io.openwit.storage.files.BatchIdRanges.Run;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Set;

@@ -1,10 +1,10 @@
 package io.openwit.storage.files;
 
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.BatchOrigin;
+import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.FlightBatchMetadata;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -22,7 +22,7 @@ import java.util.Optional;
 /// @param checksum CRC32C of metadata and sealed rows
 public record StagedBatch(
         BatchId id,
-        Optional<BatchOrigin> origin,
+        Optional<GatewayBatchName> origin,
         TenantId tenant,
         Signal signal,
         int rows,
@@ -42,7 +42,8 @@ public record StagedBatch(
     private static final long DAY_NANOS = 86_400_000_000_000L;
 
     static StagedBatch of(
-            BatchMetadata metadata, long newestNanos, long offset, int metadataBytes, int sealedBytes, int checksum) {
+            FlightBatchMetadata metadata, long newestNanos, long offset, int metadataBytes, int sealedBytes,
+            int checksum) {
         return new StagedBatch(
                 metadata.id(),
                 metadata.origin(),
@@ -66,8 +67,8 @@ public record StagedBatch(
         return names(id, origin);
     }
 
-    public static List<BatchId> names(BatchId id, Optional<BatchOrigin> origin) {
-        return origin.filter(BatchOrigin::isWhole)
+    public static List<BatchId> names(BatchId id, Optional<GatewayBatchName> origin) {
+        return origin.filter(GatewayBatchName::isWhole)
                 .map(whole -> List.of(id, whole.name()))
                 .orElseGet(() -> List.of(id));
     }

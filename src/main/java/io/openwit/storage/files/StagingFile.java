@@ -6,7 +6,7 @@ import io.openwit.base.disk.Crc32cMath;
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.FlightBatchMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -60,7 +60,7 @@ public final class StagingFile implements AutoCloseable {
     /// A batch to be appended.
     ///
     /// @param sealed the sealed rows, from position to limit; not changed
-    public record Arrival(BatchMetadata metadata, byte[] json, ByteBuffer sealed, long newestNanos) {
+    public record Arrival(FlightBatchMetadata metadata, byte[] json, ByteBuffer sealed, long newestNanos) {
         public int bytes() {
             return ENTRY_HEAD_BYTES + json.length + sealed.remaining();
         }

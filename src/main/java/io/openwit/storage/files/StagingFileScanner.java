@@ -6,7 +6,7 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.storage.parquet.FileChecksums;
-import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.FlightBatchMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -161,7 +161,7 @@ final class StagingFileScanner {
             return Optional.empty();
         }
         try {
-            BatchMetadata metadata = BatchMetadata.parse(read(from, metadataBytes).array());
+            FlightBatchMetadata metadata = FlightBatchMetadata.parse(read(from, metadataBytes).array());
             return Optional.of(
                     StagedBatch.of(metadata, head.getLong(16), at, metadataBytes, sealedBytes, head.getInt(24)));
         } catch (MalformedBatchException e) {

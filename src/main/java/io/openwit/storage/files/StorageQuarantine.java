@@ -7,7 +7,7 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -88,9 +88,9 @@ public final class StorageQuarantine {
         ByteBuffer end = ByteBuffer.allocate(8).putInt(0xffffffff).putInt(0).flip();
         disk.replace(noteOf(StorageLayout.nameOf(file)),
                 ChecksummedText.encode(NOTE_KIND, List.of(batch.partition().toString())));
-        disk.replace(file, ByteBuffer.wrap(Schemas.schemaMessage(batch.signal())), sealed, end);
+        disk.replace(file, ByteBuffer.wrap(ArrowSchemas.schemaMessage(batch.signal())), sealed, end);
         batches.put(StorageLayout.nameOf(file), Optional.of(batch.partition()));
-        raise(file + ": " + OneLine.of(reason) + "; its " + batch.rows() + " rows are missing from SQL");
+        raise(file + ": " + OneLineText.of(reason) + "; its " + batch.rows() + " rows are missing from SQL");
     }
 
     public boolean has(BatchId id) {

@@ -17,21 +17,21 @@ import java.util.logging.Logger;
 final class StorageRecovery {
     private static final Logger LOG = Logger.getLogger(StorageRecovery.class.getName());
 
-    private final DiskStore store;
+    private final StorageState store;
     private final StorageLayout layout;
     private final Disk disk;
 
     /// Partitions with staged batches that were converted already.
     private final Set<DayPartition> alreadyConverted = new TreeSet<>();
 
-    private StorageRecovery(DiskStore store) {
+    private StorageRecovery(StorageState store) {
         this.store = store;
         layout = store.layout;
         disk = layout.disk();
     }
 
     /// Adds the staging files to the store's catalogue, as closed files.
-    static void run(DiskStore store) throws IOException {
+    static void run(StorageState store) throws IOException {
         new StorageRecovery(store).run();
     }
 

@@ -2,8 +2,8 @@ package io.openwit.storage.files;
 
 import com.google.common.collect.FluentIterable;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.BatchOrigin;
-import io.openwit.storage.files.BatchRanges.Run;
+import io.openwit.base.model.GatewayBatchName;
+import io.openwit.storage.files.BatchIdRanges.Run;
 import java.io.IOException;
 import java.time.LocalDate;
 import java.util.Collection;
@@ -76,14 +76,14 @@ public final class StoredBatchIndex {
     }
 
     /// @throws IOException a file cannot be read, so the answer is unknown
-    public Copy copyOf(BatchId id, Optional<BatchOrigin> origin, DayPartition partition) throws IOException {
+    public Copy copyOf(BatchId id, Optional<GatewayBatchName> origin, DayPartition partition) throws IOException {
         if (staged.containsKey(id) || filter.mayContain(id) && (quarantine.has(id) || isInParquet(id, partition))) {
             return Copy.AGAIN;
         }
         return origin.isPresent() && hasWholeCopy(origin.get(), partition) ? Copy.OTHER_NODE : Copy.FIRST;
     }
 
-    private boolean hasWholeCopy(BatchOrigin origin, DayPartition partition) throws IOException {
+    private boolean hasWholeCopy(GatewayBatchName origin, DayPartition partition) throws IOException {
         if (staged.containsKey(origin.name())) {
             return true;
         }
@@ -109,8 +109,8 @@ public final class StoredBatchIndex {
     }
 
     /// Whether batches of all these names are stored. With a lake, this waits for Postgres.
-    boolean hasAll(DayPartition partition, BatchRanges names) throws IOException {
-        BatchRanges stored = new BatchRanges();
+    boolean hasAll(DayPartition partition, BatchIdRanges names) throws IOException {
+        BatchIdRanges stored = new BatchIdRanges();
         staged.keySet().stream().filter(names::contains).forEach(stored::add);
         try (StorageCatalogue.View view = catalogue.view(partition::equals)) {
             stored.addAll(parquet.batchesOf(parquet.list(partition, view), names.spans()));
@@ -137,7 +137,7 @@ public final class StoredBatchIndex {
     public void addSecondCopies(Map<BatchId, LocalDate> days) throws IOException {
         ConvertedBatchFilter.Additions bits = filter.additions();
         for (Map.Entry<BatchId, LocalDate> batch : days.entrySet()) {
-            BatchRanges one = new BatchRanges();
+            BatchIdRanges one = new BatchIdRanges();
             one.add(batch.getKey());
             bits.add(one, batch.getValue());
         }

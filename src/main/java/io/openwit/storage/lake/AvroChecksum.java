@@ -15,10 +15,10 @@ import java.util.zip.CRC32C;
 /// ```
 ///
 /// Design note: other readers take any 16 bytes as the marker, and the file keeps the length that Iceberg has noted.
-/// Damage cannot hide the checksum, because [AvroBlocks] requires that all markers are equal.
+/// Damage cannot hide the checksum, because [AvroBlockCheck] requires that all markers are equal.
 final class AvroChecksum {
     private static final byte[] LABEL = "OpenWit1".getBytes(StandardCharsets.US_ASCII);
-    private static final int CRC_OFFSET = AvroBlocks.SYNC_BYTES - Integer.BYTES;
+    private static final int CRC_OFFSET = AvroBlockCheck.SYNC_BYTES - Integer.BYTES;
 
     private AvroChecksum() {}
 
@@ -42,7 +42,7 @@ final class AvroChecksum {
         int from = 0;
         for (int marker : markers) {
             crc.update(file, from, marker - from);
-            from = marker + AvroBlocks.SYNC_BYTES;
+            from = marker + AvroBlockCheck.SYNC_BYTES;
         }
         return (int) crc.getValue();
     }

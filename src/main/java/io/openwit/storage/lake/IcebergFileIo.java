@@ -5,7 +5,7 @@ import io.openwit.base.model.FailureText;
 import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
-import io.openwit.storage.files.OneLine;
+import io.openwit.storage.files.OneLineText;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -111,7 +111,7 @@ public final class IcebergFileIo implements FileIO {
             var _ = TableMetadataParser.read(new InMemoryInputFile(location, bytes));
         } catch (RuntimeException e) {
             String finding = FailureText.of(Objects.requireNonNullElse(e.getCause(), e));
-            throw new DamagedMetadataException(location, OneLine.of(finding), e);
+            throw new DamagedMetadataException(location, OneLineText.of(finding), e);
         }
         if (parsed.size() >= MAX_PARSED) {
             parsed.clear();
@@ -157,7 +157,7 @@ public final class IcebergFileIo implements FileIO {
             try {
                 byte[] bytes = objects.readAll(ObjectUrl.parse(location));
                 if (location.endsWith(".avro")) {
-                    AvroBlocks.check(location, bytes);
+                    AvroBlockCheck.check(location, bytes);
                 } else if (location.endsWith(VersionHint.METADATA_SUFFIX)) {
                     checkMetadata(location, bytes);
                     bytes = correction.apply(bytes);
@@ -222,7 +222,7 @@ public final class IcebergFileIo implements FileIO {
                     if (written.isEmpty()) {
                         byte[] file = bytes.toByteArray();
                         if (location.endsWith(".avro")) {
-                            AvroBlocks.seal(file);
+                            AvroBlockCheck.seal(file);
                         }
                         objects.put(ObjectUrl.parse(location), ObjectContent.of(file));
                         written = OptionalLong.of(bytes.size());

@@ -140,7 +140,7 @@ public final class LakeCommitter implements Stepper {
     ///
     /// @return whether more files may be waiting
     public boolean commit(Signal signal) throws IOException {
-        TableState state = TableState.read(lake, signal, MAX_PUBLISHES);
+        LakeTableState state = LakeTableState.read(lake, signal, MAX_PUBLISHES);
         LakeTable table = state.table();
         long mark = state.mark();
         List<Entry> entries = state.entries();

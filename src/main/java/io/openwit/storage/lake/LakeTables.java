@@ -1,11 +1,11 @@
 package io.openwit.storage.lake;
 
-import io.openwit.base.disk.IoWork;
+import io.openwit.base.disk.IoTask;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
-import io.openwit.storage.files.OneLine;
+import io.openwit.storage.files.OneLineText;
 import io.openwit.storage.lake.ledger.OutdatedLedgerException;
 import java.io.Closeable;
 import java.io.IOException;
@@ -71,7 +71,7 @@ public final class LakeTables implements Closeable {
     }
 
     /// Turns Iceberg's failures, which are all unchecked, into an [IOException] with one line.
-    public static <T> T checked(IoWork<T> work) throws IOException {
+    public static <T> T checked(IoTask<T> work) throws IOException {
         try {
             return work.run();
         } catch (RuntimeException e) {
@@ -86,7 +86,7 @@ public final class LakeTables implements Closeable {
                 return known;
             }
         }
-        return new IOException(OneLine.of(e), e);
+        return new IOException(OneLineText.of(e), e);
     }
 
     /// Asks the catalog for the namespace, so that a start finds a wrong token and missing rights.
@@ -99,7 +99,7 @@ public final class LakeTables implements Closeable {
                 var _ = ((SupportsNamespaces) catalog()).namespaceExists(Namespace.of(config.namespace()));
                 return Optional.empty();
             } catch (NotAuthorizedException | ForbiddenException | BadRequestException e) {
-                return Optional.of(OneLine.of(e));
+                return Optional.of(OneLineText.of(e));
             }
         });
     }

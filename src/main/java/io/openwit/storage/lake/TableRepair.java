@@ -20,7 +20,7 @@ public final class TableRepair {
     /// @throws OutdatedLedgerException the table, its hint and the ledger disagree, or the ledger is known to be set
     ///     back
     public void check() throws IOException {
-        var _ = TableState.read(lake, signal, 1);
+        var _ = LakeTableState.read(lake, signal, 1);
     }
 
     /// The hint, if the catalog lacks its commit.

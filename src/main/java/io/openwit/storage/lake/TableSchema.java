@@ -2,7 +2,7 @@ package io.openwit.storage.lake;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.storage.parquet.TableColumn;
+import io.openwit.storage.parquet.LakeTableColumn;
 import java.util.List;
 import java.util.function.Function;
 import org.apache.arrow.vector.types.pojo.ArrowType;
@@ -32,22 +32,22 @@ public final class TableSchema {
 
     /// The field ids are provisional, because a catalog assigns its own.
     static Schema schemaOf(Signal signal) {
-        return new Schema(new TableSchema().fields(TableColumn.fieldsOf(signal)));
+        return new Schema(new TableSchema().fields(LakeTableColumn.fieldsOf(signal)));
     }
 
     /// Never `day(event_time)`: a batch can have rows of several days, and engines would skip the older ones.
     static PartitionSpec partitionsOf(Schema schema) {
         return PartitionSpec.builderFor(schema)
-                .identity(TableColumn.BATCH_DAY)
-                .bucket(TableColumn.TENANT, BUCKETS)
+                .identity(LakeTableColumn.BATCH_DAY)
+                .bucket(LakeTableColumn.TENANT, BUCKETS)
                 .build();
     }
 
     private List<NestedField> fields(List<Field> columns) {
         return columns.stream()
                 .map(column -> column.isNullable()
-                        ? NestedField.optional(++lastId, TableColumn.nameOf(column), typeOf(column))
-                        : NestedField.required(++lastId, TableColumn.nameOf(column), typeOf(column)))
+                        ? NestedField.optional(++lastId, LakeTableColumn.nameOf(column), typeOf(column))
+                        : NestedField.required(++lastId, LakeTableColumn.nameOf(column), typeOf(column)))
                 .toList();
     }
 
@@ -61,7 +61,7 @@ public final class TableSchema {
             case ArrowType.Utf8 _ -> Types.StringType.get();
             case ArrowType.FixedSizeBinary _ -> Types.BinaryType.get();
             case ArrowType.Date _ -> Types.DateType.get();
-            case ArrowType.Timestamp _ when TableColumn.isNanos(column) -> Types.LongType.get();
+            case ArrowType.Timestamp _ when LakeTableColumn.isNanos(column) -> Types.LongType.get();
             case ArrowType.Timestamp _ -> Types.TimestampType.withZone();
             case ArrowType.Struct _ -> Types.StructType.of(fields(column.getChildren()));
             case ArrowType.List _ -> listOf(fields(column.getChildren()).getFirst());

@@ -1,7 +1,7 @@
 package io.openwit.storage.maintenance;
 
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.storage.files.BatchRanges;
+import io.openwit.storage.files.BatchIdRanges;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.files.StagingFileSnapshot;
 import java.io.IOException;
@@ -17,7 +17,7 @@ public interface ConversionTarget {
     ///
     /// @param files the new Parquet files on this disk
     /// @param stored the batches that are in these files, or claimed in the lake
-    record Converted(List<ParquetFile> files, BatchRanges stored) {}
+    record Converted(List<ParquetFile> files, BatchIdRanges stored) {}
 
     /// Names each piece of the work for [CrashLoopGuard].
     Stream<String> works(StagingFileSnapshot staging);

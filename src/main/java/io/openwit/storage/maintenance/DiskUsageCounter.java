@@ -2,8 +2,8 @@ package io.openwit.storage.maintenance;
 
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.files.DayPartition;
-import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.StorageCatalogue;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.files.TenantDiskUsage;
 import java.io.IOException;
 import java.util.List;
@@ -13,11 +13,11 @@ final class DiskUsageCounter {
     /// A step takes no further tenant after this many partitions.
     private static final int MAX_VISITS = 256;
 
-    private final DiskStore store;
+    private final StorageState store;
     private final TenantDiskUsage usage;
     private boolean hasBegun;
 
-    DiskUsageCounter(DiskStore store) {
+    DiskUsageCounter(StorageState store) {
         this.store = store;
         usage = store.catalogue.usage();
     }

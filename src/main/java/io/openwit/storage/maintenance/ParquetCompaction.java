@@ -3,14 +3,14 @@ package io.openwit.storage.maintenance;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.Signal;
-import io.openwit.storage.files.BatchRanges;
+import io.openwit.storage.files.BatchIdRanges;
 import io.openwit.storage.files.DayPartition;
-import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.DraftFiles;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.files.ParquetFiles;
 import io.openwit.storage.files.StorageCatalogue;
-import io.openwit.storage.parquet.MergeChoice;
+import io.openwit.storage.files.StorageState;
+import io.openwit.storage.parquet.MergeFileSelector;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.parquet.ParquetMerge;
 import io.openwit.storage.parquet.ParquetSchema;
@@ -24,7 +24,8 @@ import java.util.logging.Logger;
 
 /// Merges small Parquet files of the same tenant, signal and day. Owned by the thread `storage-keeper`.
 ///
-/// [MergeChoice] says which files are merged. Files that the SQL engine of the first release wrote stay as they are.
+/// [MergeFileSelector] says which files are merged. Files that the SQL engine of the first release wrote stay as they
+/// are.
 ///
 /// A crash at any point leaves each row stored once. The merged file is forced and renamed, queries switch to it, and
 /// then [ParquetHousekeeper] deletes the sources. If a source is still there after the next start, [ParquetFiles] hides
@@ -32,10 +33,10 @@ import java.util.logging.Logger;
 public final class ParquetCompaction {
     private static final Logger LOG = Logger.getLogger(ParquetCompaction.class.getName());
 
-    private final DiskStore store;
+    private final StorageState store;
     private final Disk disk;
 
-    public ParquetCompaction(DiskStore store) {
+    public ParquetCompaction(StorageState store) {
         this.store = store;
         disk = store.layout.disk();
     }
@@ -44,7 +45,7 @@ public final class ParquetCompaction {
     boolean mayFindWork(List<Path> files) {
         for (Path file : files.subList(0, Math.max(0, files.size() - 1))) {
             try (DiskFile in = disk.openForReading(file)) {
-                if (MergeChoice.isSmall(in.size())) {
+                if (MergeFileSelector.isSmall(in.size())) {
                     return true;
                 }
             } catch (IOException e) {
@@ -62,10 +63,10 @@ public final class ParquetCompaction {
     public boolean mergeSome(DayPartition partition, boolean isQuiet) throws IOException {
         try (StorageCatalogue.View view = store.catalogue.view(partition::equals)) {
             List<ParquetFile> sources = choose(store.parquet.list(partition, view), isQuiet);
-            BatchRanges batches = new BatchRanges();
+            BatchIdRanges batches = new BatchIdRanges();
             for (ParquetFile source : sources) {
                 // Otherwise the new file would give damaged bytes a valid checksum.
-                Optional<BatchRanges> verified = store.parquet.verifiedBatches(source);
+                Optional<BatchIdRanges> verified = store.parquet.verifiedBatches(source);
                 if (verified.isEmpty()) {
                     return true;
                 }
@@ -80,14 +81,14 @@ public final class ParquetCompaction {
 
     /// Chooses the files of one partition that are merged next, oldest first; none if no merge is due.
     static List<ParquetFile> choose(List<ParquetFile> files, boolean isQuiet) {
-        return MergeChoice.choose(
+        return MergeFileSelector.choose(
                 files.stream().filter(ParquetFile::mergeable).sorted(Comparator.comparing(ParquetFile::path)).toList(),
-                file -> MergeChoice.weight(file.bytes(), file.ranges(), file.groups()),
+                file -> MergeFileSelector.weight(file.bytes(), file.ranges(), file.groups()),
                 isQuiet);
     }
 
     /// Writes the rows of all sources into a new file, forces it, and lets it replace them; see [ParquetMerge].
-    private void merge(DayPartition partition, List<ParquetFile> replaced, BatchRanges batches) throws IOException {
+    private void merge(DayPartition partition, List<ParquetFile> replaced, BatchIdRanges batches) throws IOException {
         List<Path> sources = replaced.stream().map(ParquetFile::path).toList();
         Signal signal = partition.signal();
         Path file = store.parquet.reserve(partition);

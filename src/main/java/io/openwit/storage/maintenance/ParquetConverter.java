@@ -9,16 +9,16 @@ import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Invariant;
 import io.openwit.base.stepper.IdleStepper;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.base.telemetry.LoopTimes.State;
-import io.openwit.storage.files.BatchEncoder;
-import io.openwit.storage.files.DiskStore;
+import io.openwit.base.telemetry.ThreadLoopTimes.State;
 import io.openwit.storage.files.MissingRows;
-import io.openwit.storage.files.OneLine;
+import io.openwit.storage.files.OneLineText;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.files.StagedBatchParquetEncoder;
 import io.openwit.storage.files.StagedRowReader;
 import io.openwit.storage.files.StagingFileSnapshot;
 import io.openwit.storage.files.StorageLayout;
+import io.openwit.storage.files.StorageState;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -42,11 +42,11 @@ public final class ParquetConverter implements IdleStepper {
     /// Files that follow each other within this time share an encoder, whose memory is costly to grow.
     private static final Duration KEEP_ENCODER = Duration.ofSeconds(5);
 
-    private final DiskStore store;
+    private final StorageState store;
     private final Disk disk;
     private final ConversionTarget conversion;
     private final Consumer<StagingFileSnapshot> onConverted;
-    private @Nullable BatchEncoder encoder;
+    private @Nullable StagedBatchParquetEncoder encoder;
     private long convertedNanos;
     private long notBefore;
 
@@ -58,7 +58,8 @@ public final class ParquetConverter implements IdleStepper {
     private final Map<StagedBatch, String> damaged = new LinkedHashMap<>();
 
     /// @param onConverted gets each staging file after its conversion
-    public ParquetConverter(DiskStore store, ConversionTarget conversion, Consumer<StagingFileSnapshot> onConverted) {
+    public ParquetConverter(StorageState store, ConversionTarget conversion,
+            Consumer<StagingFileSnapshot> onConverted) {
         this.store = store;
         this.conversion = conversion;
         this.onConverted = onConverted;
@@ -103,7 +104,7 @@ public final class ParquetConverter implements IdleStepper {
         }
         // The watch of the lake raises this alarm, with its cause and its remedy.
         if (alarm != Alarm.LAKE_SET_BACK) {
-            store.telemetry.alarms().raise(alarm, staging.file() + ": " + OneLine.of(e)
+            store.telemetry.alarms().raise(alarm, staging.file() + ": " + OneLineText.of(e)
                     + "; retrying every " + conversion.pause().toSeconds() + " s");
         }
     }
@@ -130,7 +131,7 @@ public final class ParquetConverter implements IdleStepper {
                 StagedRowReader staged = new StagedRowReader(found.file(), in);
                 damaged.putAll(staged.damaged(found.batches()));
                 staging = withoutDamaged(found);
-                encoder = encoder != null ? encoder : new BatchEncoder(disk, store::checkGoingOn);
+                encoder = encoder != null ? encoder : new StagedBatchParquetEncoder(disk, store::checkGoingOn);
                 StagedPartWriter parts = new StagedPartWriter(store, encoder, staged);
                 ConversionTarget.Converted converted = conversion.write(staging, parts);
                 checkComplete(staging, converted, parts);

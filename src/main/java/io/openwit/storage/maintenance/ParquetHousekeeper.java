@@ -8,9 +8,9 @@ import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.storage.files.DayPartition;
-import io.openwit.storage.files.DiskStore;
-import io.openwit.storage.files.OneLine;
+import io.openwit.storage.files.OneLineText;
 import io.openwit.storage.files.StorageCatalogue;
+import io.openwit.storage.files.StorageState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,7 +38,7 @@ public final class ParquetHousekeeper implements Stepper {
     /// Partitions that one step of the survey visits.
     private static final int MAX_VISITS = 256;
 
-    private final DiskStore store;
+    private final StorageState store;
     private final Disk disk;
     private final StorageCatalogue catalogue;
     private final ParquetCompaction compaction;
@@ -57,7 +57,7 @@ public final class ParquetHousekeeper implements Stepper {
     /// Whether the size limits have not been applied since the last look.
     private boolean isLimitDue;
 
-    public ParquetHousekeeper(DiskStore store) {
+    public ParquetHousekeeper(StorageState store) {
         this.store = store;
         disk = store.layout.disk();
         catalogue = store.catalogue;
@@ -207,7 +207,7 @@ public final class ParquetHousekeeper implements Stepper {
                 store.telemetry
                         .alarms()
                         .raise(Alarm.STORAGE_COMPACTION_FAILED, directory.toString(), "the files in " + directory
-                                + " cannot be merged: " + OneLine.of(e));
+                                + " cannot be merged: " + OneLineText.of(e));
             }
         }
     }

@@ -5,13 +5,13 @@ import io.openwit.base.job.Job;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.stepper.Backoff;
 import io.openwit.base.stepper.IdleStepper;
-import io.openwit.storage.files.BatchRanges.Range;
+import io.openwit.storage.files.BatchIdRanges.Range;
 import io.openwit.storage.files.DayPartition;
-import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.files.ParquetFiles;
-import io.openwit.storage.files.StateFile;
 import io.openwit.storage.files.StorageCatalogue;
+import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageStateFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,8 +44,8 @@ public final class ParquetScrubber implements IdleStepper {
     /// The scrub notices after this time at the latest that the filter has become incomplete.
     private static final long MAX_REST_NANOS = 5_000_000_000L;
 
-    private final DiskStore store;
-    private final StateFile progress;
+    private final StorageState store;
+    private final StorageStateFile progress;
     private final Job rebuild;
     private final Job checks;
 
@@ -64,11 +64,11 @@ public final class ParquetScrubber implements IdleStepper {
     private long notBeforeNanos;
     private long savedNanos;
 
-    public ParquetScrubber(DiskStore store) {
+    public ParquetScrubber(StorageState store) {
         this.store = store;
-        progress = new StateFile(store, "scrub", "scrub");
+        progress = new StorageStateFile(store, "scrub", "scrub");
         Backoff minute = new Backoff(Duration.ofMinutes(1), Duration.ofMinutes(1));
-        rebuild = Job.inRounds(Duration.ZERO, store.clocks, new FilterRebuild(store)::round).retrying(minute)
+        rebuild = Job.inRounds(Duration.ZERO, store.clocks, new BatchFilterRebuild(store)::round).retrying(minute)
                 .saying(e -> "the index of batches is rebuilt further in a minute: " + FailureText.of(e));
         checks = Job.inRounds(Duration.ZERO, store.clocks, this::checkInPace).retrying(minute)
                 .saying(e -> "the scrub continues in a minute: " + FailureText.of(e));

@@ -3,10 +3,10 @@ package io.openwit.storage.maintenance;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.storage.files.DayPartition;
-import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.DropReason;
 import io.openwit.storage.files.DroppedDays;
 import io.openwit.storage.files.Retention;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.files.TenantDiskUsage;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -23,7 +23,7 @@ final class RetentionExpiry {
     /// Tenants and partitions that one step visits.
     private static final int MAX_VISITS = 256;
 
-    private final DiskStore store;
+    private final StorageState store;
     private final Metrics metrics;
 
     /// The tenants whose first kept day has changed.
@@ -35,7 +35,7 @@ final class RetentionExpiry {
     /// The state from which [#due] was last filled.
     private DroppedDays known = DroppedDays.NONE;
 
-    RetentionExpiry(DiskStore store) {
+    RetentionExpiry(StorageState store) {
         this.store = store;
         metrics = store.telemetry.metrics();
         for (DropReason reason : DropReason.values()) {

@@ -4,10 +4,10 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.storage.config.RetentionConfig;
-import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.DropReason;
 import io.openwit.storage.files.DroppedDays;
 import io.openwit.storage.files.SizeLimitCutoff;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.files.TenantDiskUsage;
 import java.io.IOException;
 import java.time.LocalDate;
@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Applies the size limits with a [SizePlan], and raises their alarms. Owned by the thread `storage-keeper`.
+/// Applies the size limits with a [SizeLimitPlan], and raises their alarms. Owned by the thread `storage-keeper`.
 ///
 /// A limit below what is stored at the start may be mistyped. So it takes effect in [#STEPS] steps, one every ten
 /// minutes, and the alarm stands from the start.
@@ -34,7 +34,7 @@ final class SizeLimits {
     private static final String OF_ALL = "all tenants";
     private static final String OF_TENANTS = "single tenants";
 
-    private final DiskStore store;
+    private final StorageState store;
     private final RetentionConfig config;
     private final Alarms alarms;
 
@@ -43,7 +43,7 @@ final class SizeLimits {
 
     private boolean isStuck;
 
-    SizeLimits(DiskStore store) {
+    SizeLimits(StorageState store) {
         this.store = store;
         config = store.config.retention();
         alarms = store.telemetry.alarms();
@@ -57,7 +57,7 @@ final class SizeLimits {
     /// @param held current numbers, without the files of dropped days
     /// @throws IOException the files cannot be listed, or the cuts cannot be saved
     void look(Map<TenantId, TenantDiskUsage.Held> held) throws IOException {
-        SizePlan plan = new SizePlan(store, held, store.retention.dropped().today());
+        SizeLimitPlan plan = new SizeLimitPlan(store, held, store.retention.dropped().today());
         Map<TenantId, Long> atStart = bytesAtStart != null ? bytesAtStart : plan.bytesLeft();
         bytesAtStart = atStart;
         long steps = Math.min(store.retention.steadyPeriods(), STEPS);

@@ -2,11 +2,11 @@ package io.openwit.storage.maintenance;
 
 import io.openwit.base.disk.CrashCounter.Advice;
 import io.openwit.base.model.Invariant;
-import io.openwit.storage.files.BatchEncoder;
-import io.openwit.storage.files.BatchEncoder.Encoded;
-import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.files.StagedBatchParquetEncoder;
+import io.openwit.storage.files.StagedBatchParquetEncoder.Encoded;
 import io.openwit.storage.files.StagedRowReader;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.parquet.ParquetSchema;
 import java.io.IOException;
 import java.util.HashSet;
@@ -19,13 +19,13 @@ import java.util.Set;
 /// A batch that cannot be converted would block all later ones, so it goes to the `StorageQuarantine`. So do the
 /// batches of a part whose conversion keeps ending the process.
 public final class StagedPartWriter {
-    private final DiskStore store;
-    private final BatchEncoder encoder;
+    private final StorageState store;
+    private final StagedBatchParquetEncoder encoder;
     private final StagedRowReader staged;
     private final Set<StagedBatch> setAside = new HashSet<>();
     private long setAsideRows;
 
-    StagedPartWriter(DiskStore store, BatchEncoder encoder, StagedRowReader staged) {
+    StagedPartWriter(StorageState store, StagedBatchParquetEncoder encoder, StagedRowReader staged) {
         this.store = store;
         this.encoder = encoder;
         this.staged = staged;
@@ -34,7 +34,7 @@ public final class StagedPartWriter {
     /// @param work one of [ConversionTarget#works]
     /// @return empty if all batches were set aside; then there is no file
     public Optional<Encoded> write(
-            String work, ParquetSchema schema, List<StagedBatch> batches, BatchEncoder.Target target)
+            String work, ParquetSchema schema, List<StagedBatch> batches, StagedBatchParquetEncoder.Target target)
             throws IOException {
         boolean isGivenUp = store.crashLoopGuard.advice(work) == Advice.GIVE_UP;
         return store.crashLoopGuard.run(work, () -> {

@@ -3,7 +3,7 @@ package io.openwit.storage.maintenance;
 import io.openwit.base.model.RetentionDays;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Metrics;
-import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.files.TenantDiskUsage;
 import java.io.IOException;
 import java.util.List;
@@ -13,28 +13,28 @@ import java.util.TreeMap;
 import java.util.logging.Logger;
 import java.util.stream.Collectors;
 
-/// Watches how much storage holds: publishes the sizes, applies [SizeLimits] and feeds the [DiskAlarm]. Owned by the
-/// thread `storage-keeper`.
+/// Watches how much storage holds: publishes the sizes, applies [SizeLimits] and feeds the [DiskFillingAlarm]. Owned by
+/// the thread `storage-keeper`.
 final class StorageSizeWatch {
     private static final Logger LOG = Logger.getLogger(StorageSizeWatch.class.getName());
 
     /// Only the largest tenants have a series of their own.
     private static final int MAX_SERIES = 1_000;
 
-    private final DiskStore store;
+    private final StorageState store;
     private final TenantDiskUsage usage;
     private final Metrics metrics;
     private final SizeLimits limits;
-    private final DiskAlarm alarm;
+    private final DiskFillingAlarm alarm;
     private Set<TenantId> published = Set.of();
     private boolean hasAnnounced;
 
-    StorageSizeWatch(DiskStore store) {
+    StorageSizeWatch(StorageState store) {
         this.store = store;
         usage = store.catalogue.usage();
         metrics = store.telemetry.metrics();
         limits = new SizeLimits(store);
-        alarm = new DiskAlarm(store.config.retention(), store.telemetry, store.clocks.monotonicNanos());
+        alarm = new DiskFillingAlarm(store.config.retention(), store.telemetry, store.clocks.monotonicNanos());
         metrics.storageBytes.initLabelValues("parquet");
         metrics.storageBytes.initLabelValues("landing");
         metrics.storageFreeBytes.set((double) store.layout.disk().usableBytes(store.layout.root()));
@@ -47,7 +47,8 @@ final class StorageSizeWatch {
         metrics.storageBytes.labelValues("landing").set((double) staging);
         metrics.storageFreeBytes.set((double) free);
         publish();
-        DiskAlarm.Reading reading = new DiskAlarm.Reading(usage.bytesOfTenants(), staging, free, limits.isStuck());
+        DiskFillingAlarm.Reading reading =
+                new DiskFillingAlarm.Reading(usage.bytesOfTenants(), staging, free, limits.isStuck());
         alarm.look(reading, usage::takeGrowth, now);
     }
 

@@ -3,7 +3,7 @@ package io.openwit.storage.parquet;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
-import io.openwit.wire.columnar.read.SealedColumns;
+import io.openwit.wire.columnar.read.SealedColumnReader;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 import org.apache.arrow.vector.types.pojo.ArrowType;
@@ -46,7 +46,7 @@ public final class ExpandedSize {
         /// Measures a batch that has been checked, or that a gateway has sealed.
         ///
         /// @param openedBytes size of the batch's buffers after decompression
-        public ExpandedSize measure(Signal signal, SealedColumns rows, long openedBytes) {
+        public ExpandedSize measure(Signal signal, SealedColumnReader rows, long openedBytes) {
             long bytes = openedBytes;
             long values = 0;
             long dictionaryBytes = 0;
@@ -73,7 +73,7 @@ public final class ExpandedSize {
         }
 
         /// An upper bound for the bytes of a column's values. It is exact if it is large.
-        private long writtenOut(SealedColumns rows, Field field, long textBytes, long openedBytes) {
+        private long writtenOut(SealedColumnReader rows, Field field, long textBytes, long openedBytes) {
             int count = rows.values(field);
             if (textBytes * count <= openedBytes / 4) {
                 return textBytes * count;
@@ -94,7 +94,7 @@ public final class ExpandedSize {
             return LittleEndian.getInt(offsets.array(), text * 4 + 4) - LittleEndian.getInt(offsets.array(), text * 4);
         }
 
-        private void readIds(SealedColumns rows, Field field) {
+        private void readIds(SealedColumnReader rows, Field field) {
             rows.readValidity(field, validity);
             rows.read(field, 1, ids);
         }
@@ -111,7 +111,7 @@ public final class ExpandedSize {
             return bytes;
         }
 
-        private void addToRows(SealedColumns rows, LeafColumn leaf, long[] rowBytes) {
+        private void addToRows(SealedColumnReader rows, LeafColumn leaf, long[] rowBytes) {
             Field field = leaf.fields().getLast();
             if (rows.values(field) == 0) {
                 return;
@@ -137,7 +137,7 @@ public final class ExpandedSize {
         }
 
         /// Replaces places in a field by its offsets at these places.
-        private void follow(SealedColumns rows, Field field, int[] places) {
+        private void follow(SealedColumnReader rows, Field field, int[] places) {
             rows.read(field, 1, offsets);
             // Other programs may leave the offsets out if all values are null.
             Arrays.setAll(places, i -> offsets.size() == 0 ? 0 : LittleEndian.getInt(offsets.array(), places[i] * 4));

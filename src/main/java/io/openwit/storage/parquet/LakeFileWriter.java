@@ -2,7 +2,7 @@ package io.openwit.storage.parquet;
 
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
-import io.openwit.base.disk.IoWork;
+import io.openwit.base.disk.IoTask;
 import io.openwit.base.model.BatchId;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,8 +22,8 @@ public final class LakeFileWriter implements AutoCloseable {
     private final long maxColumnBytes;
     private final RowGroupPlanner.Guard guard;
     private final ParquetWriter out;
-    private final ChunkPages pages = new ChunkPages();
-    private final ChunkReader reader = new ChunkReader(pages);
+    private final ColumnPageReader pages = new ColumnPageReader();
+    private final ColumnChunkReader reader = new ColumnChunkReader(pages);
     private final LakeOnlyColumns added = new LakeOnlyColumns();
     private final LeafValues values = new LeafValues();
 
@@ -66,7 +66,8 @@ public final class LakeFileWriter implements AutoCloseable {
     /// @throws SourceException the source cannot be read
     public void add(Path source, Choice choice) throws IOException {
         try (DiskFile in = ofServer(() -> disk.openForReading(source))) {
-            LocalColumns columns = ofServer(() -> new LocalColumns(in, source, local.signal(), reader));
+            LocalParquetColumnReader columns =
+                    ofServer(() -> new LocalParquetColumnReader(in, source, local.signal(), reader));
             for (RowGroup group : columns.groups()) {
                 BitSet chosen = ofServer(() -> {
                     checkSize(source, group);
@@ -79,7 +80,7 @@ public final class LakeFileWriter implements AutoCloseable {
         }
     }
 
-    private static <T> T ofServer(IoWork<T> reading) throws SourceException {
+    private static <T> T ofServer(IoTask<T> reading) throws SourceException {
         try {
             return reading.run();
         } catch (IOException e) {
@@ -89,7 +90,7 @@ public final class LakeFileWriter implements AutoCloseable {
 
     private void checkSize(Path source, RowGroup group) throws IOException {
         for (LeafColumn leaf : local.leaves()) {
-            long bytes = LocalColumns.column(group, leaf).getTotal_uncompressed_size();
+            long bytes = LocalParquetColumnReader.column(group, leaf).getTotal_uncompressed_size();
             if (bytes > maxColumnBytes) {
                 throw new IOException(source + ": column " + leaf + " has " + bytes + " bytes in one row group, and"
                         + " this heap allows " + maxColumnBytes + ": raise memory.max_memory_gb");
@@ -97,7 +98,7 @@ public final class LakeFileWriter implements AutoCloseable {
         }
     }
 
-    private BitSet choose(LocalColumns columns, RowGroup group, Choice choice) throws IOException {
+    private BitSet choose(LocalParquetColumnReader columns, RowGroup group, Choice choice) throws IOException {
         columns.read(group, local.leaf(ParquetSchema.BATCH_ID), values);
         BitSet chosen = new BitSet();
         boolean isTaken = false;
@@ -136,15 +137,15 @@ public final class LakeFileWriter implements AutoCloseable {
     }
 
     /// Some rows of a local row group.
-    private RowSource chosenRows(LocalColumns columns, RowGroup group, BitSet chosen) {
+    private RowGroupSource chosenRows(LocalParquetColumnReader columns, RowGroup group, BitSet chosen) {
         int rows = chosen.cardinality();
         // Earlier releases did not measure it. Their row groups count as too wide to be merged with others.
         RowGroupExpansion expansion = RowGroupExpansion.of(group)
                 .orElseGet(() -> new RowGroupExpansion(group.getTotal_byte_size(), RowGroupPlanner.MAX_WIDE_BYTES + 1,
                         true));
         Predicate<LeafColumn> hasDictionary =
-                leaf -> leaf.isText() && LocalColumns.column(group, leaf).isSetDictionary_page_offset();
-        return new RowSource(rows, expansion, hasDictionary, (leaf, sink) -> {
+                leaf -> leaf.isText() && LocalParquetColumnReader.column(group, leaf).isSetDictionary_page_offset();
+        return new RowGroupSource(rows, expansion, hasDictionary, (leaf, sink) -> {
             guard.check();
             switch (leaf.content()) {
                 case SEALED, BATCH_ID -> readChosen(columns, group, chosen, local.leaves().get(leaf.number()), values);
@@ -156,7 +157,7 @@ public final class LakeFileWriter implements AutoCloseable {
         });
     }
 
-    private static void readChosen(LocalColumns columns, RowGroup group, BitSet chosen, LeafColumn leaf,
+    private static void readChosen(LocalParquetColumnReader columns, RowGroup group, BitSet chosen, LeafColumn leaf,
             LeafValues into)
             throws IOException {
         var _ = ofServer(() -> {

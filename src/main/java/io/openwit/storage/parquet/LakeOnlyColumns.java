@@ -20,7 +20,7 @@ final class LakeOnlyColumns {
 
     /// The time of each row in microseconds, or null if it has none.
     void eventTimes(Signal signal, Times times, int count, LeafValues into) throws IOException {
-        RowTime columns = RowTime.of(signal);
+        RowTimeColumns columns = RowTimeColumns.of(signal);
         LeafColumn ownLeaf = ParquetSchema.of(signal).leaf(columns.own());
         LeafColumn insteadLeaf = ParquetSchema.of(signal).leaf(columns.instead());
         times.read(ownLeaf, own);

@@ -23,7 +23,7 @@ import org.apache.parquet.format.RowGroup;
 public record ParquetFilter(Disk disk, ParquetSchema schema, BooleanSupplier stopping) implements RowRemoval {
     @Override
     public Optional<String> find(Path file, Choice choice) throws IOException {
-        try (DiskFile in = disk.openForReading(file); ChunkPages pages = new ChunkPages()) {
+        try (DiskFile in = disk.openForReading(file); ColumnPageReader pages = new ColumnPageReader()) {
             Source source = new Source(in, file, pages);
             for (RowGroup group : source.groups()) {
                 Optional<String> batch = source.choose(group, choice).firstBatch;
@@ -38,7 +38,7 @@ public record ParquetFilter(Disk disk, ParquetSchema schema, BooleanSupplier sto
     @Override
     public ParquetFooter rewrite(Path file, Path target, Choice choice) throws IOException {
         try (DiskFile in = disk.openForReading(file);
-                ChunkPages pages = new ChunkPages();
+                ColumnPageReader pages = new ColumnPageReader();
                 ParquetWriter out = new ParquetWriter(disk, target, schema, new ParquetWriter.Memory())) {
             Source source = new Source(in, file, pages);
             for (RowGroup group : source.groups()) {
@@ -60,15 +60,15 @@ public record ParquetFilter(Disk disk, ParquetSchema schema, BooleanSupplier sto
         final DiskFile in;
         final Path file;
         final ParquetFooter footer;
-        final ChunkReader reader;
+        final ColumnChunkReader reader;
         final LeafValues values = new LeafValues();
         final LeafValues batches = new LeafValues();
         final RowFilteringValues kept = new RowFilteringValues();
 
-        Source(DiskFile in, Path file, ChunkPages pages) throws IOException {
+        Source(DiskFile in, Path file, ColumnPageReader pages) throws IOException {
             this.in = in;
             this.file = file;
-            reader = new ChunkReader(pages);
+            reader = new ColumnChunkReader(pages);
             footer = ParquetFooter.read(in, file);
             if (!footer.isMergeable(schema)) {
                 throw new IOException(file + " has other columns, or comes from another writer");
@@ -88,7 +88,7 @@ public record ParquetFilter(Disk disk, ParquetSchema schema, BooleanSupplier sto
 
         Chosen choose(RowGroup group, Choice choice) throws IOException {
             LeafValues tenants = values;
-            read(group, schema.leaf(TableColumn.TENANT), tenants);
+            read(group, schema.leaf(LakeTableColumn.TENANT), tenants);
             read(group, schema.leaf(ParquetSchema.BATCH_ID), batches);
             if (tenants.count != tenants.rows) {
                 throw new IOException(file + " has a row without a tenant");
@@ -106,10 +106,10 @@ public record ParquetFilter(Disk disk, ParquetSchema schema, BooleanSupplier sto
     }
 
     /// A row group without some of its rows. It keeps the expansion of all rows, which is an upper limit.
-    private static RowSource remainder(Source source, RowGroup group, BitSet removed) {
+    private static RowGroupSource remainder(Source source, RowGroup group, BitSet removed) {
         int rows = (int) group.getNum_rows() - removed.cardinality();
         RowGroupExpansion expansion = RowGroupExpansion.of(group).orElse(RowGroupExpansion.NONE);
-        return new RowSource(rows, expansion, leaf -> isInDictionary(group, leaf), (leaf, sink) -> {
+        return new RowGroupSource(rows, expansion, leaf -> isInDictionary(group, leaf), (leaf, sink) -> {
             source.read(group, leaf, source.values);
             source.kept.pass(leaf, source.values, removed, sink);
         });
@@ -117,7 +117,7 @@ public record ParquetFilter(Disk disk, ParquetSchema schema, BooleanSupplier sto
 
     /// Such a dictionary cannot become larger than it was.
     private static boolean isInDictionary(RowGroup group, LeafColumn leaf) {
-        List<PageEncodingStats> pages = LocalColumns.column(group, leaf).getEncoding_stats();
+        List<PageEncodingStats> pages = LocalParquetColumnReader.column(group, leaf).getEncoding_stats();
         return leaf.isText() && pages != null && pages.stream()
                 .noneMatch(each -> each.getPage_type() == PageType.DATA_PAGE && each.getEncoding() == Encoding.PLAIN);
     }

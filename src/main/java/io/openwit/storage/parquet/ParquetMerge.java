@@ -45,8 +45,8 @@ public final class ParquetMerge implements AutoCloseable {
     private final Disk disk;
     private final BooleanSupplier stopping;
     private final ParquetWriter out;
-    private final ChunkPages pages = new ChunkPages();
-    private final ChunkReader reader = new ChunkReader(pages);
+    private final ColumnPageReader pages = new ColumnPageReader();
+    private final ColumnChunkReader reader = new ColumnChunkReader(pages);
     private final LeafValues values = new LeafValues();
     private final List<DiskFile> opened = new ArrayList<>();
 
@@ -181,7 +181,7 @@ public final class ParquetMerge implements AutoCloseable {
             copy(small.getFirst());
         } else if (!small.isEmpty()) {
             out.writeGroup(
-                    new RowSource((int) smallSize.rows, smallSize.expansion, LeafColumn::isText, (leaf, sink) -> {
+                    new RowGroupSource((int) smallSize.rows, smallSize.expansion, LeafColumn::isText, (leaf, sink) -> {
                         checkStopping();
                         for (Part part : small) {
                             reader.read(part.in, part.file, part.group, leaf, values);

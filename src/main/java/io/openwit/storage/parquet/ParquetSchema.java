@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.model.Signal;
 import io.openwit.storage.parquet.LeafColumn.Content;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -90,8 +90,8 @@ public final class ParquetSchema {
     private ParquetSchema(Signal signal, @Nullable ToIntFunction<String> idsOfTable) {
         this.signal = signal;
         this.idsOfTable = idsOfTable;
-        int sealed = Schemas.of(signal).getFields().size();
-        List<Field> fields = TableColumn.fieldsOf(signal);
+        int sealed = ArrowSchemas.of(signal).getFields().size();
+        List<Field> fields = LakeTableColumn.fieldsOf(signal);
         int columns = isOfLake() ? fields.size() : sealed + 1;
         elements.add(new SchemaElement("schema").setNum_children(columns));
         for (int i = 0; i < columns; i++) {
@@ -146,7 +146,7 @@ public final class ParquetSchema {
 
     /// Adds a field with its members.
     private void add(Field field, String plainName, Around around) {
-        String name = isOfLake() && TableColumn.isNanos(field) ? TableColumn.nameOf(field) : plainName;
+        String name = isOfLake() && LakeTableColumn.isNanos(field) ? LakeTableColumn.nameOf(field) : plainName;
         SchemaElement element = new SchemaElement(name)
                 .setRepetition_type(field.isNullable() ? FieldRepetitionType.OPTIONAL : FieldRepetitionType.REQUIRED)
                 .setField_id(idsOfTable == null ? nextId++ : idsOfTable.applyAsInt(around.inTable + name));
@@ -182,8 +182,8 @@ public final class ParquetSchema {
     private LeafColumn leafOf(Field field, Around here) {
         Content content = switch (here.path.getFirst()) {
             case BATCH_ID -> Content.BATCH_ID;
-            case TableColumn.EVENT_TIME -> Content.EVENT_TIME;
-            case TableColumn.BATCH_DAY -> Content.BATCH_DAY;
+            case LakeTableColumn.EVENT_TIME -> Content.EVENT_TIME;
+            case LakeTableColumn.BATCH_DAY -> Content.BATCH_DAY;
             default -> Content.SEALED;
         };
         LeafColumn.Kind kind = kindOf(field);
@@ -237,7 +237,7 @@ public final class ParquetSchema {
         } else if (leaf.content() == Content.EVENT_TIME) {
             element.setConverted_type(ConvertedType.TIMESTAMP_MICROS);
             element.setLogicalType(LogicalType.TIMESTAMP(new TimestampType(true, TimeUnit.MICROS(new MicroSeconds()))));
-        } else if (TableColumn.isNanos(field) && !isOfLake()) {
+        } else if (LakeTableColumn.isNanos(field) && !isOfLake()) {
             element.setLogicalType(LogicalType.TIMESTAMP(new TimestampType(true, TimeUnit.NANOS(new NanoSeconds()))));
         }
     }

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.model.BatchId;
-import io.openwit.wire.columnar.read.SealedColumns;
+import io.openwit.wire.columnar.read.SealedColumnReader;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
@@ -55,13 +55,13 @@ public final class ParquetWriter implements Closeable {
     private final PageWriter out;
     private final Memory memory;
     private final List<RowGroup> groups = new ArrayList<>();
-    private final List<ChunkBuilder.Chunk> chunks = new ArrayList<>();
+    private final List<ColumnChunkWriter.Chunk> chunks = new ArrayList<>();
     private long rows;
     private boolean isFinished;
 
     /// Memory for one column of a row group. Writers can use it one after another. Not thread-safe.
     public static final class Memory {
-        private final ChunkBuilder.Memory columns = new ChunkBuilder.Memory();
+        private final ColumnChunkWriter.Memory columns = new ColumnChunkWriter.Memory();
         private final PageWriter.Memory pages = new PageWriter.Memory();
         private final SealedColumnValues leaves = new SealedColumnValues();
         private final LakeOnlyColumns added = new LakeOnlyColumns();
@@ -71,7 +71,7 @@ public final class ParquetWriter implements Closeable {
     /// A batch whose rows are written.
     ///
     /// @param day the UTC day of its newest row
-    public record Batch(BatchId id, LocalDate day, SealedColumns columns, ExpandedSize size) {
+    public record Batch(BatchId id, LocalDate day, SealedColumnReader columns, ExpandedSize size) {
         /// Number of average rows that have this many bytes after decompression; at least one, and at most all.
         int rowsIn(long bytes) {
             int rows = columns.rows();
@@ -107,7 +107,7 @@ public final class ParquetWriter implements Closeable {
         RowGroupExpansion expansion =
                 slices.stream().map(Slice::expansion).reduce(RowGroupExpansion.NONE, RowGroupExpansion::plus);
         int allRows = slices.stream().mapToInt(Slice::rows).sum();
-        writeGroup(new RowSource(allRows, expansion, LeafColumn::hasSealedDictionary, (leaf, sink) -> {
+        writeGroup(new RowGroupSource(allRows, expansion, LeafColumn::hasSealedDictionary, (leaf, sink) -> {
             LeafValues values = memory.values;
             for (Slice slice : slices) {
                 Batch batch = slice.batch;
@@ -133,15 +133,15 @@ public final class ParquetWriter implements Closeable {
                 memory.values);
     }
 
-    void writeGroup(RowSource source) throws IOException {
+    void writeGroup(RowGroupSource source) throws IOException {
         long start = out.position();
         List<ColumnChunk> columns = new ArrayList<>();
         long opened = 0;
         for (LeafColumn leaf : schema.leaves()) {
             boolean keepsDictionary = source.expansion().isRepetitive() && source.keepsDictionary().test(leaf);
-            ChunkBuilder builder = new ChunkBuilder(leaf, keepsDictionary, out, memory.columns);
+            ColumnChunkWriter builder = new ColumnChunkWriter(leaf, keepsDictionary, out, memory.columns);
             source.columns().read(leaf, builder::append);
-            ChunkBuilder.Chunk chunk = builder.finish();
+            ColumnChunkWriter.Chunk chunk = builder.finish();
             chunks.add(chunk);
             columns.add(new ColumnChunk(0).setMeta_data(chunk.metadata()));
             opened += chunk.metadata().getTotal_uncompressed_size();
@@ -157,7 +157,7 @@ public final class ParquetWriter implements Closeable {
     /// Copies a row group of another file byte for byte. The file must have the same columns.
     ///
     /// @param pages memory for a column
-    void copyGroup(DiskFile in, Path file, RowGroup original, ChunkPages pages) throws IOException {
+    void copyGroup(DiskFile in, Path file, RowGroup original, ColumnPageReader pages) throws IOException {
         RowGroupCopy copy = RowGroupCopy.copy(in, file, original, pages, out);
         copy.group().setOrdinal((short) groups.size());
         groups.add(copy.group());

@@ -28,7 +28,7 @@ final class RowFilteringValues {
     }
 
     /// The parts share all texts with the source, but their values refer only to those of the rows that stay.
-    void pass(LeafColumn leaf, LeafValues all, BitSet removed, RowSource.Sink sink) throws IOException {
+    void pass(LeafColumn leaf, LeafValues all, BitSet removed, RowGroupSource.Sink sink) throws IOException {
         copy(leaf, all, removed, sink);
         if (part.rows > 0) {
             sink.take(part);
@@ -36,7 +36,8 @@ final class RowFilteringValues {
     }
 
     /// Leaves the last rows in [#part], which may be `all` itself.
-    private void copy(LeafColumn leaf, LeafValues all, BitSet removed, RowSource.Sink ofFullParts) throws IOException {
+    private void copy(LeafColumn leaf, LeafValues all, BitSet removed, RowGroupSource.Sink ofFullParts)
+            throws IOException {
         int rows = all.rows;
         int slots = all.slots;
         boolean eachOnce = all.eachOnce;

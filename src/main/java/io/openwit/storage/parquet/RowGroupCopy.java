@@ -17,7 +17,7 @@ import org.apache.parquet.format.RowGroup;
 ///
 /// @param group its metadata, with the places in the new file; the page index is not written yet
 /// @param chunks its columns, with their part of the page index
-record RowGroupCopy(RowGroup group, List<ChunkBuilder.Chunk> chunks) {
+record RowGroupCopy(RowGroup group, List<ColumnChunkWriter.Chunk> chunks) {
     /// Maximum size of a column's part of the page index. Damaged sizes above it are errors, and never allocations.
     private static final int MAX_INDEX_BYTES = 16 << 20;
 
@@ -25,10 +25,10 @@ record RowGroupCopy(RowGroup group, List<ChunkBuilder.Chunk> chunks) {
     ///
     /// @param pages memory that is used
     /// @throws IOException the file cannot be read, is damaged, or has no page index
-    static RowGroupCopy copy(DiskFile in, Path file, RowGroup original, ChunkPages pages, PageWriter out)
+    static RowGroupCopy copy(DiskFile in, Path file, RowGroup original, ColumnPageReader pages, PageWriter out)
             throws IOException {
         RowGroup group = new RowGroup(original);
-        List<ChunkBuilder.Chunk> chunks = new ArrayList<>();
+        List<ColumnChunkWriter.Chunk> chunks = new ArrayList<>();
         group.setFile_offset(out.position());
         for (ColumnChunk column : group.getColumns()) {
             try {
@@ -40,14 +40,14 @@ record RowGroupCopy(RowGroup group, List<ChunkBuilder.Chunk> chunks) {
         return new RowGroupCopy(group, chunks);
     }
 
-    private static ChunkBuilder.Chunk copy(
-            DiskFile in, Path file, ColumnChunk column, ChunkPages pages, PageWriter out) throws IOException {
+    private static ColumnChunkWriter.Chunk copy(
+            DiskFile in, Path file, ColumnChunk column, ColumnPageReader pages, PageWriter out) throws IOException {
         ColumnMetaData metadata = column.getMeta_data();
         if (metadata == null || column.isSetFile_path()) {
             throw new IOException("it is in another file");
         }
         pages.open(in, file, metadata);
-        long start = ChunkPages.start(metadata);
+        long start = ColumnPageReader.start(metadata);
         long moved = out.position() - start;
         pages.copyTo(out);
         metadata.setData_page_offset(metadata.getData_page_offset() + moved);
@@ -74,7 +74,7 @@ record RowGroupCopy(RowGroup group, List<ChunkBuilder.Chunk> chunks) {
         column.unsetOffset_index_length();
         column.unsetColumn_index_offset();
         column.unsetColumn_index_length();
-        return new ChunkBuilder.Chunk(metadata, bounds, offsets);
+        return new ColumnChunkWriter.Chunk(metadata, bounds, offsets);
     }
 
     private static ByteArrayInputStream index(DiskFile in, Path file, long at, int length) throws IOException {

@@ -4,7 +4,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
-import io.openwit.wire.columnar.read.SealedColumns;
+import io.openwit.wire.columnar.read.SealedColumnReader;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.apache.arrow.vector.types.pojo.ArrowType;
@@ -40,7 +40,7 @@ final class SealedColumnValues {
     /// Reads the values of a column in some rows of a batch.
     ///
     /// @param into is overwritten; its texts are valid until the next call
-    void read(SealedColumns rows, LeafColumn leaf, int firstRow, int count, LeafValues into) {
+    void read(SealedColumnReader rows, LeafColumn leaf, int firstRow, int count, LeafValues into) {
         begin(firstRow, count, into);
         int depth = 0;
         for (Field field : leaf.fields()) {
@@ -98,7 +98,7 @@ final class SealedColumnValues {
     }
 
     /// Raises the definition level of the slots whose value in this field is not null.
-    private void markNulls(SealedColumns rows, Field field, LeafValues into) {
+    private void markNulls(SealedColumnReader rows, Field field, LeafValues into) {
         boolean hasNulls = rows.readValidity(field, buffer);
         byte[] validity = buffer.array();
         byte[] definitions = into.definitions;
@@ -123,7 +123,7 @@ final class SealedColumnValues {
     }
 
     /// Replaces each slot with a list by a slot for each element.
-    private void openLists(SealedColumns rows, Field field, int depth, LeafValues into) {
+    private void openLists(SealedColumnReader rows, Field field, int depth, LeafValues into) {
         rows.read(field, 1, buffer);
         byte[] offsets = buffer.array();
         int slots = 0;
@@ -230,7 +230,7 @@ final class SealedColumnValues {
         }
     }
 
-    private void readIds(SealedColumns rows, Field field, LeafValues into) {
+    private void readIds(SealedColumnReader rows, Field field, LeafValues into) {
         into.eachOnce = false;
         into.texts = 0;
         if (into.count == 0) {
@@ -259,7 +259,7 @@ final class SealedColumnValues {
         into.textBytes = texts.array();
     }
 
-    private void readTexts(SealedColumns rows, Field field, LeafValues into) {
+    private void readTexts(SealedColumnReader rows, Field field, LeafValues into) {
         int count = into.count;
         into.eachOnce = true;
         into.texts = count;

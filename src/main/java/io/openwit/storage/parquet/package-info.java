@@ -4,15 +4,15 @@
 ///  batches ─► ExpandedSize ─► RowGroupPlanner                                     which rows form a row group
 ///
 ///  sealed rows ─► SealedColumnValues ─┐
-///                               ├─► ChunkBuilder ─► PageWriter ─► file      ParquetWriter
+///                               ├─► ColumnChunkWriter ─► PageWriter ─► file      ParquetWriter
 ///  small row groups             │
-///     ChunkPages ─► ChunkReader ┘                                           ParquetMerge
+///     ColumnPageReader ─► ColumnChunkReader ┘                                           ParquetMerge
 ///  large row groups ─► RowGroupCopy ──────────────────────────► file
 ///
-///  ChunkReader ─► RowFilteringValues ─► ChunkBuilder, without some rows               ParquetFilter
+///  ColumnChunkReader ─► RowFilteringValues ─► ColumnChunkWriter, without some rows               ParquetFilter
 /// ```
 ///
-/// [FileChecksums] and [LargePageChecksums] protect the files. [PageCheck] checks the files of earlier releases.
+/// [FileChecksums] and [LargePageChecksums] protect the files. [ParquetPageCheck] checks the files of earlier releases.
 ///
 /// Source: the Apache Parquet format, `parquet.thrift` and `Encodings.md`.
 @NullMarked

@@ -3,14 +3,14 @@ package io.openwit.storage.peers;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.config.LakeSettings;
-import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.scan.LakeCache;
 import io.openwit.storage.lake.scan.LakeScan;
-import io.openwit.storage.lake.scan.ScanFile;
+import io.openwit.storage.lake.scan.LakeScanFile;
 import io.openwit.storage.sql.QueryFailedException;
+import io.openwit.storage.sql.QueryInputFiles;
 import io.openwit.storage.sql.QueryScope;
-import io.openwit.storage.sql.QuerySources;
 import io.openwit.storage.sql.StagedRowCopies;
 import java.io.IOException;
 import java.time.Duration;
@@ -21,14 +21,14 @@ import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 
 /// What the queries of a node with a lake share. Thread-safe.
-public final class LakeReader implements QuerySources.Finder {
+public final class LakeReader implements QueryInputFiles.Finder {
     /// The alarm names this many broken files at most.
     private static final int MAX_BROKEN = 16;
 
     /// A broken file is forgotten when no query has met it for this long, because it may have left its table.
     private static final Duration REMEMBER_BROKEN = Duration.ofHours(24);
 
-    final DiskStore store;
+    final StorageState store;
     final StagedRowCopies copies;
     final LakeScan scan;
     private final LakeCache cache;
@@ -40,7 +40,7 @@ public final class LakeReader implements QuerySources.Finder {
 
     /// @param random thread-safe
     /// @param threads run the calls to the lake and to the other nodes, one thread for each
-    public LakeReader(DiskStore store, StagedRowCopies copies, Lake lake, RandomGenerator random, Executor threads)
+    public LakeReader(StorageState store, StagedRowCopies copies, Lake lake, RandomGenerator random, Executor threads)
             throws IOException {
         this.random = random;
         this.threads = threads;
@@ -58,7 +58,7 @@ public final class LakeReader implements QuerySources.Finder {
     }
 
     @Override
-    public QuerySources take(QueryScope scope) throws QueryFailedException {
+    public QueryInputFiles take(QueryScope scope) throws QueryFailedException {
         LakeSnapshot snapshot = new LakeSnapshot(this, scope);
         if (!scope.needed().isEmpty()) {
             snapshot.fill();
@@ -69,8 +69,8 @@ public final class LakeReader implements QuerySources.Finder {
     /// Begins to ask the other storage nodes for their staged batches.
     ///
     /// @throws IOException Postgres does not tell the nodes
-    PeerAnswers askOthers(QueryScope scope) throws IOException, QueryFailedException {
-        PeerAnswers answers = new PeerAnswers(store, random, scope);
+    PeerQueryAnswers askOthers(QueryScope scope) throws IOException, QueryFailedException {
+        PeerQueryAnswers answers = new PeerQueryAnswers(store, random, scope);
         scan.otherNodes(scope.deadlineNanos()).forEach(peer -> answers.ask(peer, threads));
         return answers;
     }
@@ -86,7 +86,7 @@ public final class LakeReader implements QuerySources.Finder {
     }
 
     /// Ends the alarm for these files, and for those that no query has needed for long.
-    synchronized void noteIntact(List<ScanFile> files) {
+    synchronized void noteIntact(List<LakeScanFile> files) {
         long now = store.clocks.monotonicNanos();
         for (Map.Entry<ObjectUrl, Long> each : Map.copyOf(brokenNanos).entrySet()) {
             if (now - each.getValue() > REMEMBER_BROKEN.toNanos()

@@ -7,16 +7,16 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.storage.files.OneLine;
-import io.openwit.storage.lake.scan.BrokenFileException;
+import io.openwit.storage.files.OneLineText;
+import io.openwit.storage.lake.scan.BrokenLakeFileException;
 import io.openwit.storage.lake.scan.LakeCache;
 import io.openwit.storage.lake.scan.LakeScan;
 import io.openwit.storage.parquet.FileTimes;
 import io.openwit.storage.sql.ParquetViewQueries;
 import io.openwit.storage.sql.QueryFailedException;
+import io.openwit.storage.sql.QueryInputFiles;
 import io.openwit.storage.sql.QueryScope;
 import io.openwit.storage.sql.QuerySnapshot;
-import io.openwit.storage.sql.QuerySources;
 import io.openwit.storage.sql.QueryTimeRange;
 import io.openwit.storage.sql.StagedPart;
 import io.openwit.storage.sql.VisibleTenants;
@@ -41,7 +41,7 @@ import java.util.stream.Collectors;
 /// A batch moves from a staging file to the ledger, and from there to the table. The staged batches are collected
 /// first, so a batch that has left its staging file by then is in the plan that follows. A batch that is in both has a
 /// claim in that plan, and its staged copies are left out.
-public final class LakeSnapshot implements QuerySources {
+public final class LakeSnapshot implements QueryInputFiles {
     public static final String SET_BACK = "the answer may lack rows or have some twice, because Postgres is older than"
             + " the lake; alarm " + Alarm.LAKE_SET_BACK + " tells the operator what to do";
 
@@ -76,7 +76,7 @@ public final class LakeSnapshot implements QuerySources {
             // The reason can name hosts, and files of other tenants.
             throw new QueryFailedException(FAILED,
                     "the lake cannot be read: " + (scope.visible() instanceof VisibleTenants.All
-                            ? OneLine.of(e)
+                            ? OneLineText.of(e)
                             : "Postgres, the catalog or the warehouse fails; the log of the node says why"),
                     e);
         } finally {
@@ -87,7 +87,7 @@ public final class LakeSnapshot implements QuerySources {
     }
 
     private void collectStaged() throws QueryFailedException, IOException {
-        PeerAnswers others = reader.askOthers(scope);
+        PeerQueryAnswers others = reader.askOthers(scope);
         releases.push(others::close);
         QuerySnapshot own = QuerySnapshot.takeStaged(reader.store, reader.copies, scope);
         releases.push(own::close);
@@ -109,7 +109,7 @@ public final class LakeSnapshot implements QuerySources {
                 LakeCache.Held held = reader.cache().hold(plan.files(), scope.deadlineNanos());
                 releases.push(held::close);
                 published = Optional.of(held);
-            } catch (BrokenFileException e) {
+            } catch (BrokenLakeFileException e) {
                 // The file may have been merged and deleted since the plan, or damaged on its way.
                 if (!failed.add(e.url())) {
                     throw reader.broken(e.url(), String.valueOf(e.getMessage()));
@@ -126,7 +126,7 @@ public final class LakeSnapshot implements QuerySources {
         }
     }
 
-    private QueryFailedException brokenOrBusy(BrokenFileException failure, LakeScan.Plan later) {
+    private QueryFailedException brokenOrBusy(BrokenLakeFileException failure, LakeScan.Plan later) {
         return later.files().stream().anyMatch(file -> file.url().equals(failure.url()))
                 ? reader.broken(failure.url(), String.valueOf(failure.getMessage()))
                 : new QueryFailedException(BUSY, "the files of the lake change too fast; try again", failure);
@@ -163,7 +163,7 @@ public final class LakeSnapshot implements QuerySources {
     public void findDamage(String message) throws QueryFailedException {
         Optional<ObjectUrl> named = published.flatMap(held -> held.distrust(message));
         if (named.isPresent()) {
-            throw reader.broken(named.get(), named.get() + " cannot be read: " + OneLine.of(message));
+            throw reader.broken(named.get(), named.get() + " cannot be read: " + OneLineText.of(message));
         }
     }
 

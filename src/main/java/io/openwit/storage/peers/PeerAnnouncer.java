@@ -4,10 +4,10 @@ import io.openwit.base.job.Job;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.storage.config.PeerConfig;
-import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.lake.Lake;
-import io.openwit.storage.lake.ledger.PeerTable;
-import io.openwit.storage.lake.ledger.PeerTable.Peer;
+import io.openwit.storage.lake.ledger.StoragePeerTable;
+import io.openwit.storage.lake.ledger.StoragePeerTable.Peer;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -22,8 +22,8 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
 
-/// Keeps this node in the [PeerTable], and removes the nodes that have been gone for long. Its steps run on the thread
-/// `lake-announce`, and any thread may call the other methods.
+/// Keeps this node in the [StoragePeerTable], and removes the nodes that have been gone for long. Its steps run on the
+/// thread `lake-announce`, and any thread may call the other methods.
 public final class PeerAnnouncer implements Stepper {
     /// Queries name a node that is gone for this long in their warning.
     static final Duration FORGET_AFTER = Duration.ofHours(1);
@@ -39,8 +39,8 @@ public final class PeerAnnouncer implements Stepper {
     private static final int SECRET_BYTES = 32;
     private static final Logger LOG = Logger.getLogger(PeerAnnouncer.class.getName());
 
-    private final DiskStore store;
-    private final PeerTable table;
+    private final StorageState store;
+    private final StoragePeerTable table;
     private final NodeId node;
     private final String secret;
     private final Executor threads;
@@ -57,7 +57,7 @@ public final class PeerAnnouncer implements Stepper {
     private volatile Optional<Peer> self = Optional.empty();
 
     /// @param random unpredictable
-    public PeerAnnouncer(DiskStore store, Lake lake, RandomGenerator random, Executor threads) {
+    public PeerAnnouncer(StorageState store, Lake lake, RandomGenerator random, Executor threads) {
         this.store = store;
         table = lake.ledger().peers();
         node = lake.node();

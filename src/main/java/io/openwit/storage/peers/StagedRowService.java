@@ -7,8 +7,8 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.stepper.Wakeup;
-import io.openwit.storage.files.DiskStore;
-import io.openwit.storage.files.TaskResult;
+import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.TaskWaiter;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryFailedException.Reason;
 import io.openwit.storage.sql.QueryScope;
@@ -41,23 +41,23 @@ public final class StagedRowService implements ServerCallHandler<byte[], Piece> 
 
     private static final String NO_SECRET = "the secret of this start of storage is missing or wrong";
 
-    private final DiskStore store;
+    private final StorageState store;
     private final SqlStore sql;
     private final byte[] authorization;
     private final Executor threads;
     private final Semaphore calls = new Semaphore(MAX_CALLS);
 
     /// @param threads run each task on a thread of its own
-    public StagedRowService(DiskStore store, SqlStore sql, PeerAnnouncer announcer, Executor threads) {
+    public StagedRowService(StorageState store, SqlStore sql, PeerAnnouncer announcer, Executor threads) {
         this.store = store;
         this.sql = sql;
-        authorization = PeerMessages.bearer(announcer.secret()).getBytes(StandardCharsets.US_ASCII);
+        authorization = PeerQueryMessages.bearer(announcer.secret()).getBytes(StandardCharsets.US_ASCII);
         this.threads = threads;
     }
 
     @Override
     public ServerCall.Listener<byte[]> startCall(ServerCall<byte[], Piece> call, Metadata headers) {
-        String shown = Objects.requireNonNullElse(headers.get(PeerMessages.AUTHORIZATION), "");
+        String shown = Objects.requireNonNullElse(headers.get(PeerQueryMessages.AUTHORIZATION), "");
         if (!MessageDigest.isEqual(authorization, shown.getBytes(StandardCharsets.US_ASCII))) {
             store.telemetry.audit().accessRefused(
                     "flight", String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)), NO_SECRET);
@@ -102,7 +102,7 @@ public final class StagedRowService implements ServerCallHandler<byte[], Piece> 
             Status status = Status.INTERNAL;
             try {
                 call.sendHeaders(new Metadata());
-                sendCopies(PeerMessages.parseTicket(ticket, deadlineNanos));
+                sendCopies(PeerQueryMessages.parseTicket(ticket, deadlineNanos));
                 status = Status.OK;
             } catch (QueryFailedException e) {
                 status = failed(e.reason(), String.valueOf(e.getMessage()));
@@ -119,12 +119,12 @@ public final class StagedRowService implements ServerCallHandler<byte[], Piece> 
         private void sendCopies(QueryScope scope) throws QueryFailedException, IOException {
             try (QuerySnapshot staged = take(scope)) {
                 for (String warning : staged.warning().stream().toList()) {
-                    send(Piece.of(PeerMessages.WARNING + " " + warning));
+                    send(Piece.of(PeerQueryMessages.WARNING + " " + warning));
                 }
                 for (StagedPart part : staged.stagedParts()) {
                     sendBatches(part.batches());
                     sendBytes(part.file());
-                    send(Piece.of(PeerMessages.COPY + " " + part.signal().label()));
+                    send(Piece.of(PeerQueryMessages.COPY + " " + part.signal().label()));
                 }
             }
         }
@@ -138,12 +138,12 @@ public final class StagedRowService implements ServerCallHandler<byte[], Piece> 
             });
             while (!task.isDone()) {
                 if (call.isReady()) {
-                    call.sendMessage(Piece.of(PeerMessages.ALIVE));
+                    call.sendMessage(Piece.of(PeerQueryMessages.ALIVE));
                 }
                 ready.await(TimeUnit.MILLISECONDS.toNanos(ALIVE_MILLIS));
             }
             try {
-                return TaskResult.await(task, QueryFailedException.class);
+                return TaskWaiter.await(task, QueryFailedException.class);
             } catch (IllegalArgumentException e) {
                 // Otherwise `serve` would blame the ticket, and this node would not log its own mistake.
                 throw new IllegalStateException("staged rows cannot be copied", e);
@@ -151,16 +151,16 @@ public final class StagedRowService implements ServerCallHandler<byte[], Piece> 
         }
 
         private void sendBatches(List<StagedPart.Named> batches) throws IOException {
-            for (String message : PeerMessages.batches(batches)) {
+            for (String message : PeerQueryMessages.batches(batches)) {
                 send(Piece.of(message));
             }
         }
 
         private void sendBytes(Path file) throws IOException {
-            ByteBuffer buffer = ByteBuffer.allocate(PeerMessages.BODY_BYTES);
+            ByteBuffer buffer = ByteBuffer.allocate(PeerQueryMessages.BODY_BYTES);
             try (DiskFile in = store.layout.disk().openForReading(file)) {
                 for (long at = 0; in.read(buffer.clear(), at) > 0; at += buffer.limit()) {
-                    send(new Piece(PeerMessages.BYTES, buffer.flip()));
+                    send(new Piece(PeerQueryMessages.BYTES, buffer.flip()));
                 }
             }
         }
@@ -179,6 +179,6 @@ public final class StagedRowService implements ServerCallHandler<byte[], Piece> 
     }
 
     private static Status failed(Reason reason, String message) {
-        return PeerMessages.QUERY_FAILED.withDescription(reason + " " + message);
+        return PeerQueryMessages.QUERY_FAILED.withDescription(reason + " " + message);
     }
 }

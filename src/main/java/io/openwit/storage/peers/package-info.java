@@ -1,6 +1,6 @@
 /// Finds the rows of a query on a node with a lake: [LakeSnapshot] has the published files, and the staged rows of all
-/// storage nodes. [PeerMessages] has the protocol between the nodes, [PeerAnswers] asks, and [StagedRowService]
-/// answers.
+/// storage nodes. [PeerQueryMessages] has the protocol between the nodes, [PeerQueryAnswers] asks, and
+/// [StagedRowService] answers.
 @NullMarked
 package io.openwit.storage.peers;
 

@@ -3,12 +3,12 @@ package io.openwit.storage.publish;
 import io.openwit.base.job.Job;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.storage.files.BatchRanges.Run;
-import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.BatchIdRanges.Run;
 import io.openwit.storage.files.PublishedBatches;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.SoleWriterCheck;
-import io.openwit.storage.lake.ledger.NodeTable;
+import io.openwit.storage.lake.ledger.LedgerNodeTable;
 import io.openwit.storage.lake.ledger.OutdatedLedgerException;
 import java.io.IOException;
 import java.time.Duration;
@@ -41,10 +41,10 @@ public final class LakeLedgerWatch implements PublishedBatches {
 
     private static final String SUBJECT = "ledger";
 
-    private final DiskStore store;
+    private final StorageState store;
     private final Lake lake;
-    private final NodeTable nodes;
-    private final LakeConversion conversion;
+    private final LedgerNodeTable nodes;
+    private final StagedBatchPublisher conversion;
     private final long startNanos;
 
     /// For each run, the highest batch that was asked for in vain. Guarded by itself.
@@ -61,8 +61,8 @@ public final class LakeLedgerWatch implements PublishedBatches {
     private record Doubt(long sequence, long sinceNanos) {}
 
     /// For a storage without a lake.
-    public static void warnOfFormerLake(DiskStore store) throws IOException {
-        if (store.layout.disk().exists(LakeConversion.fileOfLastPublish(store).path())) {
+    public static void warnOfFormerLake(StorageState store) throws IOException {
+        if (store.layout.disk().exists(StagedBatchPublisher.fileOfLastPublish(store).path())) {
             LOG.warning(store.layout.root() + " has stored rows in a lake, but lake.warehouse is not set: queries"
                     + " lack those rows, new rows stay on this disk, and a retry of a batch in the lake is stored"
                     + " again");
@@ -70,10 +70,10 @@ public final class LakeLedgerWatch implements PublishedBatches {
     }
 
     /// Call this before batches are staged.
-    public LakeLedgerWatch(DiskStore store, Lake lake, LakeConversion conversion) {
+    public LakeLedgerWatch(StorageState store, Lake lake, StagedBatchPublisher conversion) {
         this.store = store;
         this.lake = lake;
-        nodes = new NodeTable(lake.postgres(), lake.node());
+        nodes = new LedgerNodeTable(lake.postgres(), lake.node());
         this.conversion = conversion;
         startNanos = store.clocks.monotonicNanos();
     }

@@ -10,7 +10,7 @@ import io.openwit.base.net.GrpcServerLimits;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.config.StorageSettings;
-import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.StorageState;
 import io.openwit.wire.flight.FlightGet;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -52,7 +52,8 @@ public final class FlightServers {
 
     /// @param tokens accepts the valid bearer tokens of other processes; if empty, they need none
     public FlightServers(
-            DiskStore store, Optional<Predicate<String>> tokens, BatchCheck check, StagingWriter stagingWriter,
+            StorageState store, Optional<Predicate<String>> tokens, IncomingBatchValidator check,
+            StagingWriter stagingWriter,
             SharedSenderEndpoints shared) {
         config = store.config;
         Telemetry telemetry = store.telemetry;

@@ -47,7 +47,7 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
     private final StorageConfig config;
     private final Optional<Predicate<String>> tokens;
     private final int ahead;
-    private final BatchCheck check;
+    private final IncomingBatchValidator check;
     private final StagingWriter stagingWriter;
     private final SharedSenderEndpoints shared;
     private final Telemetry telemetry;
@@ -63,7 +63,7 @@ final class FlightService implements ServerCallHandler<PutMessage, byte[]> {
             StorageConfig config,
             Optional<Predicate<String>> tokens,
             int ahead,
-            BatchCheck check,
+            IncomingBatchValidator check,
             StagingWriter stagingWriter,
             SharedSenderEndpoints shared,
             Telemetry telemetry) {

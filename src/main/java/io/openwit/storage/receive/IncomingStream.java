@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
-import io.openwit.base.disk.IoWork;
-import io.openwit.base.model.BatchOrigin;
+import io.openwit.base.disk.IoTask;
 import io.openwit.base.model.FailureText;
+import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.SpanAttribute;
@@ -15,9 +15,9 @@ import io.openwit.base.telemetry.Stage;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.StagingFile.Arrival;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import io.openwit.wire.columnar.read.IpcCheck;
-import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.FlightBatchMetadata;
 import io.openwit.wire.flight.FlightMessage;
 import io.openwit.wire.flight.LocalBatchMessage;
 import io.openwit.wire.flight.PutMessage;
@@ -46,7 +46,7 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
 
     private final StorageConfig config;
     private final ServerCall<PutMessage, byte[]> call;
-    private final BatchCheck check;
+    private final IncomingBatchValidator check;
     private final StagingWriter stagingWriter;
     private final Telemetry telemetry;
     private final Consumer<IncomingStream> onEnd;
@@ -75,7 +75,7 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
     IncomingStream(
             StorageConfig config,
             ServerCall<PutMessage, byte[]> call,
-            BatchCheck check,
+            IncomingBatchValidator check,
             StagingWriter stagingWriter,
             Telemetry telemetry,
             Consumer<IncomingStream> onEnd) {
@@ -173,10 +173,10 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
             throw new MalformedBatchException("a second schema in one stream");
         }
         Schema schema = IpcCheck.schema(ipc);
-        Signal ofSchema = Schemas.signalOf(schema);
+        Signal ofSchema = ArrowSchemas.signalOf(schema);
         // Batches are stored without their schema, so the sender's schema must equal the built-in one, including field
         // order and dictionary ids.
-        List<Field> fields = Schemas.of(ofSchema).getFields();
+        List<Field> fields = ArrowSchemas.of(ofSchema).getFields();
         for (int i = 0; i < Math.max(fields.size(), schema.getFields().size()); i++) {
             if (i >= fields.size()
                     || i >= schema.getFields().size()
@@ -213,7 +213,7 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
     private void takeBatch(FlightMessage message) throws MalformedBatchException, IOException, InterruptedException {
         ofStream();
         byte[] json = message.appMetadata();
-        BatchMetadata metadata = BatchMetadata.parse(json);
+        FlightBatchMetadata metadata = FlightBatchMetadata.parse(json);
         int sealedBytes = Math.toIntExact(dictionaryBytes + encapsulatedBytes(message));
         takeBatch(metadata, json, sealedBytes, () -> {
             ByteBuffer sealed = ByteBuffer.allocateDirect(sealedBytes).order(ByteOrder.LITTLE_ENDIAN);
@@ -227,7 +227,8 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
     ///
     /// @param json the metadata, as they were sent
     /// @param reading called when the memory for the batch is reserved
-    private void takeBatch(BatchMetadata metadata, byte[] json, int sealedBytes, IoWork<LocalBatchMessage> reading)
+    private void takeBatch(FlightBatchMetadata metadata, byte[] json, int sealedBytes,
+            IoTask<LocalBatchMessage> reading)
             throws MalformedBatchException, IOException, InterruptedException {
         Signal ofStream = ofStream();
         if (!stagingWriter.awaitRoom(metadata.tenant(), sealedBytes, () -> call.isCancelled() || isEnding())) {
@@ -235,7 +236,7 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
         }
         Telemetry.Timing timing = telemetry
                 .begin(Stage.STORE)
-                .in(telemetry.spans().batch(metadata.origin().map(BatchOrigin::name), metadata.id(), ofStream))
+                .in(telemetry.spans().batch(metadata.origin().map(GatewayBatchName::name), metadata.id(), ofStream))
                 .with(SpanAttribute.BATCH, metadata.id());
         Arrival arrival;
         try {
@@ -297,7 +298,7 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
         return (bytes + 7) & -8;
     }
 
-    private void answer(BatchMetadata metadata, StagingWriter.Verdict verdict) {
+    private void answer(FlightBatchMetadata metadata, StagingWriter.Verdict verdict) {
         switch (verdict) {
             case StagingWriter.Stored stored -> answerStored(metadata);
             case StagingWriter.StaleSender stale ->
@@ -312,7 +313,7 @@ final class IncomingStream extends ServerCall.Listener<PutMessage> {
         }
     }
 
-    private synchronized void answerStored(BatchMetadata metadata) {
+    private synchronized void answerStored(FlightBatchMetadata metadata) {
         unanswered--;
         if (closed) {
             return;

@@ -3,7 +3,7 @@ package io.openwit.storage.receive;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
-import io.openwit.storage.files.BatchRanges.Run;
+import io.openwit.storage.files.BatchIdRanges.Run;
 import io.openwit.storage.files.PublishedBatches;
 import io.openwit.storage.files.StoredBatchIndex;
 import java.io.IOException;

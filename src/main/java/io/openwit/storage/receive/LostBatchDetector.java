@@ -4,7 +4,7 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.storage.files.BatchRanges.Run;
+import io.openwit.storage.files.BatchIdRanges.Run;
 import io.openwit.storage.files.Retention;
 import io.openwit.storage.files.StoredBatchIndex;
 import java.io.IOException;

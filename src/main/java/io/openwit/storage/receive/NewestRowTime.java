@@ -3,12 +3,12 @@ package io.openwit.storage.receive;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.storage.parquet.RowTime;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.storage.parquet.RowTimeColumns;
+import io.openwit.wire.columnar.ArrowSchemas;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
-import io.openwit.wire.columnar.read.SealedColumns;
-import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.columnar.read.SealedColumnReader;
+import io.openwit.wire.flight.FlightBatchMetadata;
 import java.nio.ByteBuffer;
 import org.apache.arrow.vector.types.pojo.Field;
 
@@ -20,9 +20,9 @@ final class NewestRowTime {
     /// @param sealed the rows that are left after duplicates were removed: checked, or sealed by this program
     /// @return nanoseconds since 1970; 0 if no row has a time
     /// @throws MalformedBatchException the rows contradict the metadata, or their times cannot be read
-    static long of(BatchMetadata metadata, ByteBuffer sealed) throws MalformedBatchException {
+    static long of(FlightBatchMetadata metadata, ByteBuffer sealed) throws MalformedBatchException {
         try {
-            SealedColumns rows = SealedColumns.of(metadata.signal(), sealed);
+            SealedColumnReader rows = SealedColumnReader.of(metadata.signal(), sealed);
             if (rows.rows() != metadata.rows()) {
                 throw new MalformedBatchException(
                         "it has " + rows.rows() + " rows, its metadata says " + metadata.rows());
@@ -33,8 +33,8 @@ final class NewestRowTime {
         }
     }
 
-    private static long nanos(SealedColumns rows, Signal signal) {
-        RowTime columns = RowTime.of(signal);
+    private static long nanos(SealedColumnReader rows, Signal signal) {
+        RowTimeColumns columns = RowTimeColumns.of(signal);
         Times first = new Times(rows, signal, columns.own());
         Times second = !first.hasNulls ? first : new Times(rows, signal, columns.instead());
         long newest = 0;
@@ -54,8 +54,8 @@ final class NewestRowTime {
         private final Bytes validity = new Bytes(0);
         private final Bytes values = new Bytes(0);
 
-        Times(SealedColumns rows, Signal signal, String column) {
-            Field field = Schemas.of(signal).findField(column);
+        Times(SealedColumnReader rows, Signal signal, String column) {
+            Field field = ArrowSchemas.of(signal).findField(column);
             hasNulls = rows.readValidity(field, validity);
             rows.read(field, 1, values);
         }

@@ -1,8 +1,8 @@
 package io.openwit.storage.receive;
 
 import io.openwit.base.model.NodeId;
-import io.openwit.storage.files.DiskStore;
-import io.openwit.storage.files.StateFile;
+import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageStateFile;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,16 +13,16 @@ import java.util.TreeMap;
 /// The highest epoch seen of each sender, stored in the file `senders`. Storage rejects batches from senders with an
 /// older epoch.
 ///
-/// The file is a [StateFile] with one line per sender, such as `n1 4`. It is replaced as a whole when a sender has a
-/// new epoch. Owned by the staging writer.
+/// The file is a [StorageStateFile] with one line per sender, such as `n1 4`. It is replaced as a whole when a sender
+/// has a new epoch. Owned by the staging writer.
 final class SenderEpochs {
-    private final StateFile file;
+    private final StorageStateFile file;
     private final Map<NodeId, Long> epochs;
 
     /// @param name of the file in the data directory
     /// @throws IOException the file cannot be read, or has another format
-    SenderEpochs(DiskStore store, String name) throws IOException {
-        file = new StateFile(store, name, "senders");
+    SenderEpochs(StorageState store, String name) throws IOException {
+        file = new StorageStateFile(store, name, "senders");
         epochs = file.read(SenderEpochs::parse, "a replaced sender may send until its successor does")
                 .orElseGet(TreeMap::new);
     }

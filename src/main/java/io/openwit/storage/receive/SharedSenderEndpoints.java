@@ -3,8 +3,8 @@ package io.openwit.storage.receive;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.NodeId;
-import io.openwit.storage.files.DiskStore;
-import io.openwit.storage.files.StateFile;
+import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageStateFile;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -14,7 +14,7 @@ import java.util.logging.Logger;
 
 /// The senders that this storage shares with other endpoints, and the addresses of those endpoints.
 ///
-/// The file `others` is a [StateFile] with one line per sender: its name, when it was heard in nanoseconds since
+/// The file `others` is a [StorageStateFile] with one line per sender: its name, when it was heard in nanoseconds since
 /// 1970, and the addresses. With it, a storage that starts before its senders knows the other endpoints. Thread-safe.
 public final class SharedSenderEndpoints {
     /// A sender repeats its notice while it runs. One that is silent for this long counts as removed.
@@ -26,7 +26,7 @@ public final class SharedSenderEndpoints {
     private static final int MAX_SENDERS = 256;
     private static final Logger LOG = Logger.getLogger(SharedSenderEndpoints.class.getName());
 
-    private final StateFile file;
+    private final StorageStateFile file;
     private final Clocks clocks;
 
     /// Replaced as a whole, so that a query does not wait for the disk.
@@ -42,9 +42,9 @@ public final class SharedSenderEndpoints {
     /// Reads the file, if there is one.
     ///
     /// @throws IOException the file cannot be read, or has another format
-    public SharedSenderEndpoints(DiskStore store) throws IOException {
+    public SharedSenderEndpoints(StorageState store) throws IOException {
         clocks = store.clocks;
-        file = new StateFile(store, "others", "others");
+        file = new StorageStateFile(store, "others", "others");
         notices = file.read(SharedSenderEndpoints::parse, "queries name other Flight servers only after a sender has")
                 .orElseGet(Map::of);
     }

@@ -5,11 +5,11 @@ import io.openwit.base.model.Invariant;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.storage.config.StorageSettings;
-import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.StagedBatch;
 import io.openwit.storage.files.StagingFile;
 import io.openwit.storage.files.StagingFile.Arrival;
 import io.openwit.storage.files.StagingFileSnapshot;
+import io.openwit.storage.files.StorageState;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ final class StagingFileRoller {
     /// After this long without a batch, the header of the open file is forced by itself.
     private static final long IDLE_NANOS = 1_000_000_000L;
 
-    private final DiskStore store;
+    private final StorageState store;
     private final RandomGenerator random;
     private final long flushNanos;
     private final int flushRows;
@@ -47,7 +47,7 @@ final class StagingFileRoller {
     private volatile @Nullable String poison;
 
     /// @param random for the nonces of staging files
-    StagingFileRoller(DiskStore store, RandomGenerator random) {
+    StagingFileRoller(StorageState store, RandomGenerator random) {
         this.store = store;
         this.random = random;
         flushNanos = TimeUnit.SECONDS.toNanos(store.config.get(StorageSettings.STORAGE_FLUSH_SECONDS));

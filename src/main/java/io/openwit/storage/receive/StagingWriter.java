@@ -2,30 +2,30 @@ package io.openwit.storage.receive;
 
 import io.openwit.base.fairness.FairThreadQueue;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.BatchOrigin;
 import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.FailureText;
+import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.Invariant;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.stepper.Wakeup;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.base.telemetry.LoopTimes.State;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.base.telemetry.ThreadLoopTimes.State;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.files.DayPartition;
-import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.DropReason;
 import io.openwit.storage.files.DroppedDays;
 import io.openwit.storage.files.Retention;
 import io.openwit.storage.files.StagedBatch;
 import io.openwit.storage.files.StagingFile.Arrival;
 import io.openwit.storage.files.StorageCatalogue;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.files.StoredBatchIndex;
 import io.openwit.storage.files.StoredBatchIndex.Copy;
-import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.FlightBatchMetadata;
 import io.openwit.wire.flight.SenderEpoch;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -121,7 +121,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
     private record Told(SenderEpoch sender, Consumer<EpochAnswer> answer) {}
 
     /// @param random for the nonces of staging files
-    public StagingWriter(DiskStore store, RandomGenerator random) throws IOException {
+    public StagingWriter(StorageState store, RandomGenerator random) throws IOException {
         config = store.config;
         directory = store.layout.staging();
         catalogue = store.catalogue;
@@ -323,7 +323,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
 
     /// The result for the batch, provided that the group is written successfully.
     private Verdict decide(Arrival arrival, Set<BatchId> inGroup, Map<NodeId, Long> newSenders) {
-        BatchMetadata metadata = arrival.metadata();
+        FlightBatchMetadata metadata = arrival.metadata();
         Optional<StaleSender> stale = checkSender(metadata, newSenders);
         if (stale.isPresent()) {
             return stale.get();
@@ -357,7 +357,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
     ///
     /// With a lake, a doubtful batch that was published is staged again, and its claim keeps it out of queries and
     /// tables.
-    private boolean isErased(BatchMetadata metadata) throws IOException {
+    private boolean isErased(FlightBatchMetadata metadata) throws IOException {
         if (!erased.covers(metadata.tenant(), metadata.id())) {
             return false;
         }
@@ -371,11 +371,11 @@ public final class StagingWriter implements Stepper, AutoCloseable {
     }
 
     /// The result for a batch of a dropped day.
-    private Verdict decideForDroppedDay(BatchMetadata metadata, DayPartition partition) {
+    private Verdict decideForDroppedDay(FlightBatchMetadata metadata, DayPartition partition) {
         DroppedDays dropped = retention.dropped();
         // The ports do not know the days that a size limit has dropped, and go on accepting rows for them. If these
         // batches were rejected, they would fill the sender's dead letters, and then hold its WAL for all tenants.
-        if (metadata.senderEpoch() != BatchMetadata.REPLAY
+        if (metadata.senderEpoch() != FlightBatchMetadata.REPLAY
                 && dropped.reason(partition.tenant(), partition.day()) != DropReason.DAYS) {
             return new Stored(Copy.DROPPED);
         }
@@ -385,7 +385,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
     /// @param inGroup the names of the new batches in this group; those of this batch are added
     private Copy copyOf(Arrival arrival, Set<BatchId> inGroup) throws IOException {
         BatchId id = arrival.metadata().id();
-        Optional<BatchOrigin> origin = arrival.metadata().origin();
+        Optional<GatewayBatchName> origin = arrival.metadata().origin();
         if (arrival.metadata().rows() == 0 || inGroup.contains(id)) {
             return Copy.AGAIN;
         }
@@ -400,7 +400,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
         return Copy.FIRST;
     }
 
-    private Optional<StaleSender> checkSender(BatchMetadata metadata, Map<NodeId, Long> newSenders) {
+    private Optional<StaleSender> checkSender(FlightBatchMetadata metadata, Map<NodeId, Long> newSenders) {
         if (metadata.senderEpoch() == 0 || metadata.sender().isEmpty()) {
             return Optional.empty();
         }
@@ -452,7 +452,7 @@ public final class StagingWriter implements Stepper, AutoCloseable {
         return new NotNow(detail);
     }
 
-    private void count(BatchMetadata metadata, Verdict verdict) {
+    private void count(FlightBatchMetadata metadata, Verdict verdict) {
         Metrics metrics = telemetry.metrics();
         String signal = metadata.signal().label();
         String result =

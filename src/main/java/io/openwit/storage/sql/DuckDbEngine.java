@@ -6,9 +6,9 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.disk.MemoryFile;
 import io.openwit.base.model.Signal;
+import io.openwit.base.natives.NativeLibraryCleanup;
 import io.openwit.base.natives.NativeLibraryDirectory;
-import io.openwit.base.natives.UnpackedLibraries;
-import io.openwit.base.postgres.Sql;
+import io.openwit.base.postgres.SqlWithParameters;
 import io.openwit.base.system.OperatingSystem;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.config.StorageSettings;
@@ -71,16 +71,16 @@ final class DuckDbEngine implements AutoCloseable {
         DuckDBConnection root = newDatabase(settings);
         try {
             DuckDbEngine engine = new DuckDbEngine(root);
-            Sql.execute(root, "set global TimeZone = 'UTC'");
-            Sql.execute(root, "set global max_expression_depth = " + MAX_EXPRESSION_DEPTH);
-            Sql.execute(root,
+            SqlWithParameters.execute(root, "set global TimeZone = 'UTC'");
+            SqlWithParameters.execute(root, "set global max_expression_depth = " + MAX_EXPRESSION_DEPTH);
+            SqlWithParameters.execute(root,
                     "set allowed_directories = [" + text(parquet + "/") + ", " + text(temporary + "/") + "]");
-            Sql.execute(root, "set enable_external_access = false");
-            Sql.execute(root,
+            SqlWithParameters.execute(root, "set enable_external_access = false");
+            SqlWithParameters.execute(root,
                     "set allowed_configs = " + StreamedResult.SETTINGS.stream().map(DuckDbEngine::text).toList());
-            Sql.execute(root, "set lock_configuration = true");
-            Sql.execute(root, SqlFunctions.MACROS);
-            Sql.execute(root, "create schema " + SCHEMA);
+            SqlWithParameters.execute(root, "set lock_configuration = true");
+            SqlWithParameters.execute(root, SqlFunctions.MACROS);
+            SqlWithParameters.execute(root, "create schema " + SCHEMA);
             for (Signal signal : Signal.values()) {
                 engine.createShape(signal, temporary.resolve("shape" + ParquetFile.SUFFIX));
             }
@@ -99,8 +99,8 @@ final class DuckDbEngine implements AutoCloseable {
         settings.setProperty("temp_directory", "");
         DuckDBConnection engine = newDatabase(settings);
         try {
-            Sql.execute(engine, "set " + allowance + " = [" + text(path) + "]");
-            Sql.execute(engine, "set enable_external_access = false");
+            SqlWithParameters.execute(engine, "set " + allowance + " = [" + text(path) + "]");
+            SqlWithParameters.execute(engine, "set enable_external_access = false");
             return engine;
         } catch (SQLException e) {
             engine.close();
@@ -123,7 +123,7 @@ final class DuckDbEngine implements AutoCloseable {
         }
         DuckDBConnection database = (DuckDBConnection) DriverManager.getConnection("jdbc:duckdb:", settings);
         isLibraryLoaded = true;
-        new UnpackedLibraries(libraryDirectory()).removeLoaded(OperatingSystem.CURRENT.kernelText("self/maps"));
+        new NativeLibraryCleanup(libraryDirectory()).removeLoaded(OperatingSystem.CURRENT.kernelText("self/maps"));
         return database;
     }
 
@@ -148,11 +148,11 @@ final class DuckDbEngine implements AutoCloseable {
                     new ParquetWriter(disk, empty, ParquetSchema.of(signal), new ParquetWriter.Memory())) {
                 out.finish(Map.of());
             }
-            Sql.of(root, "describe from read_parquet(" + text(empty.toString()) + ")").forEach(
+            SqlWithParameters.of(root, "describe from read_parquet(" + text(empty.toString()) + ")").forEach(
                     row -> types.put(row.getString(1), row.getString(2).replace("TIMESTAMPTZ_NS", "TIMESTAMP_NS")));
             Files.delete(empty);
         }
-        Sql.execute(root, "create table " + shape(signal) + " ("
+        SqlWithParameters.execute(root, "create table " + shape(signal) + " ("
                 + types.entrySet().stream()
                         .map(column -> '"' + column.getKey() + "\" " + column.getValue())
                         .collect(Collectors.joining(", "))

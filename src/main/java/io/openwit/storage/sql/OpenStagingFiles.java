@@ -2,9 +2,9 @@ package io.openwit.storage.sql;
 
 import io.openwit.base.disk.DiskFile;
 import io.openwit.storage.files.DayPartition;
-import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.StagingFileSnapshot;
 import io.openwit.storage.files.StorageCatalogue;
+import io.openwit.storage.files.StorageState;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -21,7 +21,7 @@ record OpenStagingFiles(StorageCatalogue.View view, List<Open> files) implements
     record Open(StagingFileSnapshot staging, DiskFile in) {}
 
     /// @param scope files without a batch of these partitions are left out
-    static OpenStagingFiles of(DiskStore store, Predicate<DayPartition> scope) throws IOException {
+    static OpenStagingFiles of(StorageState store, Predicate<DayPartition> scope) throws IOException {
         for (int attempt = 1;; attempt++) {
             StorageCatalogue.ViewWithStagingFiles moment = store.catalogue.viewWithStagingFiles(scope);
             OpenStagingFiles opened = new OpenStagingFiles(moment.view(), new ArrayList<>());
@@ -42,7 +42,7 @@ record OpenStagingFiles(StorageCatalogue.View view, List<Open> files) implements
         }
     }
 
-    private static Open open(DiskStore store, StagingFileSnapshot staging) throws IOException {
+    private static Open open(StorageState store, StagingFileSnapshot staging) throws IOException {
         try {
             return new Open(staging, store.layout.disk().openForReading(staging.file()));
         } catch (NoSuchFileException e) {

@@ -4,8 +4,8 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.storage.parquet.FileTimes;
 import io.openwit.storage.parquet.FileTimes.Range;
+import io.openwit.storage.parquet.LakeTableColumn;
 import io.openwit.storage.parquet.ParquetSchema;
-import io.openwit.storage.parquet.TableColumn;
 import io.openwit.storage.sql.QueryTimeRange.Period;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,9 +21,9 @@ import java.util.stream.Collectors;
 /// Files of earlier releases have times without a zone, as the view has them. The times of other files have the zone
 /// UTC and are converted. The engine can use a file's statistics for a condition on a converted time only if the
 /// conversion consists of functions that it knows as monotonic, and if the query has no other condition of that kind.
-/// Therefore the limits that [TimeFilters] has found are also applied to the times as they are in the file.
+/// Therefore the limits that [SqlTimeFilterFinder] has found are also applied to the times as they are in the file.
 ///
-/// Files of the lake have their times as numbers, and are converted by [LakeColumns].
+/// Files of the lake have their times as numbers, and are converted by [LakeColumnExpressions].
 public final class ParquetViewQueries {
     /// A column of the view of logs: `time`, or `observed_time` if the record has no time.
     static final String EVENT_TIME = "event_time";
@@ -97,7 +97,7 @@ public final class ParquetViewQueries {
             case VisibleTenants.Only only when only.tenants().isEmpty() -> " and false";
             case VisibleTenants.Only only -> only.tenants().stream()
                     .map(tenant -> DuckDbEngine.text(tenant.value()))
-                    .collect(Collectors.joining(", ", " and " + TableColumn.TENANT + " in (", ")"));
+                    .collect(Collectors.joining(", ", " and " + LakeTableColumn.TENANT + " in (", ")"));
         };
     }
 
@@ -177,7 +177,7 @@ public final class ParquetViewQueries {
 
     /// The name of a time in the file.
     private String stored(String column) {
-        return isOfLake ? column + TableColumn.NANOS_SUFFIX : column;
+        return isOfLake ? column + LakeTableColumn.NANOS_SUFFIX : column;
     }
 
     private String condition(String column, String comparison, long nanos) {
@@ -190,7 +190,7 @@ public final class ParquetViewQueries {
 
     private String converted(Form form, String name, String type) {
         if (isOfLake) {
-            return (type.equals(TIME_TYPE) ? utc(form, name) : LakeColumns.of(signal, name)) + " as " + name;
+            return (type.equals(TIME_TYPE) ? utc(form, name) : LakeColumnExpressions.of(signal, name)) + " as " + name;
         }
         if (!form.zoned() || !type.contains(TIME_TYPE)) {
             return name;
@@ -202,7 +202,7 @@ public final class ParquetViewQueries {
     /// read the whole file for each condition on the time.
     private String utc(Form form, String column) {
         if (isOfLake) {
-            return LakeColumns.time(stored(column), form.finite());
+            return LakeColumnExpressions.time(stored(column), form.finite());
         }
         if (!form.zoned()) {
             return column;

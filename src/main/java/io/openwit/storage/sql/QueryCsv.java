@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Writes a query result as CSV with a header line, as defined by RFC 4180. A null is an empty field; an empty string
 /// is `""`.
-public final class QueryCsv implements RowSink {
+public final class QueryCsv implements QueryResultSink {
     private final Appendable out;
 
     /// @param out not closed by this class
@@ -24,7 +24,7 @@ public final class QueryCsv implements RowSink {
         StringBuilder line = new StringBuilder();
         String separator = "";
         for (Object value : values) {
-            line.append(separator).append(value == null ? "" : field(QueryText.plain(value)));
+            line.append(separator).append(value == null ? "" : field(QueryValueFormatter.plain(value)));
             separator = ",";
         }
         out.append(line.append('\n'));

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Writes a query result as a JSON array with one object per line. Integers become numbers; maps and structs become
 /// objects.
-public final class QueryJson implements RowSink {
+public final class QueryJson implements QueryResultSink {
     private final Appendable out;
     private List<Column> columns = List.of();
     private boolean first = true;
@@ -29,9 +29,9 @@ public final class QueryJson implements RowSink {
             if (i > 0) {
                 line.append(',');
             }
-            QueryText.appendString(columns.get(i).name(), line);
+            QueryValueFormatter.appendString(columns.get(i).name(), line);
             line.append(':');
-            QueryText.appendJson(values.get(i), line);
+            QueryValueFormatter.appendJson(values.get(i), line);
         }
         out.append(line.append('}'));
     }

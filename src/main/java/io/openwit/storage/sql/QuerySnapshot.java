@@ -11,9 +11,9 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.files.DayPartition;
-import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.files.StorageCatalogue;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.parquet.FileTimes;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The smallest files are verified whole, up to [#WHOLE_CHECK_BYTES] together. In the others the large pages are
 /// skipped, because the engine verifies those that it reads by the checksums of zstd.
-public final class QuerySnapshot implements QuerySources {
+public final class QuerySnapshot implements QueryInputFiles {
     /// The engine needs about a minute to open this many files, and their names take heap.
     static final int MAX_FILES = 100_000;
 
@@ -54,7 +54,7 @@ public final class QuerySnapshot implements QuerySources {
 
     private static final Logger LOG = Logger.getLogger(QuerySnapshot.class.getName());
 
-    private final DiskStore store;
+    private final StorageState store;
     private final StagedRowCopies copies;
     private final QueryScope scope;
     private final boolean readsParquet;
@@ -65,7 +65,7 @@ public final class QuerySnapshot implements QuerySources {
     private StorageCatalogue.@Nullable View view;
     private boolean leavesOutParquet;
 
-    private QuerySnapshot(DiskStore store, StagedRowCopies copies, QueryScope scope, boolean readsParquet) {
+    private QuerySnapshot(StorageState store, StagedRowCopies copies, QueryScope scope, boolean readsParquet) {
         this.store = store;
         this.copies = copies;
         this.scope = scope;
@@ -73,13 +73,13 @@ public final class QuerySnapshot implements QuerySources {
     }
 
     /// @throws QueryFailedException needed rows are missing or cannot be read, or there are too many files
-    public static QuerySnapshot take(DiskStore store, StagedRowCopies copies, QueryScope scope)
+    public static QuerySnapshot take(StorageState store, StagedRowCopies copies, QueryScope scope)
             throws QueryFailedException {
         return take(() -> new QuerySnapshot(store, copies, scope, true));
     }
 
     /// As [#take], with the staged rows alone, for a node with a lake.
-    public static QuerySnapshot takeStaged(DiskStore store, StagedRowCopies copies, QueryScope scope)
+    public static QuerySnapshot takeStaged(StorageState store, StagedRowCopies copies, QueryScope scope)
             throws QueryFailedException {
         return take(() -> new QuerySnapshot(store, copies, scope, false));
     }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// as a formula gets an apostrophe in front. Every text is quoted, because a semicolon separates cells in some locales.
 ///
 /// @param out not closed by this class
-public record QuerySpreadsheet(Appendable out) implements RowSink {
+public record QuerySpreadsheet(Appendable out) implements QueryResultSink {
     /// Tells Excel that the file is UTF-8.
     private static final char BYTE_ORDER_MARK = 0xFEFF;
 
@@ -29,7 +29,7 @@ public record QuerySpreadsheet(Appendable out) implements RowSink {
     }
 
     private static String cell(@Nullable Object value) {
-        String text = QueryText.plain(value);
+        String text = QueryValueFormatter.plain(value);
         if (value == null || (value instanceof Number number && Double.isFinite(number.doubleValue()))) {
             return text;
         }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The first [#SAMPLE_ROWS] rows determine the column widths. A wider value in a later row shifts the rest of its line.
 /// Control characters are shown as dots.
-public final class QueryTable implements RowSink {
+public final class QueryTable implements QueryResultSink {
     static final int SAMPLE_ROWS = 200;
     static final int CUT_WIDTH = 60;
 
@@ -71,7 +71,7 @@ public final class QueryTable implements RowSink {
         if (sampling) {
             writeSample();
         }
-        out.append(QueryText.lastLine(rows));
+        out.append(QueryValueFormatter.lastLine(rows));
     }
 
     private void writeSample() throws IOException {
@@ -109,7 +109,7 @@ public final class QueryTable implements RowSink {
     }
 
     private String cell(@Nullable Object value) {
-        String text = QueryText.plain(value).replaceAll("\\p{Cntrl}", ".");
+        String text = QueryValueFormatter.plain(value).replaceAll("\\p{Cntrl}", ".");
         if (!cuts || text.length() <= CUT_WIDTH) {
             return text;
         }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// Writes a query result with one line for each column, and an empty line after each row. Nothing is cut.
 ///
 /// The further lines of a value, such as a stack trace, are indented, so they cannot be taken for a column.
-public final class QueryVertical implements RowSink {
+public final class QueryVertical implements QueryResultSink {
     /// A longer name shifts its value, so that it does not lengthen all lines.
     private static final int MAX_NAME_WIDTH = 32;
 
@@ -32,7 +32,7 @@ public final class QueryVertical implements RowSink {
     public void row(List<@Nullable Object> values) throws IOException {
         rows++;
         for (int i = 0; i < values.size(); i++) {
-            var lines = QueryText.plain(values.get(i)).lines().iterator();
+            var lines = QueryValueFormatter.plain(values.get(i)).lines().iterator();
             writeLine(columns.get(i).name(), lines.hasNext() ? lines.next() : "");
             while (lines.hasNext()) {
                 writeLine("", lines.next());
@@ -43,7 +43,7 @@ public final class QueryVertical implements RowSink {
 
     @Override
     public void finish() throws IOException {
-        out.append(QueryText.lastLine(rows));
+        out.append(QueryValueFormatter.lastLine(rows));
     }
 
     private void writeLine(String name, String text) throws IOException {

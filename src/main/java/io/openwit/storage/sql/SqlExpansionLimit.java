@@ -136,7 +136,7 @@ final class SqlExpansionLimit {
 
     private long sizeOfCall(Node call) throws QueryFailedException {
         String name = folded(call.text("function_name"));
-        List<Node> arguments = SqlEdits.arguments(call);
+        List<Node> arguments = SqlTreeEditor.arguments(call);
         if (name.equals("switch") && arguments.size() > 1) {
             // The engine makes a `case` of the call. The map has more expressions than keys.
             long ofCases = size(arguments.subList(1, arguments.size()));

@@ -5,7 +5,7 @@ import static io.openwit.storage.sql.QueryFailedException.Reason.INVALID;
 import static io.openwit.storage.sql.SqlTree.folded;
 
 import io.openwit.base.model.Signal;
-import io.openwit.storage.files.OneLine;
+import io.openwit.storage.files.OneLineText;
 import io.openwit.storage.sql.SqlTree.Node;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -73,7 +73,7 @@ final class SqlGuard {
                 throw forbidden("only SELECT, DESCRIBE, SHOW, EXPLAIN, UNPIVOT and PIVOT are supported; PIVOT needs a"
                         + " list of values, as in 'pivot logs on severity in (9, 17) using count(*)'");
             }
-            throw new QueryFailedException(INVALID, OneLine.of(tree.text("error_message")));
+            throw new QueryFailedException(INVALID, OneLineText.of(tree.text("error_message")));
         }
         if (!(tree.get("statements") instanceof List<?> statements) || statements.size() != 1) {
             throw new QueryFailedException(INVALID, "send exactly one statement");
@@ -155,12 +155,12 @@ final class SqlGuard {
     private void checkTableName(Node node, Set<String> tables) throws QueryFailedException {
         String name = folded(node.text("table_name"));
         if (isQualified(node) || node.get("at_clause") != null) {
-            throw forbidden("table " + OneLine.of(name)
+            throw forbidden("table " + OneLineText.of(name)
                     + " cannot have a schema or a version; the tables are logs, traces and metrics");
         }
         if (!tables.contains(name)) {
             signals.add(SqlTree.viewOf(node).orElseThrow(() -> forbidden(
-                    "there is no table " + OneLine.of(name) + "; the tables are logs, traces and metrics")));
+                    "there is no table " + OneLineText.of(name) + "; the tables are logs, traces and metrics")));
         }
     }
 
@@ -171,7 +171,7 @@ final class SqlGuard {
                 String name = node.text("function_name").toLowerCase(Locale.ROOT);
                 boolean ofTable = under.equals("function") && TABLE_FUNCTIONS.contains(name);
                 if (isQualified(node) || (!ofTable && !SqlFunctions.allows(name))) {
-                    throw forbidden("the function " + OneLine.of(name) + " is not supported");
+                    throw forbidden("the function " + OneLineText.of(name) + " is not supported");
                 }
                 if (name.equals("json_serialize_sql")) {
                     checkParsedTexts(node);
@@ -192,8 +192,8 @@ final class SqlGuard {
     }
 
     private static void checkParsedTexts(Node call) throws QueryFailedException {
-        for (Node argument : SqlEdits.arguments(call)) {
-            String text = SqlEdits.literal(argument);
+        for (Node argument : SqlTreeEditor.arguments(call)) {
+            String text = SqlTreeEditor.literal(argument);
             if (!argument.text("class").equals("CONSTANT") || text.length() > MAX_PARSED_CHARS) {
                 throw forbidden("json_serialize_sql takes only literals of up to " + MAX_PARSED_CHARS + " characters");
             }
@@ -210,7 +210,7 @@ final class SqlGuard {
 
     private static Set<String> with(Set<String> names, String name) throws QueryFailedException {
         if (RESERVED_NAME.matcher(folded(name)).matches()) {
-            throw forbidden("a common table expression cannot be named " + OneLine.of(name));
+            throw forbidden("a common table expression cannot be named " + OneLineText.of(name));
         }
         Set<String> more = new HashSet<>(names);
         more.add(folded(name));

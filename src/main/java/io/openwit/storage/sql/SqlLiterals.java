@@ -3,7 +3,7 @@ package io.openwit.storage.sql;
 import static io.openwit.storage.sql.QueryFailedException.Reason.INVALID;
 import static io.openwit.storage.sql.SqlTree.folded;
 
-import io.openwit.storage.files.OneLine;
+import io.openwit.storage.files.OneLineText;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -157,6 +157,6 @@ final class SqlLiterals {
     }
 
     private static String quoted(String text) {
-        return "'" + OneLine.of(text) + "'";
+        return "'" + OneLineText.of(text) + "'";
     }
 }

@@ -13,5 +13,5 @@ public interface SqlQuery {
     /// @param visible the tenants whose rows the views show
     /// @throws QueryFailedException the query failed; the sink may already have received some rows
     /// @throws IOException the sink failed
-    void query(String sql, VisibleTenants visible, RowSink sink) throws QueryFailedException, IOException;
+    void query(String sql, VisibleTenants visible, QueryResultSink sink) throws QueryFailedException, IOException;
 }

@@ -2,8 +2,8 @@ package io.openwit.storage.sql;
 
 import static io.openwit.storage.sql.SqlTree.folded;
 
-import io.openwit.storage.files.OneLine;
-import io.openwit.storage.sql.SqlScope.Table;
+import io.openwit.storage.files.OneLineText;
+import io.openwit.storage.sql.SqlNameScope.Table;
 import io.openwit.storage.sql.SqlTree.Node;
 import io.openwit.storage.sql.SqlType.AnyId;
 import io.openwit.storage.sql.SqlType.IdBytes;
@@ -21,8 +21,9 @@ import java.util.stream.Collectors;
 
 /// Rewrites a query so that times, ids and attributes can be compared as people write it.
 ///
-/// This class follows the types of columns through tables, subqueries and aliases. [SqlColumns] finds those of `*` and
-/// of pivots, and [SqlExpressions] and [SqlCalls] those of expressions. [SqlComparisons] converts texts.
+/// This class follows the types of columns through tables, subqueries and aliases. [SqlStarColumnFinder] finds those of
+/// `*` and of pivots, and [SqlExpressionRewriter] and [SqlCallRewriter] those of expressions. [SqlComparisonRewriter]
+/// converts texts.
 ///
 /// Design note: macros with the names of the engine's functions can replace `now()`, but neither casts nor operators.
 /// `at time zone` needs a macro that distinguishes the types of its arguments. The engine's work for such a macro
@@ -37,9 +38,9 @@ final class SqlRewriter {
     }
 
     private final Names names;
-    private final SqlEdits edits = new SqlEdits();
-    private final SqlComparisons comparisons = new SqlComparisons(edits);
-    private final SqlExpressions expressions = new SqlExpressions(edits, comparisons, this::query);
+    private final SqlTreeEditor edits = new SqlTreeEditor();
+    private final SqlComparisonRewriter comparisons = new SqlComparisonRewriter(edits);
+    private final SqlExpressionRewriter expressions = new SqlExpressionRewriter(edits, comparisons, this::query);
 
     SqlRewriter(Names names) {
         this.names = names;
@@ -50,7 +51,7 @@ final class SqlRewriter {
     /// @return the names of the result's columns that contain local times, in lower case
     /// @throws QueryFailedException a text is used as a time or an id, and cannot be one
     Set<String> rewrite(Node query) throws SQLException, QueryFailedException {
-        return query(query, new SqlScope()).members().stream()
+        return query(query, new SqlNameScope()).members().stream()
                 .filter(column -> isLocal(column.type()))
                 .map(Member::name)
                 .collect(Collectors.toSet());
@@ -73,8 +74,8 @@ final class SqlRewriter {
     }
 
     /// @return the columns of the result
-    private Row query(Node query, SqlScope outer) throws SQLException, QueryFailedException {
-        SqlScope scope = withCommonTables(query, outer);
+    private Row query(Node query, SqlNameScope outer) throws SQLException, QueryFailedException {
+        SqlNameScope scope = withCommonTables(query, outer);
         return switch (query.text("type")) {
             case "SELECT_NODE" -> select(query, scope);
             case "SET_OPERATION_NODE" -> setOperation(query, scope);
@@ -82,14 +83,14 @@ final class SqlRewriter {
         };
     }
 
-    private SqlScope withCommonTables(Node query, SqlScope outer) throws SQLException, QueryFailedException {
-        SqlScope scope = outer;
+    private SqlNameScope withCommonTables(Node query, SqlNameScope outer) throws SQLException, QueryFailedException {
+        SqlNameScope scope = outer;
         for (Node entry : query.node("cte_map").nodes("map")) {
             Node definition = entry.node("value").node("query_node");
             List<String> aliases = entry.node("value").texts("aliases");
             Row columns;
             if (definition.text("type").equals("RECURSIVE_CTE_NODE")) {
-                SqlScope inside = withCommonTables(definition, scope);
+                SqlNameScope inside = withCommonTables(definition, scope);
                 columns = query(definition.node("left"), inside).renamed(aliases);
                 query(definition.node("right"), inside.with(entry.text("key"), columns));
             } else {
@@ -100,7 +101,7 @@ final class SqlRewriter {
         return scope;
     }
 
-    private Row setOperation(Node query, SqlScope scope) throws SQLException, QueryFailedException {
+    private Row setOperation(Node query, SqlNameScope scope) throws SQLException, QueryFailedException {
         boolean byName = query.text("setop_type").equals("UNION_BY_NAME");
         List<Member> columns = new ArrayList<>();
         boolean isUnion = query.text("setop_type").startsWith("UNION");
@@ -150,7 +151,7 @@ final class SqlRewriter {
         List<Node> items = new ArrayList<>();
         for (int i = 0; part.inOrder() && i < part.members().size(); i++) {
             Member column = part.members().get(i);
-            Node item = SqlEdits.columnAt(i);
+            Node item = SqlTreeEditor.columnAt(i);
             if (isText(column.type())
                     && (byName ? result.member(column.name()) : result.at(i)) instanceof IdBytes(int digits)) {
                 item.put("alias", spelling(column.name(), parts.get(index)));
@@ -159,7 +160,7 @@ final class SqlRewriter {
             items.add(item);
         }
         if (edits.count() > before) {
-            parts.set(index, SqlEdits.select(items, SqlEdits.table(parts.get(index), List.of())));
+            parts.set(index, SqlTreeEditor.select(items, SqlTreeEditor.table(parts.get(index), List.of())));
             edits.put(operation, "children", parts);
         }
     }
@@ -173,15 +174,15 @@ final class SqlRewriter {
                 .orElse(name);
     }
 
-    private Row select(Node query, SqlScope outer) throws SQLException, QueryFailedException {
-        SqlScope scope = outer.reading(tables(query.node("from_table"), outer));
+    private Row select(Node query, SqlNameScope outer) throws SQLException, QueryFailedException {
+        SqlNameScope scope = outer.reading(tables(query.node("from_table"), outer));
         List<Member> columns = new ArrayList<>();
         boolean inOrder = true;
         for (Node item : query.nodes("select_list")) {
             Row ofItem = item.text("class").equals("STAR") ? star(item, query, scope) : item(item, scope);
             columns.addAll(ofItem.members());
             inOrder &= ofItem.inOrder();
-            SqlColumns.checkWidth(new Row(columns, inOrder));
+            SqlStarColumnFinder.checkWidth(new Row(columns, inOrder));
         }
         expressions.visit(query.get("where_clause"), scope);
         expressions.visit(query.get("group_expressions"), scope);
@@ -192,14 +193,14 @@ final class SqlRewriter {
     }
 
     /// Rewrites one expression of a `select`. Its column keeps the name that it would have had without the rewriter.
-    private Row item(Node item, SqlScope scope) throws SQLException, QueryFailedException {
+    private Row item(Node item, SqlNameScope scope) throws SQLException, QueryFailedException {
         Node original = SqlTree.copy(item);
         int before = edits.count();
         SqlType type = expressions.expression(item, scope);
-        if (SqlEdits.isCall(item, "unnest") && type instanceof Row struct && spreads(item)) {
+        if (SqlTreeEditor.isCall(item, "unnest") && type instanceof Row struct && spreads(item)) {
             return new Row(struct.members(), false);
         }
-        Optional<Row> repeated = SqlColumns.ofRepeated(item, scope, comparisons::typeOf);
+        Optional<Row> repeated = SqlStarColumnFinder.ofRepeated(item, scope, comparisons::typeOf);
         if (repeated.isPresent()) {
             return repeated.get();
         }
@@ -219,13 +220,13 @@ final class SqlRewriter {
 
     /// Whether a call of `unnest` makes a column of each member of its structs.
     private boolean spreads(Node unnest) {
-        List<Node> arguments = SqlEdits.arguments(unnest);
+        List<Node> arguments = SqlTreeEditor.arguments(unnest);
         return arguments.size() > 1 || comparisons.typeOf(arguments.getFirst()) instanceof Row;
     }
 
-    private Row star(Node star, Node query, SqlScope scope) throws SQLException, QueryFailedException {
+    private Row star(Node star, Node query, SqlNameScope scope) throws SQLException, QueryFailedException {
         expressions.visit(star.get("replace_list"), scope);
-        Row columns = SqlColumns.ofStar(star, scope, comparisons::typeOf);
+        Row columns = SqlStarColumnFinder.ofStar(star, scope, comparisons::typeOf);
         boolean isMerged = star.text("relation_name").isEmpty() && merges(query.node("from_table"));
         return new Row(columns.members(), columns.inOrder() && !isMerged);
     }
@@ -241,7 +242,7 @@ final class SqlRewriter {
     }
 
     /// Rewrites a part of `from`, and returns its tables.
-    private List<Table> tables(Node from, SqlScope scope) throws SQLException, QueryFailedException {
+    private List<Table> tables(Node from, SqlNameScope scope) throws SQLException, QueryFailedException {
         if (from.text("type").equals("JOIN")) {
             List<Table> tables = new ArrayList<>(tables(from.node("left"), scope));
             List<Table> right = tables(from.node("right"), scope.reading(tables));
@@ -263,7 +264,7 @@ final class SqlRewriter {
                 .filter(column -> right.stream()
                         .flatMap(table -> table.columns().find(column.name()).stream())
                         .anyMatch(type -> isTextAndOther(type, column.type())))
-                .map(column -> OneLine.of(column.name()))
+                .map(column -> OneLineText.of(column.name()))
                 .forEach(name -> comparisons.warn("`using` or `natural` joins the text " + name + " to a number, a time"
                         + " or an id, which can round the text, ignore its offset or miss the id; write"
                         + " `a join b on a." + name + " = b." + name + "`"));
@@ -277,7 +278,7 @@ final class SqlRewriter {
         return type == Plain.TEXT || type instanceof IdText;
     }
 
-    private Row columns(Node table, SqlScope scope) throws SQLException, QueryFailedException {
+    private Row columns(Node table, SqlNameScope scope) throws SQLException, QueryFailedException {
         return switch (table.text("type")) {
             case "BASE_TABLE" -> scope.findCommonTable(table.text("table_name"))
                     .or(() -> SqlTree.viewOf(table).map(SqlType::of))
@@ -286,10 +287,10 @@ final class SqlRewriter {
             case "TABLE_FUNCTION" -> tableFunction(table, scope);
             case "EXPRESSION_LIST" -> values(table, scope);
             case "PIVOT" -> {
-                SqlScope inside = scope.reading(tables(table.node("source"), scope));
+                SqlNameScope inside = scope.reading(tables(table.node("source"), scope));
                 expressions.visit(table.with("source", null), inside);
                 readPivotIds(table);
-                yield SqlColumns.ofPivot(table, inside, comparisons::typeOf);
+                yield SqlStarColumnFinder.ofPivot(table, inside, comparisons::typeOf);
             }
             case "SHOW_REF" -> {
                 query(table.node("query"), scope);
@@ -306,18 +307,19 @@ final class SqlRewriter {
             boolean isId = columns.size() == 1 && comparisons.commonType(columns) instanceof IdBytes;
             for (Node entry : key.nodes("entries")) {
                 Node value = entry.node("star_expr");
-                if (isId && SqlEdits.isText(value)) {
-                    entry.put("alias", entry.text("alias").isEmpty() ? SqlEdits.literal(value) : entry.text("alias"));
+                if (isId && SqlTreeEditor.isText(value)) {
+                    entry.put("alias",
+                            entry.text("alias").isEmpty() ? SqlTreeEditor.literal(value) : entry.text("alias"));
                     comparisons.compare("COMPARE_EQUAL", List.of(columns.getFirst(), value));
                 }
             }
         }
     }
 
-    private Row tableFunction(Node table, SqlScope scope) throws SQLException, QueryFailedException {
+    private Row tableFunction(Node table, SqlNameScope scope) throws SQLException, QueryFailedException {
         Node function = table.node("function");
         SqlType result = expressions.expression(function, scope);
-        SqlType type = SqlEdits.isCall(function, "unnest") ? result : result.item();
+        SqlType type = SqlTreeEditor.isCall(function, "unnest") ? result : result.item();
         List<Member> columns = new ArrayList<>(List.of(new Member(function.text("function_name"), type)));
         if (table.text("with_ordinality").equals("WITH_ORDINALITY")) {
             columns.add(new Member("ordinality", Plain.NUMBER));
@@ -330,7 +332,7 @@ final class SqlRewriter {
         return new Row(columns, !hasTwoNames);
     }
 
-    private Row values(Node table, SqlScope scope) throws SQLException, QueryFailedException {
+    private Row values(Node table, SqlNameScope scope) throws SQLException, QueryFailedException {
         expressions.visit(table.get("values"), scope);
         List<List<Node>> byColumn = new ArrayList<>();
         for (Object row : table.get("values") instanceof List<?> rows ? rows : List.of()) {

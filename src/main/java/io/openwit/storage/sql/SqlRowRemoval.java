@@ -3,12 +3,12 @@ package io.openwit.storage.sql;
 import static io.openwit.storage.sql.DuckDbEngine.text;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.storage.files.OneLine;
+import io.openwit.storage.files.OneLineText;
 import io.openwit.storage.files.ParquetFile;
+import io.openwit.storage.parquet.LakeTableColumn;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.parquet.ParquetSchema;
 import io.openwit.storage.parquet.RowRemoval;
-import io.openwit.storage.parquet.TableColumn;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -78,7 +78,7 @@ public record SqlRowRemoval(Disk disk, Path directory) implements RowRemoval {
         try (Statement statement = engine.createStatement()) {
             statement.execute("create table gone (tenant varchar, batch_id varchar)");
             // A delete file has other columns.
-            if (!columns.containsAll(List.of(TableColumn.TENANT, ParquetSchema.BATCH_ID))) {
+            if (!columns.containsAll(List.of(LakeTableColumn.TENANT, ParquetSchema.BATCH_ID))) {
                 return one;
             }
             try (ResultSet row = statement.executeQuery("select distinct tenant, batch_id from " + rowsOf(file)
@@ -137,6 +137,6 @@ public record SqlRowRemoval(Disk disk, Path directory) implements RowRemoval {
     }
 
     private static IOException failure(Path file, SQLException e) {
-        return new IOException(file + ": " + OneLine.of(e), e);
+        return new IOException(file + ": " + OneLineText.of(e), e);
     }
 }

@@ -1,7 +1,7 @@
 package io.openwit.storage.sql;
 
 import io.openwit.base.model.Signal;
-import io.openwit.base.postgres.Sql;
+import io.openwit.base.postgres.SqlWithParameters;
 import io.openwit.storage.sql.SqlTree.Node;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -27,7 +27,7 @@ record SqlStatement(
         Set<Signal> views,
         String text,
         Set<String> localTimes,
-        TimeFilters times,
+        SqlTimeFilterFinder times,
         Optional<String> comparisonWarning) {
     /// The parser returns no syntax tree for EXPLAIN, so the guard checks the query that follows it. EXPLAIN ANALYZE is
     /// rejected.
@@ -48,7 +48,7 @@ record SqlStatement(
         SqlRewriter rewriter = new SqlRewriter(expression -> nameOf(connection, expression));
         Set<String> localTimes =
                 rewriter.rewrite(tree.nodes("statements").getFirst().node("node"));
-        TimeFilters times = TimeFilters.of(tree);
+        SqlTimeFilterFinder times = SqlTimeFilterFinder.of(tree);
         if (!rewriter.hasChanged()) {
             return new SqlStatement(views, sql, localTimes, times, rewriter.warning());
         }
@@ -101,17 +101,18 @@ record SqlStatement(
     }
 
     private static Node select(List<Node> expressions) {
-        Node query = SqlEdits.select(expressions, Node.of("type", "EMPTY"));
+        Node query = SqlTreeEditor.select(expressions, Node.of("type", "EMPTY"));
         return Node.of("statements", List.of(Node.of("node", query)));
     }
 
     private static Node parse(DuckDBConnection connection, String sql) throws SQLException, QueryFailedException {
         return SqlTree.parse(
-                Sql.of(connection, "select json_serialize_sql(?::varchar)", sql).one(row -> row.getString(1)));
+                SqlWithParameters.of(connection, "select json_serialize_sql(?::varchar)", sql)
+                        .one(row -> row.getString(1)));
     }
 
     private static String write(DuckDBConnection connection, Node tree) throws SQLException {
-        return Sql.of(connection, "select json_deserialize_sql(?::json)", SqlTree.write(tree))
+        return SqlWithParameters.of(connection, "select json_deserialize_sql(?::json)", SqlTree.write(tree))
                 .one(row -> row.getString(1));
     }
 }

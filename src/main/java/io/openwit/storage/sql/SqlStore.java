@@ -11,14 +11,14 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.natives.NativeLoadFailure;
-import io.openwit.base.postgres.Sql;
+import io.openwit.base.postgres.SqlWithParameters;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.config.StorageSettings;
-import io.openwit.storage.files.DiskStore;
-import io.openwit.storage.files.OneLine;
-import io.openwit.storage.files.TaskResult;
+import io.openwit.storage.files.OneLineText;
+import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.TaskWaiter;
 import io.openwit.storage.sql.QueryFailedException.Reason;
 import java.io.IOException;
 import java.sql.ResultSet;
@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Runs SQL over the Parquet files and the staging files. Thread-safe.
 ///
-/// Each query reads one set of [QuerySources], and so sees each row once.
+/// Each query reads one set of [QueryInputFiles], and so sees each row once.
 public final class SqlStore implements SqlQuery, AutoCloseable {
     private static final Logger LOG = Logger.getLogger(SqlStore.class.getName());
     /// Maximum length of a statement. The engine's parser recurses without a limit, and a stack overflow ends the
@@ -66,10 +66,10 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     private static final String OK = "ok";
     private static final String ABORTED = "aborted";
 
-    private final DiskStore store;
+    private final StorageState store;
     private final Metrics metrics;
     private final StagedRowCopies copies;
-    private final Optional<QuerySources.Finder> lake;
+    private final Optional<QueryInputFiles.Finder> lake;
     private final StorageConfig config;
     private final Clocks clocks;
     private final BufferAllocator allocator;
@@ -84,7 +84,8 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
 
     /// @param lake has the rows in place of the Parquet files of the store
     public SqlStore(
-            DiskStore store, StagedRowCopies copies, Optional<QuerySources.Finder> lake, BufferAllocator allocator,
+            StorageState store, StagedRowCopies copies, Optional<QueryInputFiles.Finder> lake,
+            BufferAllocator allocator,
             Thread.Builder.OfPlatform threads) {
         this.lake = lake;
         this.store = store;
@@ -129,7 +130,8 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     }
 
     @Override
-    public void query(String sql, VisibleTenants visible, RowSink sink) throws QueryFailedException, IOException {
+    public void query(String sql, VisibleTenants visible, QueryResultSink sink)
+            throws QueryFailedException, IOException {
         long began = clocks.monotonicNanos();
         String result = label(FAILED);
         try {
@@ -151,7 +153,8 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         return reason.name().toLowerCase(Locale.ROOT);
     }
 
-    private void runInTurn(String sql, VisibleTenants visible, RowSink sink) throws QueryFailedException, IOException {
+    private void runInTurn(String sql, VisibleTenants visible, QueryResultSink sink)
+            throws QueryFailedException, IOException {
         if (sql.length() > MAX_SQL_CHARS) {
             throw new QueryFailedException(INVALID, "the statement has more than " + MAX_SQL_CHARS + " characters");
         }
@@ -176,7 +179,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     }
 
     /// @param hasFailed whether the statement runs again, only to find out why it has failed
-    private void run(DuckDbEngine current, String sql, VisibleTenants visible, long deadline, RowSink sink,
+    private void run(DuckDbEngine current, String sql, VisibleTenants visible, long deadline, QueryResultSink sink,
             boolean hasFailed)
             throws QueryFailedException, IOException {
         try {
@@ -188,12 +191,12 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
                 Map<Signal, QueryTimeRange> limited = statement.needed(connection);
                 statement.views()
                         .forEach(signal -> needed.put(signal, limited.getOrDefault(signal, QueryTimeRange.ALL)));
-                try (QuerySources snapshot = sourcesOf(statement, new QueryScope(needed, visible, deadline))) {
+                try (QueryInputFiles snapshot = sourcesOf(statement, new QueryScope(needed, visible, deadline))) {
                     try {
                         for (Map.Entry<Signal, QueryTimeRange> view : needed.entrySet()) {
                             Signal signal = view.getKey();
                             List<String> queries = snapshot.queries(current.rows(signal), signal, view.getValue());
-                            Sql.execute(connection, current.viewStatement(signal, queries));
+                            SqlWithParameters.execute(connection, current.viewStatement(signal, queries));
                         }
                         if (hasFailed) {
                             long nanosLeft = deadline - clocks.monotonicNanos();
@@ -216,7 +219,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         }
     }
 
-    private QuerySources sourcesOf(SqlStatement statement, QueryScope scope) throws QueryFailedException {
+    private QueryInputFiles sourcesOf(SqlStatement statement, QueryScope scope) throws QueryFailedException {
         if (lake.isEmpty()) {
             return QuerySnapshot.take(store, copies, scope);
         }
@@ -226,7 +229,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         return lake.get().take(hidesFiles || statement.isDescribe() ? nothing : scope);
     }
 
-    private static void findDamage(QuerySources snapshot, SQLException e) throws QueryFailedException {
+    private static void findDamage(QueryInputFiles snapshot, SQLException e) throws QueryFailedException {
         String message = String.valueOf(e.getMessage());
         if (READ_ERROR.matcher(message).find()) {
             snapshot.findDamage(message);
@@ -265,7 +268,8 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
     }
 
     private void answer(
-            DuckDBConnection connection, SqlStatement query, QuerySources snapshot, long deadline, RowSink sink)
+            DuckDBConnection connection, SqlStatement query, QueryInputFiles snapshot, long deadline,
+            QueryResultSink sink)
             throws SQLException, IOException, QueryFailedException {
         try (Statement statement = connection.createStatement()) {
             long nanosLeft = deadline - clocks.monotonicNanos();
@@ -276,7 +280,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
                 if (!warnings.isEmpty()) {
                     sink.warning(String.join("; and ", warnings));
                 }
-                ResultRows rows = new ResultRows(allocator, result, query.localTimes());
+                QueryResultConverter rows = new QueryResultConverter(allocator, result, query.localTimes());
                 long most = config.get(StorageSettings.STORAGE_SQL_ROWS);
                 if (rows.copyTo(sink, most, () -> clocks.monotonicNanos() > deadline) > most) {
                     throw new QueryFailedException(TOO_LARGE, "the result has more than " + most + " rows; use LIMIT");
@@ -287,7 +291,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
 
     private QueryFailedException failed(SQLException e, long deadline) {
         // A tenant must not learn where the server keeps its files.
-        String message = OneLine.of(String.valueOf(e.getMessage()).replace(store.layout.root() + "/", ""));
+        String message = OneLineText.of(String.valueOf(e.getMessage()).replace(store.layout.root() + "/", ""));
         if (clocks.monotonicNanos() > deadline || message.startsWith("INTERRUPT")) {
             return new QueryFailedException(
                     TOO_LARGE,
@@ -317,7 +321,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
         if (!DuckDbEngine.isFatal(cause) || engine != lost || closed) {
             return;
         }
-        LOG.log(Level.WARNING, "SQL engine replaced: cause={0}", OneLine.of(cause));
+        LOG.log(Level.WARNING, "SQL engine replaced: cause={0}", OneLineText.of(cause));
         try {
             engine = DuckDbEngine.open(config, store.layout.parquet(), store.layout.temporary());
             lost.close();
@@ -358,7 +362,7 @@ public final class SqlStore implements SqlQuery, AutoCloseable {
             Thread thread = threads.newThread(task);
             thread.start();
             awaitEnd(thread);
-            return TaskResult.await(task, QueryFailedException.class);
+            return TaskWaiter.await(task, QueryFailedException.class);
         }
 
         /// Waits even after an interrupt, because the query uses the caller's slot and sink until it ends.

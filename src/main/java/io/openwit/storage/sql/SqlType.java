@@ -3,7 +3,7 @@ package io.openwit.storage.sql;
 import static io.openwit.storage.sql.SqlTree.folded;
 
 import io.openwit.base.model.Signal;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -98,7 +98,7 @@ sealed interface SqlType {
 
     /// The columns of a view.
     static Row of(Signal signal) {
-        List<Member> columns = new ArrayList<>(row(Schemas.of(signal).getFields()).members());
+        List<Member> columns = new ArrayList<>(row(ArrowSchemas.of(signal).getFields()).members());
         columns.add(new Member("batch_id", Plain.TEXT));
         if (signal == Signal.LOGS) {
             columns.add(new Member(ParquetViewQueries.EVENT_TIME, Plain.UTC));

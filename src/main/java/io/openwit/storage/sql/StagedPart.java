@@ -1,7 +1,7 @@
 package io.openwit.storage.sql;
 
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.BatchOrigin;
+import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.Signal;
 import io.openwit.storage.files.StagedBatch;
 import io.openwit.storage.parquet.FileTimes;
@@ -17,14 +17,14 @@ import java.util.stream.Stream;
 /// A Parquet file on this node with staged batches of this or another storage node.
 public record StagedPart(Signal signal, Path file, FileTimes times, List<Named> batches) {
     /// A batch, by its names.
-    public record Named(BatchId id, Optional<BatchOrigin> origin) {
+    public record Named(BatchId id, Optional<GatewayBatchName> origin) {
         /// The names whose claim makes the batch superfluous.
         public Stream<BatchId> rivals() {
-            return Stream.concat(Stream.of(id), origin.map(BatchOrigin::name).stream());
+            return Stream.concat(Stream.of(id), origin.map(GatewayBatchName::name).stream());
         }
 
         private boolean isWhole() {
-            return origin.map(BatchOrigin::isWhole).orElse(true);
+            return origin.map(GatewayBatchName::isWhole).orElse(true);
         }
     }
 

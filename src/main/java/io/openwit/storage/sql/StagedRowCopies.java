@@ -10,18 +10,18 @@ import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.storage.files.BatchEncoder;
-import io.openwit.storage.files.BatchEncoder.Encoded;
 import io.openwit.storage.files.CrashLoopGuard;
 import io.openwit.storage.files.DayPartition;
-import io.openwit.storage.files.DiskStore;
-import io.openwit.storage.files.FileChecks;
+import io.openwit.storage.files.ParquetChecksumVerifier;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.files.StagedBatchParquetEncoder;
+import io.openwit.storage.files.StagedBatchParquetEncoder.Encoded;
 import io.openwit.storage.files.StagedRowReader;
 import io.openwit.storage.files.StagingFileSnapshot;
 import io.openwit.storage.files.StorageCatalogue;
 import io.openwit.storage.files.StorageLayout;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.parquet.FileTimes;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.parquet.ParquetSchema;
@@ -55,7 +55,7 @@ public final class StagedRowCopies implements AutoCloseable {
     private final Path temporary;
     private final Disk disk;
     private final StorageCatalogue catalogue;
-    private final FileChecks checks;
+    private final ParquetChecksumVerifier checks;
     private final CrashLoopGuard crashLoopGuard;
     private final Telemetry telemetry;
     private final InMemoryStagedCopies inMemory;
@@ -93,7 +93,7 @@ public final class StagedRowCopies implements AutoCloseable {
         }
     }
 
-    public StagedRowCopies(DiskStore store) {
+    public StagedRowCopies(StorageState store) {
         StorageLayout layout = store.layout;
         catalogue = store.catalogue;
         checks = store.checks;
@@ -252,9 +252,10 @@ public final class StagedRowCopies implements AutoCloseable {
     }
 
     /// Leaves out batches that cannot be written. The converter does the same, and raises the alarm.
-    private Optional<Encoded> encode(StagedRowReader staged, List<StagedBatch> batches, BatchEncoder.Target target)
+    private Optional<Encoded> encode(StagedRowReader staged, List<StagedBatch> batches,
+            StagedBatchParquetEncoder.Target target)
             throws IOException {
-        return new BatchEncoder(disk, inMemory::checkLimit)
+        return new StagedBatchParquetEncoder(disk, inMemory::checkLimit)
                 .write(target, ParquetSchema.of(batches.getFirst().signal()), staged, batches, (batch, cause) -> {});
     }
 

@@ -1,6 +1,6 @@
 package io.openwit.storage.sql;
 
-import io.openwit.base.postgres.Sql;
+import io.openwit.base.postgres.SqlWithParameters;
 import java.io.IOException;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -53,7 +53,7 @@ final class StreamedResult {
     static SQLException causeOfFailure(DuckDBConnection connection, SqlStatement query, long nanosLeft) {
         try {
             set(connection, false, nanosLeft);
-            Sql.execute(connection, "explain analyze " + query.text());
+            SqlWithParameters.execute(connection, "explain analyze " + query.text());
             return new SQLException("IO Error: the query failed, but not when it was repeated; try again");
         } catch (SQLException e) {
             return e;
@@ -70,7 +70,7 @@ final class StreamedResult {
     private static void set(DuckDBConnection connection, boolean isStreaming, long nanosLeft) throws SQLException {
         // At least 1, because 0 means no limit.
         long millis = Math.max(0, TimeUnit.NANOSECONDS.toMillis(nanosLeft)) + 1;
-        Sql.execute(connection, "set session " + STREAMING + " = " + isStreaming);
-        Sql.execute(connection, "set session " + MAX_MILLIS + " = " + millis);
+        SqlWithParameters.execute(connection, "set session " + STREAMING + " = " + isStreaming);
+        SqlWithParameters.execute(connection, "set session " + MAX_MILLIS + " = " + millis);
     }
 }

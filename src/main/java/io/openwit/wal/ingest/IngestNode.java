@@ -44,8 +44,8 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
     private final Wal wal;
     private final Deduplicator deduplicator;
     private final WriteQueue queue;
-    private final TenantBacklog backlog;
-    private final ThrottleWatch throttles;
+    private final TenantWalShares backlog;
+    private final IngestThrottleAlarms throttles;
     private final WriteLoop writeLoop;
     private final FingerprintKey fingerprintKey;
     private final Telemetry telemetry;
@@ -127,8 +127,8 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
         fencing = new Fencing(clocks);
         copy = new WalCopyBarrier(fencing, clocks, telemetry.metrics());
         queue = new WriteQueue(clocks, telemetry);
-        backlog = new TenantBacklog(wal, clocks);
-        throttles = new ThrottleWatch(wal, backlog, clocks, telemetry.alarms());
+        backlog = new TenantWalShares(wal, clocks);
+        throttles = new IngestThrottleAlarms(wal, backlog, clocks, telemetry.alarms());
         writeLoop = new WriteLoop(wal, deduplicator, queue, backlog, throttles, fencing, clocks, telemetry, onPoison);
         String opened = "ingest node opened: node={0} epoch={1} sync_on_write={2} dedup_bytes_when_full={3}";
         LOG.log(Level.INFO, opened, new Object[] {

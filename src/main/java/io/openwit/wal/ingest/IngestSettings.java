@@ -1,17 +1,17 @@
 package io.openwit.wal.ingest;
 
-import static io.openwit.base.keys.ValueType.BOOLEAN;
-import static io.openwit.base.keys.ValueType.GIB;
-import static io.openwit.base.keys.ValueType.MIB;
-import static io.openwit.base.keys.ValueType.TIB;
-import static io.openwit.base.keys.ValueType.integer;
-import static io.openwit.base.keys.ValueType.optional;
-import static io.openwit.base.keys.ValueType.size;
+import static io.openwit.base.keys.ConfigValueType.BOOLEAN;
+import static io.openwit.base.keys.ConfigValueType.GIB;
+import static io.openwit.base.keys.ConfigValueType.MIB;
+import static io.openwit.base.keys.ConfigValueType.TIB;
+import static io.openwit.base.keys.ConfigValueType.integer;
+import static io.openwit.base.keys.ConfigValueType.optional;
+import static io.openwit.base.keys.ConfigValueType.size;
 import static io.openwit.base.objects.ObjectSettings.OBJECT_URL;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.KeySection;
+import io.openwit.base.keys.ConfigKeySection;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.ObjectUrl;
@@ -26,7 +26,7 @@ import java.util.Optional;
 
 /// The keys for the dedup windows and the short-term WAL.
 public final class IngestSettings {
-    public static final KeySection DEDUP = new KeySection();
+    public static final ConfigKeySection DEDUP = new ConfigKeySection();
 
     public static final ConfigKey<Boolean> DEDUP_ENABLED = DEDUP.key(
             "processing.dedup_enabled", BOOLEAN, true, "whether duplicate rows and requests are dropped");
@@ -48,7 +48,7 @@ public final class IngestSettings {
             "processing.dedup.tenants.<tenant>.enabled", BOOLEAN, true,
             "overrides processing.dedup_enabled for single tenants, such as {acme: {enabled: false}}");
 
-    public static final KeySection WAL = new KeySection();
+    public static final ConfigKeySection WAL = new ConfigKeySection();
 
     public static final ConfigKey<Boolean> WAL_SYNC = WAL.key(
             "processing.wal.sync_on_write", BOOLEAN, true,

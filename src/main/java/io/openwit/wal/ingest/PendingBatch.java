@@ -6,7 +6,7 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.BatchTrace;
-import io.openwit.base.telemetry.Spans;
+import io.openwit.base.telemetry.SpanSampler;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
@@ -67,7 +67,7 @@ final class PendingBatch {
     }
 
     /// The trace of the batch. It knows the batch's id if the batch was appended.
-    BatchTrace trace(Spans spans) {
+    BatchTrace trace(SpanSampler spans) {
         return trace == null ? spans.batch(batch.header(), null) : trace;
     }
 

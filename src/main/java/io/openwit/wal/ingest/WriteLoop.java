@@ -11,11 +11,11 @@ import io.openwit.base.stepper.Stepper;
 import io.openwit.base.stepper.Wakeup;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.BatchTrace;
-import io.openwit.base.telemetry.LoopTimes.State;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.SpanAttribute;
 import io.openwit.base.telemetry.Stage;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.base.telemetry.ThreadLoopTimes.State;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalClock;
 import io.openwit.wal.WalFullException;
@@ -41,8 +41,8 @@ final class WriteLoop implements Stepper {
     private final Wal wal;
     private final Deduplicator deduplicator;
     private final WriteQueue queue;
-    private final TenantBacklog backlog;
-    private final ThrottleWatch throttles;
+    private final TenantWalShares backlog;
+    private final IngestThrottleAlarms throttles;
     private final Fencing fencing;
     private final Clocks clocks;
     private final Telemetry telemetry;
@@ -66,8 +66,8 @@ final class WriteLoop implements Stepper {
             Wal wal,
             Deduplicator deduplicator,
             WriteQueue queue,
-            TenantBacklog backlog,
-            ThrottleWatch throttles,
+            TenantWalShares backlog,
+            IngestThrottleAlarms throttles,
             Fencing fencing,
             Clocks clocks,
             Telemetry telemetry,

@@ -62,9 +62,9 @@ final class DuplicateLookupStream extends ClientCall.Listener<AppendResponse> im
     /// @param node the node's address, for the log
     static DuplicateLookupStream start(Channel channel, Metadata headers, String node) {
         ClientCall<BatchHeader, AppendResponse> call = channel.newCall(
-                BulkMethod.LOOKUPS_CLIENT, CallOptions.DEFAULT.withMaxInboundMessageSize(MAX_RESPONSE_BYTES));
+                IngestGrpcMethods.LOOKUPS_CLIENT, CallOptions.DEFAULT.withMaxInboundMessageSize(MAX_RESPONSE_BYTES));
         DuplicateLookupStream stream = new DuplicateLookupStream(call, node);
-        call.start(stream, BulkMethod.copy(headers));
+        call.start(stream, IngestGrpcMethods.copy(headers));
         call.request(1);
         return stream;
     }

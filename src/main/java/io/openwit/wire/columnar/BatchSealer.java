@@ -6,9 +6,9 @@ import com.github.luben.zstd.Zstd;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.wire.columnar.bytes.Bytes;
-import io.openwit.wire.columnar.bytes.Ints;
+import io.openwit.wire.columnar.bytes.IntArrayList;
 import io.openwit.wire.columnar.bytes.LittleEndian;
-import io.openwit.wire.columnar.bytes.Longs;
+import io.openwit.wire.columnar.bytes.LongArrayList;
 import io.openwit.wire.columnar.codec.Lz4Frame;
 import java.nio.ByteBuffer;
 import java.nio.IntBuffer;
@@ -56,7 +56,7 @@ public final class BatchSealer {
     /// each message where it ends in both.
     private final Bytes heads = new Bytes(16 << 10);
     private final Bytes bodies = new Bytes(64 << 10);
-    private final Ints ends = new Ints(64);
+    private final IntArrayList ends = new IntArrayList(64);
 
     /// Where the body of the open message begins in [#bodies].
     private int bodyAt;
@@ -67,7 +67,7 @@ public final class BatchSealer {
     private LongBuffer scratchLongs = LongBuffer.allocate(0);
 
     final RepeatedValueWriter repeatedValueWriter = new RepeatedValueWriter(this);
-    private final MessageMetadata metadata;
+    private final ArrowMessageMetadata metadata;
     private final IncompressibleBuffers incompressible = new IncompressibleBuffers();
 
     /// Number of buffers in the open batch, without those of [#noBuffer].
@@ -86,7 +86,7 @@ public final class BatchSealer {
     public BatchSealer(Codec codec, IntFunction<byte[]> memory) {
         this.codec = codec;
         this.memory = memory;
-        metadata = new MessageMetadata(codec);
+        metadata = new ArrowMessageMetadata(codec);
     }
 
     /// Begins a batch that is compressed without regard to earlier ones.
@@ -111,7 +111,7 @@ public final class BatchSealer {
     }
 
     /// Adds a copy of the next buffer to the message.
-    void buffer(Ints values) {
+    void buffer(IntArrayList values) {
         int period = mayRepeat(values.size, Integer.BYTES) ? values.period(MAX_PERIOD) : 0;
         int copied = period == 0 ? values.size : period + Lz4Frame.LAST_LITERALS / Integer.BYTES;
         scratchFor(copied * Integer.BYTES);
@@ -119,7 +119,7 @@ public final class BatchSealer {
         bufferOfScratch(period * Integer.BYTES, values.size * Integer.BYTES);
     }
 
-    void buffer(Longs values) {
+    void buffer(LongArrayList values) {
         int period = mayRepeat(values.size, Long.BYTES) && values.areEqual() ? 1 : 0;
         int copied = period == 0 ? values.size : period + Lz4Frame.LAST_LITERALS / Long.BYTES;
         scratchFor(copied * Long.BYTES);

@@ -28,7 +28,7 @@ public abstract sealed class Column
     final ValidityBitmap validity = new ValidityBitmap();
     int count;
 
-    /// Has runs only in the columns of [Columns#repeated].
+    /// Has runs only in the columns of [BatchColumns#repeated].
     RepeatedValues repeats = new RepeatedValues();
 
     /// Number of values, including nulls, but without the copies of repeated values.

@@ -1,6 +1,6 @@
 package io.openwit.wire.columnar;
 
-import io.openwit.wire.columnar.bytes.Ints;
+import io.openwit.wire.columnar.bytes.IntArrayList;
 import io.openwit.wire.columnar.bytes.Slice;
 import java.util.List;
 import org.apache.arrow.vector.types.pojo.ArrowType;
@@ -14,7 +14,7 @@ public final class DictColumn extends Column {
     public static final int NULL = -1;
 
     final Dictionary dictionary;
-    final Ints indices = new Ints(256);
+    final IntArrayList indices = new IntArrayList(256);
 
     /// Indices of the block that is being appended.
     private final int[] numbers = new int[BLOCK];

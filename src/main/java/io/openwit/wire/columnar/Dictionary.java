@@ -1,9 +1,9 @@
 package io.openwit.wire.columnar;
 
 import io.openwit.wire.columnar.bytes.Bytes;
-import io.openwit.wire.columnar.bytes.Ints;
+import io.openwit.wire.columnar.bytes.IntArrayList;
 import io.openwit.wire.columnar.bytes.LittleEndian;
-import io.openwit.wire.columnar.bytes.Longs;
+import io.openwit.wire.columnar.bytes.LongArrayList;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.columnar.bytes.Utf8;
 import java.util.Arrays;
@@ -42,7 +42,7 @@ public final class Dictionary {
     private final Bytes texts = new Bytes(1024);
 
     /// Where each text begins, and the end of the last one.
-    private final Ints offsets = new Ints(257);
+    private final IntArrayList offsets = new IntArrayList(257);
 
     /// Each slot has the hash of a text in its upper half and the number in its lower half, or is [#FREE].
     private long[] slots = new long[256];
@@ -50,10 +50,10 @@ public final class Dictionary {
     private int taken;
 
     /// For each entry with a slot: its first and last eight bytes, as in [DictionaryKeys].
-    private final Longs words = new Longs(512);
+    private final LongArrayList words = new LongArrayList(512);
 
     /// For each entry: its hash, or [#NO_SLOT].
-    private final Ints hashes = new Ints(256);
+    private final IntArrayList hashes = new IntArrayList(256);
 
     private int mark;
     private long version = VERSIONS.incrementAndGet();

@@ -1,7 +1,7 @@
 package io.openwit.wire.columnar;
 
 import io.openwit.wire.columnar.bytes.LittleEndian;
-import io.openwit.wire.columnar.bytes.Longs;
+import io.openwit.wire.columnar.bytes.LongArrayList;
 import io.openwit.wire.columnar.bytes.Slice;
 import java.util.Arrays;
 import org.apache.arrow.vector.types.pojo.ArrowType;
@@ -12,7 +12,7 @@ public final class FixedColumn extends Column {
     private final int width;
 
     /// The bytes of the values, in words of eight.
-    private final Longs values = new Longs(512);
+    private final LongArrayList values = new LongArrayList(512);
 
     private final int words;
 

@@ -1,13 +1,13 @@
 package io.openwit.wire.columnar;
 
-import io.openwit.wire.columnar.bytes.Ints;
+import io.openwit.wire.columnar.bytes.IntArrayList;
 import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.apache.arrow.vector.types.pojo.Field;
 
 /// A column of 32-bit integers, signed or unsigned.
 public final class IntColumn extends Column {
     private final boolean signed;
-    private final Ints values = new Ints(256);
+    private final IntArrayList values = new IntArrayList(256);
 
     IntColumn(boolean signed) {
         this.signed = signed;

@@ -1,6 +1,6 @@
 package io.openwit.wire.columnar;
 
-import io.openwit.wire.columnar.bytes.Ints;
+import io.openwit.wire.columnar.bytes.IntArrayList;
 import java.util.List;
 import org.apache.arrow.vector.complex.ListVector;
 import org.apache.arrow.vector.types.pojo.ArrowType;
@@ -9,7 +9,7 @@ import org.apache.arrow.vector.types.pojo.FieldType;
 
 /// A column of lists. Append elements to [#elements], then close the list with [#append].
 public final class ListColumn<C extends Column> extends Column {
-    private final Ints offsets = new Ints(256);
+    private final IntArrayList offsets = new IntArrayList(256);
     private final C elements;
 
     ListColumn(C elements) {

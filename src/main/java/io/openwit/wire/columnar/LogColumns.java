@@ -3,7 +3,7 @@ package io.openwit.wire.columnar;
 import io.openwit.base.model.Signal;
 
 /// The columns of log records, in the order of the schema `logs.v1`.
-public final class LogColumns extends Columns {
+public final class LogColumns extends BatchColumns {
     public final LongColumn time = add(
             "time", LongColumn.times(),
             "When the event happened; null if the record does not say.");
@@ -47,14 +47,14 @@ public final class LogColumns extends Columns {
     public final DictColumn attributesTypes = add(
             "attributes_types", dict(),
             "The type letter of each entry of `attributes`, in the order of its entries.");
-    private final EnvelopeColumns envelope = new EnvelopeColumns(this, serviceName);
+    private final ResourceScopeColumns envelope = new ResourceScopeColumns(this, serviceName);
 
     LogColumns() {
         super(Signal.LOGS);
     }
 
     @Override
-    public EnvelopeColumns envelope() {
+    public ResourceScopeColumns envelope() {
         return envelope;
     }
 }

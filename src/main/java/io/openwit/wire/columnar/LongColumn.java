@@ -1,6 +1,6 @@
 package io.openwit.wire.columnar;
 
-import io.openwit.wire.columnar.bytes.Longs;
+import io.openwit.wire.columnar.bytes.LongArrayList;
 import org.apache.arrow.vector.types.FloatingPointPrecision;
 import org.apache.arrow.vector.types.TimeUnit;
 import org.apache.arrow.vector.types.pojo.ArrowType;
@@ -9,7 +9,7 @@ import org.apache.arrow.vector.types.pojo.Field;
 /// A column of 64-bit values: signed or unsigned integers, doubles, or nanoseconds since 1970.
 public final class LongColumn extends Column {
     private final ArrowType type;
-    private final Longs values = new Longs(256);
+    private final LongArrayList values = new LongArrayList(256);
 
     private LongColumn(ArrowType type) {
         this.type = type;

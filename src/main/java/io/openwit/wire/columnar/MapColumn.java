@@ -1,6 +1,6 @@
 package io.openwit.wire.columnar;
 
-import io.openwit.wire.columnar.bytes.Ints;
+import io.openwit.wire.columnar.bytes.IntArrayList;
 import java.util.List;
 import org.apache.arrow.vector.complex.MapVector;
 import org.apache.arrow.vector.types.pojo.ArrowType;
@@ -15,7 +15,7 @@ public final class MapColumn extends Column {
     /// Stands for a value that is unset, until [#close].
     private static final int UNSET = -1;
 
-    private final Ints offsets = new Ints(256);
+    private final IntArrayList offsets = new IntArrayList(256);
     private final DictColumn keys;
     private final DictColumn values;
     private boolean anyUnset;

@@ -3,7 +3,7 @@ package io.openwit.wire.columnar;
 import io.openwit.base.model.Signal;
 
 /// The columns of metric data points, in the order of the schema `metrics.v1`.
-public final class PointColumns extends Columns {
+public final class PointColumns extends BatchColumns {
     public final DictColumn name = add(
             "name", dict(),
             "The name of the metric.");
@@ -96,7 +96,7 @@ public final class PointColumns extends Columns {
     public final DictColumn attributesTypes = add(
             "attributes_types", dict(),
             "The type letter of each entry of `attributes`, in the order of its entries.");
-    private final EnvelopeColumns envelope = new EnvelopeColumns(this, serviceName);
+    private final ResourceScopeColumns envelope = new ResourceScopeColumns(this, serviceName);
 
     private final RepeatedValues ofMetadata = repeated(metadata, metadataTypes, metadataDropped);
 
@@ -105,7 +105,7 @@ public final class PointColumns extends Columns {
     }
 
     @Override
-    public EnvelopeColumns envelope() {
+    public ResourceScopeColumns envelope() {
         return envelope;
     }
 

@@ -1,13 +1,13 @@
 package io.openwit.wire.columnar;
 
-import io.openwit.wire.columnar.bytes.Ints;
+import io.openwit.wire.columnar.bytes.IntArrayList;
 import org.jspecify.annotations.Nullable;
 
 /// Writes a column of 32-bit numbers to a [BatchSealer], with the copies that its [RepeatedValues] ask for. It reuses
 /// its memory from column to column. Not thread-safe.
 final class RepeatedValueWriter {
     private final BatchSealer out;
-    private final Ints numbers = new Ints(1024);
+    private final IntArrayList numbers = new IntArrayList(1024);
     private final ValidityBitmap validity = new ValidityBitmap();
 
     RepeatedValueWriter(BatchSealer out) {
@@ -17,7 +17,7 @@ final class RepeatedValueWriter {
     /// Writes the node, the validity and the numbers of a column.
     ///
     /// @param starts if the numbers are the entries of maps, and the maps are repeated: where each map begins
-    void layOut(Ints values, ValidityBitmap present, RepeatedValues repeats, @Nullable Ints starts) {
+    void layOut(IntArrayList values, ValidityBitmap present, RepeatedValues repeats, @Nullable IntArrayList starts) {
         if (repeats.runs() == 0) {
             layOut(values.size, present, values);
             return;
@@ -37,7 +37,7 @@ final class RepeatedValueWriter {
         layOut(numbers.size, validity, numbers);
     }
 
-    private void append(Ints values, ValidityBitmap present, int from, int end) {
+    private void append(IntArrayList values, ValidityBitmap present, int from, int end) {
         int at = numbers.room(end - from);
         System.arraycopy(values.array, from, numbers.array, at, end - from);
         for (int i = from; i < end && present.nulls() > 0; i++) {
@@ -62,7 +62,7 @@ final class RepeatedValueWriter {
     /// Writes the node and the validity of a column of maps, where each map begins, and the end of the last one.
     ///
     /// @return number of entries, with those of the copies
-    int layOutMaps(Ints starts, ValidityBitmap present, RepeatedValues repeats) {
+    int layOutMaps(IntArrayList starts, ValidityBitmap present, RepeatedValues repeats) {
         if (repeats.runs() == 0) {
             layOut(starts.size - 1, present, starts);
             return starts.array[starts.size - 1];
@@ -87,7 +87,7 @@ final class RepeatedValueWriter {
         return ends[maps];
     }
 
-    private void layOut(int count, ValidityBitmap present, Ints buffer) {
+    private void layOut(int count, ValidityBitmap present, IntArrayList buffer) {
         present.layOut(count, out);
         out.buffer(buffer);
     }

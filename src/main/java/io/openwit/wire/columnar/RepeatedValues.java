@@ -1,6 +1,6 @@
 package io.openwit.wire.columnar;
 
-import io.openwit.wire.columnar.bytes.Ints;
+import io.openwit.wire.columnar.bytes.IntArrayList;
 
 /// Says which values of some columns stand for several rows, such as a resource. The columns hold such a value once,
 /// and its copies are made when the batch is sealed. Not thread-safe.
@@ -8,8 +8,8 @@ import io.openwit.wire.columnar.bytes.Ints;
 /// Design note: copies would be a third of the bytes of a batch's columns, and would push others out of the cache.
 final class RepeatedValues {
     /// For each run: the index of its value in the columns, and the number of copies that follow the value.
-    private final Ints indices = new Ints(16);
-    private final Ints copies = new Ints(16);
+    private final IntArrayList indices = new IntArrayList(16);
+    private final IntArrayList copies = new IntArrayList(16);
     private int allCopies;
 
     /// Gives further rows the last value of the columns.

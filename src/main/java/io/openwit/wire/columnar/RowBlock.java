@@ -48,9 +48,9 @@ public final class RowBlock {
         return bytes[row];
     }
 
-    /// Weight of a row in [Columns#partBytes].
+    /// Weight of a row in [BatchColumns#partBytes].
     public long weight(int row) {
-        return Columns.weight(bytes[row], entries[row]);
+        return BatchColumns.weight(bytes[row], entries[row]);
     }
 
     /// Moves a row to an earlier position, whose row is lost.

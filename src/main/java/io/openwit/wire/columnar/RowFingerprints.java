@@ -44,7 +44,7 @@ final class RowFingerprints {
     }
 
     /// Computes the fingerprint of the rows from `from` to before `to`, without a name.
-    SectionContent content(int from, int to, Fingerprint fingerprint) {
+    SectionFingerprint content(int from, int to, Fingerprint fingerprint) {
         fingerprint.reset();
         for (int row = from; row < to; row++) {
             fingerprint.add(highs[row], lows[row]);
@@ -53,7 +53,7 @@ final class RowFingerprints {
         long stateHigh = fingerprint.stateHigh();
         long stateLow = fingerprint.stateLow();
         fingerprint.add(0, 0);
-        return new SectionContent(from, to - from, fingerprint.high(), fingerprint.low(), stateHigh, stateLow);
+        return new SectionFingerprint(from, to - from, fingerprint.high(), fingerprint.low(), stateHigh, stateLow);
     }
 
     boolean allMatchAlone(int firstRow) {
@@ -80,7 +80,7 @@ final class RowFingerprints {
 
     /// Makes the fingerprints of equal rows from `firstRow` on different: mixes in the number of equal rows before. The
     /// first one does not change.
-    void tellApart(int firstRow, RowOrdinals ordinals) {
+    void tellApart(int firstRow, EqualRowNumbering ordinals) {
         for (int row = firstRow; row < count; row++) {
             int ordinal = ordinals.next(highs[row], lows[row]);
             if (ordinal > 0) {

@@ -3,7 +3,7 @@ package io.openwit.wire.columnar;
 import io.openwit.base.model.Signal;
 
 /// The columns of spans, in the order of the schema `traces.v1`.
-public final class SpanColumns extends Columns {
+public final class SpanColumns extends BatchColumns {
     public final FixedColumn traceId = addRequired(
             "trace_id", new FixedColumn(16),
             "The id of the trace, 16 bytes.");
@@ -57,14 +57,14 @@ public final class SpanColumns extends Columns {
     public final DictColumn attributesTypes = add(
             "attributes_types", dict(),
             "The type letter of each entry of `attributes`, in the order of its entries.");
-    private final EnvelopeColumns envelope = new EnvelopeColumns(this, serviceName);
+    private final ResourceScopeColumns envelope = new ResourceScopeColumns(this, serviceName);
 
     SpanColumns() {
         super(Signal.TRACES);
     }
 
     @Override
-    public EnvelopeColumns envelope() {
+    public ResourceScopeColumns envelope() {
         return envelope;
     }
 

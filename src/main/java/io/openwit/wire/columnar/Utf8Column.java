@@ -1,7 +1,7 @@
 package io.openwit.wire.columnar;
 
 import io.openwit.wire.columnar.bytes.Bytes;
-import io.openwit.wire.columnar.bytes.Ints;
+import io.openwit.wire.columnar.bytes.IntArrayList;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.columnar.bytes.Utf8;
 import org.apache.arrow.vector.types.pojo.ArrowType;
@@ -11,7 +11,7 @@ import org.apache.arrow.vector.types.pojo.Field;
 public final class Utf8Column extends Column {
     private final CorrectedTextCounter corrected;
     private final Bytes texts = new Bytes(4096);
-    private final Ints offsets = new Ints(256);
+    private final IntArrayList offsets = new IntArrayList(256);
 
     Utf8Column(CorrectedTextCounter corrected) {
         this.corrected = corrected;

@@ -5,19 +5,19 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.elasticsearch.ElasticsearchTranscoder.Action;
 import io.openwit.wire.encoding.ByteSink;
-import io.openwit.wire.encoding.JsonText;
+import io.openwit.wire.encoding.JsonTokenizer;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.OtlpTags.LogTag;
-import io.openwit.wire.loglines.JsonValues;
-import io.openwit.wire.loglines.LineSecrets;
+import io.openwit.wire.loglines.JsonToAnyValue;
 import io.openwit.wire.loglines.LogLine;
-import io.openwit.wire.loglines.LogRequest;
+import io.openwit.wire.loglines.LogLineSecretGuard;
+import io.openwit.wire.loglines.LogRecordBatcher;
 import io.openwit.wire.loglines.NdjsonTranscoder;
-import io.openwit.wire.otlp.answer.ReadResult;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.otlp.json.TextStart;
+import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.json.TextFormatDetector;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.transcode.TextFields;
+import io.openwit.wire.transcode.OtlpFieldWriter;
 import java.util.Arrays;
 import java.util.List;
 
@@ -30,15 +30,15 @@ final class BulkRequestReader {
 
     private static final List<String> ACTIONS = List.of("index", "create", "update", "delete");
 
-    private final JsonText json = JsonText.ofLogLines();
-    private final JsonValues values = new JsonValues(json);
-    private final LogRequest records = new LogRequest();
+    private final JsonTokenizer json = JsonTokenizer.ofLogLines();
+    private final JsonToAnyValue values = new JsonToAnyValue(json);
+    private final LogRecordBatcher records = new LogRecordBatcher();
     private final ByteSink scratch = new ByteSink(NdjsonTranscoder.MAX_LINE_BYTES);
     private final LogLine document;
     private final byte[] body;
     private final int length;
     private final String index;
-    private final ReadResult result;
+    private final RequestReadResult result;
 
     /// The current line.
     private int from;
@@ -50,17 +50,17 @@ final class BulkRequestReader {
     private long actionLine;
     private final ByteSink attributes = new ByteSink(NdjsonTranscoder.MAX_LINE_BYTES);
 
-    BulkRequestReader(byte[] body, int length, String index, RowRules rules, ReadResult result)
+    BulkRequestReader(byte[] body, int length, String index, RowRules rules, RequestReadResult result)
             throws MalformedRequestException {
         this.body = body;
         this.length = length;
         this.index = index;
         this.result = result;
-        LineSecrets secrets = new LineSecrets(json);
+        LogLineSecretGuard secrets = new LogLineSecretGuard(json);
         secrets.rules(rules);
         document = new LogLine(json, secrets, NdjsonTranscoder.MAX_GROWTH * NdjsonTranscoder.MAX_LINE_BYTES);
         document.moveHostName();
-        to = TextStart.open(body, 0, length) - 1;
+        to = TextFormatDetector.open(body, 0, length) - 1;
     }
 
     /// Makes the whole request the document of this action.
@@ -129,7 +129,7 @@ final class BulkRequestReader {
             return false;
         }
         from = to + 1;
-        to = JsonText.endOfLine(body, from, length);
+        to = JsonTokenizer.endOfLine(body, from, length);
         number++;
         json.open(body, from, to - from);
         return true;
@@ -178,13 +178,13 @@ final class BulkRequestReader {
     private String string() throws MalformedRequestException {
         scratch.clear();
         json.string(scratch);
-        return TextFields.string(scratch.array(), Slice.of(0, scratch.length()));
+        return OtlpFieldWriter.string(scratch.array(), Slice.of(0, scratch.length()));
     }
 
     private void attribute(String key, String value) throws MalformedRequestException {
         byte[] bytes = value.getBytes(UTF_8);
         if (bytes.length > 0) {
-            TextFields.attribute(LogTag.ATTRIBUTES, key, bytes, Slice.of(0, bytes.length), attributes);
+            OtlpFieldWriter.attribute(LogTag.ATTRIBUTES, key, bytes, Slice.of(0, bytes.length), attributes);
         }
     }
 

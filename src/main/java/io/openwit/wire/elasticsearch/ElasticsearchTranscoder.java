@@ -1,12 +1,12 @@
 package io.openwit.wire.elasticsearch;
 
-import io.openwit.wire.columnar.bytes.Longs;
+import io.openwit.wire.columnar.bytes.LongArrayList;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.otlp.answer.ReadResult;
 import io.openwit.wire.otlp.answer.RejectedPositions;
+import io.openwit.wire.otlp.answer.RequestReadResult;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.transcode.ElementLimit;
 import io.openwit.wire.transcode.Transcoder;
@@ -34,7 +34,7 @@ public final class ElasticsearchTranscoder implements Transcoder {
     private final List<Action> actions = new ArrayList<>();
 
     /// For each action, the length of the OTLP request after it.
-    private final Longs ends = new Longs(32);
+    private final LongArrayList ends = new LongArrayList(32);
     private final BitSet unread = new BitSet();
     private final BitSet rejected = new BitSet();
     private boolean hasAnyId;
@@ -70,7 +70,7 @@ public final class ElasticsearchTranscoder implements Transcoder {
     /// The names of the actions in a bulk request. It does not read the documents.
     public static List<String> actionNames(byte[] body, int length) throws MalformedRequestException {
         List<String> names = new ArrayList<>();
-        BulkRequestReader lines = new BulkRequestReader(body, length, "", RowRules.NONE, new ReadResult());
+        BulkRequestReader lines = new BulkRequestReader(body, length, "", RowRules.NONE, new RequestReadResult());
         while (lines.nextAction()) {
             names.add(lines.action().name());
             if (names.size() > MAX_ACTIONS) {
@@ -81,7 +81,7 @@ public final class ElasticsearchTranscoder implements Transcoder {
     }
 
     @Override
-    public void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, ReadResult result)
+    public void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, RequestReadResult result)
             throws MalformedRequestException {
         actions.clear();
         ends.truncate(0);
@@ -135,7 +135,7 @@ public final class ElasticsearchTranscoder implements Transcoder {
     }
 
     @Override
-    public void decoded(ReadResult result) throws MalformedRequestException {
+    public void decoded(RequestReadResult result) throws MalformedRequestException {
         reasons = result.rowReasons();
         if (result.rejected() > RejectedPositions.MAX) {
             throw new LargeRequestException(

@@ -2,8 +2,8 @@ package io.openwit.wire.encoding;
 
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.encoding.OtlpMessages.Field;
-import io.openwit.wire.encoding.OtlpMessages.MessageType;
+import io.openwit.wire.encoding.OtlpMessageSchemas.Field;
+import io.openwit.wire.encoding.OtlpMessageSchemas.MessageType;
 
 /// Checks that a message is well formed, without storing any of it. Not thread-safe.
 ///
@@ -44,7 +44,7 @@ public final class ProtobufValidator {
     /// Whether a request is well formed.
     public boolean isRequest(Signal signal, int from, int end) {
         try {
-            message(OtlpMessages.request(signal), from, end, 0);
+            message(OtlpMessageSchemas.request(signal), from, end, 0);
             return true;
         } catch (MalformedRequestException _) {
             return false;
@@ -61,7 +61,7 @@ public final class ProtobufValidator {
 
     /// @param depth number of AnyValues around the message
     private void message(MessageType type, int from, int end, int depth) throws MalformedRequestException {
-        int inside = type == OtlpMessages.ANY_VALUE ? depth + 1 : depth;
+        int inside = type == OtlpMessageSchemas.ANY_VALUE ? depth + 1 : depth;
         if (inside > maxDepth) {
             throw protobuf.malformed("values are nested deeper than " + maxDepth, from);
         }

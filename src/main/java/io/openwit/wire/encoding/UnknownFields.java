@@ -23,7 +23,7 @@ public final class UnknownFields {
     }
 
     /// Notes the current name of `members`.
-    public void add(JsonMembers members) {
+    public void add(JsonMemberReader members) {
         if (names.size() < MOST) {
             add(members.nameText());
         }
@@ -36,7 +36,7 @@ public final class UnknownFields {
     }
 
     private void add(String name) {
-        String shown = ShortText.of(name, MAX_NAME_CHARS);
+        String shown = TextTruncator.of(name, MAX_NAME_CHARS);
         if (!names.contains(shown)) {
             names.add(shown);
         }

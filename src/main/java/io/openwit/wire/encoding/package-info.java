@@ -1,9 +1,9 @@
 /// Reads and writes the two encodings of OTLP, protobuf and JSON, field by field. It knows no rows or columns.
 ///
 /// 1. [ProtobufReader] reads protobuf in place, and [ByteSink] writes it.
-/// 2. [OtlpTags] names the fields for the decoder. [OtlpMessages] is the table of OTLP's messages; [ProtobufValidator]
-///    checks bytes against it, and notes [UnknownFields].
-/// 3. [JsonText] reads JSON token by token, with [JsonMembers] and [JsonNumber].
+/// 2. [OtlpTags] names the fields for the decoder. [OtlpMessageSchemas] is the table of OTLP's messages;
+///    [ProtobufValidator] checks bytes against it, and notes [UnknownFields].
+/// 3. [JsonTokenizer] reads JSON token by token, with [JsonMemberReader] and [JsonNumber].
 /// 4. [MalformedRequestException] reports bytes that are not OTLP.
 @NullMarked
 package io.openwit.wire.encoding;

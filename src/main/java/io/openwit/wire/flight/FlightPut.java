@@ -29,7 +29,7 @@ public final class FlightPut {
             .setFullMethodName(GrpcMethod.FLIGHT_PUT.fullName())
             .build();
 
-    /// For a sender. Over the network, its messages are the pieces of [JoinedMessages].
+    /// For a sender. Over the network, its messages are the pieces of [GrpcMessageCoalescer].
     public static final MethodDescriptor<InputStream, byte[]> JOINED =
             METHOD.toBuilder(BorrowedMessage.MARSHALLER, new PutResult()).build();
 

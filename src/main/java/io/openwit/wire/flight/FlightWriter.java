@@ -18,9 +18,9 @@ public final class FlightWriter {
     private static final int DESCRIPTOR_TYPE = 1;
     private static final int TYPE_PATH = 1;
 
-    private final JoinedMessages out;
+    private final GrpcMessageCoalescer out;
 
-    public FlightWriter(JoinedMessages out) {
+    public FlightWriter(GrpcMessageCoalescer out) {
         this.out = out;
     }
 
@@ -40,7 +40,7 @@ public final class FlightWriter {
 
     /// Writes a dictionary batch or a record batch.
     ///
-    /// @param appMetadata as [BatchMetadata#json] writes it; empty for a dictionary
+    /// @param appMetadata as [FlightBatchMetadata#json] writes it; empty for a dictionary
     public void data(ByteBuffer header, ByteBuffer appMetadata, ByteBuffer body) {
         out.begin(dataBytes(header, appMetadata, body));
         field(HEADER, header);

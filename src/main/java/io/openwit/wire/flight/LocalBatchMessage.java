@@ -7,7 +7,8 @@ import java.nio.ByteBuffer;
 ///
 /// @param sealed dictionaries, then the record batch, from position to limit; nothing changes them any more
 /// @param isSealedHere whether this process has sealed the rows, so that they need no check
-public record LocalBatchMessage(BatchMetadata metadata, ByteBuffer sealed, boolean isSealedHere) implements PutMessage {
+public record LocalBatchMessage(FlightBatchMetadata metadata, ByteBuffer sealed,
+        boolean isSealedHere) implements PutMessage {
     public int bytes() {
         return sealed.remaining();
     }

@@ -3,7 +3,7 @@ package io.openwit.wire.loglines;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.openwit.wire.encoding.ByteSink;
-import io.openwit.wire.encoding.JsonText;
+import io.openwit.wire.encoding.JsonTokenizer;
 import io.openwit.wire.encoding.MalformedRequestException;
 import java.util.Arrays;
 import java.util.List;
@@ -32,9 +32,9 @@ final class CriLines {
     private static final byte[] PARTIAL_END = "\",\"logtag\":\"P\"}".getBytes(ISO_8859_1);
     private static final byte[] FULL_END = "\"}".getBytes(ISO_8859_1);
 
-    private final JsonText json;
+    private final JsonTokenizer json;
     private final LogLine line;
-    private final LogRequest request;
+    private final LogRecordBatcher request;
 
     /// The two streams of a container are written to one file, so their pieces can alternate.
     private final List<Stream> streams = List.of(new Stream("stdout"), new Stream("stderr"));
@@ -63,7 +63,7 @@ final class CriLines {
     /// @param end the position of its line feed or carriage return, or the end of the text
     record Line(Prefix prefix, int end) {}
 
-    CriLines(JsonText json, LogLine line, LogRequest request) {
+    CriLines(JsonTokenizer json, LogLine line, LogRecordBatcher request) {
         this.json = json;
         this.line = line;
         this.request = request;
@@ -116,7 +116,7 @@ final class CriLines {
             behind++;
         }
         boolean isTag = (text[tag] == 'P' || text[tag] == 'F') && (behind == tag + 1 || text[tag + 1] == ':');
-        return isTag && LogTimes.ofText(time) != LogTimes.NONE
+        return isTag && LogTimeParser.ofText(time) != LogTimeParser.NONE
                 ? new Prefix(time, stream, text[tag] == 'P', behind)
                 : null;
     }
@@ -160,7 +160,7 @@ final class CriLines {
         out.put(ascii.getBytes(ISO_8859_1), 0, ascii.length());
     }
 
-    /// Control characters need no escape, because [JsonText#ofLogLines] accepts them.
+    /// Control characters need no escape, because [JsonTokenizer#ofLogLines] accepts them.
     private static void escaped(byte[] text, int from, int end, ByteSink out) throws MalformedRequestException {
         int run = from;
         for (int at = from; at < end; at++) {

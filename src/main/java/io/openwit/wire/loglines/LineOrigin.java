@@ -7,9 +7,9 @@ import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
 import io.openwit.wire.encoding.OtlpTags.ResourceTag;
-import io.openwit.wire.loglines.LogNames.Field;
-import io.openwit.wire.loglines.LogNames.Name;
-import io.openwit.wire.transcode.TextFields;
+import io.openwit.wire.loglines.LogFieldNames.Field;
+import io.openwit.wire.loglines.LogFieldNames.Name;
+import io.openwit.wire.transcode.OtlpFieldWriter;
 import java.util.Arrays;
 
 /// Collects where a log line comes from, and adds it to the resource under OpenTelemetry's names. Reused; not
@@ -50,9 +50,10 @@ public final class LineOrigin {
     public boolean take(Name name, byte[] from, long text) {
         int field = name.field().ordinal();
         // Docker begins the name of a container with a slash, and syslog writes a hyphen for an unknown value.
-        int at = Slice.at(text) + (name.field() == Field.CONTAINER && TextFields.begins("/", from, text) ? 1 : 0);
+        int at = Slice.at(text) + (name.field() == Field.CONTAINER && OtlpFieldWriter.begins("/", from, text) ? 1 : 0);
         int length = Slice.end(text) - at;
-        if (name.rank() >= ranks[field] || length == 0 || length > MAX_NAME_BYTES || TextFields.is("-", from, text)) {
+        if (name.rank() >= ranks[field] || length == 0 || length > MAX_NAME_BYTES
+                || OtlpFieldWriter.is("-", from, text)) {
             return false;
         }
         ranks[field] = name.rank();
@@ -63,7 +64,7 @@ public final class LineOrigin {
 
     /// Forgets the value of a plain `host`, because the line describes a request or a connection to that host.
     void forgetPlainHost() {
-        if (ranks[Field.HOST.ordinal()] == LogNames.PLAIN_HOST.rank()) {
+        if (ranks[Field.HOST.ordinal()] == LogFieldNames.PLAIN_HOST.rank()) {
             ranks[Field.HOST.ordinal()] = NO_VALUE;
         }
     }
@@ -77,7 +78,7 @@ public final class LineOrigin {
 
     /// Appends the attributes that the resource does not have yet.
     ///
-    /// @param resource has the KeyValues of a Resource from `from` to its end
+    /// @param resource has the GeneratedAttributes of a Resource from `from` to its end
     public void addTo(ByteSink resource, int from) throws MalformedRequestException {
         long given = Slice.of(from, resource.length() - from);
         add(SERVICE, has(Field.APP) ? Field.APP : has(Field.CONTAINER) ? Field.CONTAINER : Field.PROGRAM, resource,
@@ -97,7 +98,7 @@ public final class LineOrigin {
         if (has(field) && !contains(resource.array(), given, key)) {
             int attribute = resource.openShort(ResourceTag.ATTRIBUTES);
             resource.put(key, 0, key.length);
-            TextFields.value(KeyValueTag.VALUE, texts, values[field.ordinal()], resource);
+            OtlpFieldWriter.value(KeyValueTag.VALUE, texts, values[field.ordinal()], resource);
             resource.closeShort(attribute);
         }
     }

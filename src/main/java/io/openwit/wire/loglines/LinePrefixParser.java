@@ -30,7 +30,7 @@ public final class LinePrefixParser {
     /// No time or level is longer.
     static final int MAX_VALUE_CHARS = 100;
 
-    private static final String CLOCK = LineTimes.CLOCK;
+    private static final String CLOCK = LineTimeFinder.CLOCK;
     private static final Pattern KLOG = Pattern.compile("([IWEF])(0[1-9]|1[0-2])(\\d\\d " + CLOCK + ") ");
     private static final List<String> KLOG_LEVELS = List.of("INFO", "WARN", "ERROR", "FATAL");
     private static final Pattern DATELESS = Pattern.compile("(?:[\\d/-]{5,8} )?" + CLOCK + " |\\[?([A-Z]{4,8})[]: ]");
@@ -51,12 +51,12 @@ public final class LinePrefixParser {
             List.of("emerg", "alert", "crit", "err", "warning", "notice", "info", "debug");
 
     private final ZoneId zone;
-    private final LineTimes times;
+    private final LineTimeFinder times;
 
     /// @param nanos since 1970; 0 if the line has no time
     /// @param level a name that [LogSeverities] knows; empty if the line has none
     public record Head(long nanos, String level, TimeWarning doubt) {
-        public static final Head NONE = new Head(LogTimes.NONE, "");
+        public static final Head NONE = new Head(LogTimeParser.NONE, "");
 
         public Head(long nanos, String level) {
             this(nanos, level, TimeWarning.NONE);
@@ -71,23 +71,23 @@ public final class LinePrefixParser {
     /// @param written when the last line was written. A time without a year lies in the year before it
     public LinePrefixParser(ZoneId zone, Instant written) {
         this.zone = zone;
-        times = new LineTimes(zone, written);
+        times = new LineTimeFinder(zone, written);
     }
 
     /// @param written has a character for each byte
     public Head read(String written) {
         String plain = written.indexOf('\u001b') < 0 ? written : COLOUR.matcher(written).replaceAll("");
-        String line = LineTimes.withPlainSpaces(plain);
+        String line = LineTimeFinder.withPlainSpaces(plain);
         Head head = ofLine(line);
-        boolean hasMissedTime = head.nanos == LogTimes.NONE && LineTimes.seemsToHaveTime(line);
-        return hasMissedTime ? new Head(LogTimes.NONE, head.level, TimeWarning.UNKNOWN_FORM) : head;
+        boolean hasMissedTime = head.nanos == LogTimeParser.NONE && LineTimeFinder.seemsToHaveTime(line);
+        return hasMissedTime ? new Head(LogTimeParser.NONE, head.level, TimeWarning.UNKNOWN_FORM) : head;
     }
 
     /// Reads the time that a container runtime has given a line.
     ///
     /// @return nanoseconds since 1970; 0 if the text is no time
     public static long ofRuntime(String time) {
-        return time.length() > MAX_VALUE_CHARS ? LogTimes.NONE : LogTimes.ofText(time);
+        return time.length() > MAX_VALUE_CHARS ? LogTimeParser.NONE : LogTimeParser.ofText(time);
     }
 
     private Head ofLine(String line) {
@@ -97,13 +97,13 @@ public final class LinePrefixParser {
             return ofTime(line.substring(priority.end())).withLevel(level);
         }
         Head head = ofTime(line);
-        if (head.nanos != LogTimes.NONE) {
+        if (head.nanos != LogTimeParser.NONE) {
             return head;
         }
         Matcher access = ACCESS.matcher(line);
         if (access.lookingAt()) {
             String level = access.group(2).equals("5") ? "ERROR" : access.group(2).equals("4") ? "WARN" : "INFO";
-            return LineTimes.ofValue(access.group(1), zone).withLevel(level);
+            return LineTimeFinder.ofValue(access.group(1), zone).withLevel(level);
         }
         Matcher klog = KLOG.matcher(line);
         if (klog.lookingAt()) {
@@ -114,13 +114,13 @@ public final class LinePrefixParser {
         Matcher dateless = DATELESS.matcher(line);
         if (dateless.lookingAt()) {
             String word = dateless.group(1);
-            return new Head(LogTimes.NONE, word == null ? levelAfter(line, dateless.end()) : levelAfter(word, 0));
+            return new Head(LogTimeParser.NONE, word == null ? levelAfter(line, dateless.end()) : levelAfter(word, 0));
         }
         return ofPairs(line);
     }
 
     private Head ofTime(String line) {
-        LineTimes.Found time = times.findAtStart(line);
+        LineTimeFinder.Found time = times.findAtStart(line);
         if (time == null) {
             return Head.NONE;
         }
@@ -153,19 +153,19 @@ public final class LinePrefixParser {
             if (value == null && pair.start() == 0) {
                 break;
             }
-            LogNames.Name name = LogNames.find(plain(pair.group(1)));
+            LogFieldNames.Name name = LogFieldNames.find(plain(pair.group(1)));
             if (value == null || value.length() > MAX_VALUE_CHARS || name == null) {
                 continue;
             }
-            if (name.field() == LogNames.Field.TIME && name.rank() < timeRank) {
-                Head time = LineTimes.ofValue(value, zone);
-                if (time.nanos != LogTimes.NONE) {
+            if (name.field() == LogFieldNames.Field.TIME && name.rank() < timeRank) {
+                Head time = LineTimeFinder.ofValue(value, zone);
+                if (time.nanos != LogTimeParser.NONE) {
                     head = time;
                     timeRank = name.rank();
-                } else if (head.nanos == LogTimes.NONE && LineTimes.seemsToHaveTime(value)) {
-                    head = new Head(LogTimes.NONE, "", TimeWarning.UNKNOWN_FORM);
+                } else if (head.nanos == LogTimeParser.NONE && LineTimeFinder.seemsToHaveTime(value)) {
+                    head = new Head(LogTimeParser.NONE, "", TimeWarning.UNKNOWN_FORM);
                 }
-            } else if (name.field() == LogNames.Field.SEVERITY && !name.guarded() && level.isEmpty()) {
+            } else if (name.field() == LogFieldNames.Field.SEVERITY && !name.guarded() && level.isEmpty()) {
                 level = LogSeverities.ofName(value) > 0 ? value : "";
             }
         }
@@ -174,6 +174,6 @@ public final class LinePrefixParser {
 
     static String plain(String key) {
         byte[] bytes = key.getBytes(ISO_8859_1);
-        return LogNames.plain("", bytes, 0, bytes.length);
+        return LogFieldNames.plain("", bytes, 0, bytes.length);
     }
 }

@@ -1,20 +1,20 @@
 package io.openwit.wire.loglines;
 
-import static io.openwit.wire.transcode.TextFields.SPAN_ID_BYTES;
-import static io.openwit.wire.transcode.TextFields.TRACE_ID_BYTES;
+import static io.openwit.wire.transcode.OtlpFieldWriter.SPAN_ID_BYTES;
+import static io.openwit.wire.transcode.OtlpFieldWriter.TRACE_ID_BYTES;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
-import io.openwit.wire.encoding.JsonText;
+import io.openwit.wire.encoding.JsonTokenizer;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.OtlpTags.LogTag;
 import io.openwit.wire.encoding.OtlpTags.ResourceTag;
 import io.openwit.wire.encoding.OtlpTags.ValueTag;
-import io.openwit.wire.loglines.LogNames.Field;
-import io.openwit.wire.loglines.LogNames.Name;
-import io.openwit.wire.transcode.TextFields;
+import io.openwit.wire.loglines.LogFieldNames.Field;
+import io.openwit.wire.loglines.LogFieldNames.Name;
+import io.openwit.wire.transcode.OtlpFieldWriter;
 import java.util.Arrays;
 
 /// The fields that a log line has besides its attributes. Each field takes the value of the member with the lowest
@@ -32,9 +32,9 @@ final class LogFields {
 
     final LineOrigin origin = new LineOrigin();
 
-    private final JsonText json;
-    private final JsonValues values;
-    private final LogTimes times;
+    private final JsonTokenizer json;
+    private final JsonToAnyValue values;
+    private final LogTimeParser times;
     private final LogLevel level = new LogLevel();
     private final ByteSink resource;
 
@@ -66,10 +66,10 @@ final class LogFields {
 
     /// @param json the text to read; its owner opens and closes it
     /// @param maxBytes largest size of a record in protobuf
-    LogFields(JsonText json, JsonValues values, int maxBytes) {
+    LogFields(JsonTokenizer json, JsonToAnyValue values, int maxBytes) {
         this.json = json;
         this.values = values;
-        times = new LogTimes(json, values);
+        times = new LogTimeParser(json, values);
         resource = new ByteSink(maxBytes);
         texts = new ByteSink(maxBytes);
         bodyIn = texts;
@@ -94,7 +94,7 @@ final class LogFields {
     /// Notes the name of a member, which may tell what the level means.
     void see(String plainName) {
         level.see(plainName);
-        isOfSyslog |= LogNames.isOfSyslog(plainName);
+        isOfSyslog |= LogFieldNames.isOfSyslog(plainName);
     }
 
     /// Offers the value of a member to the field that its name stands for. The position in the text is undefined
@@ -105,7 +105,7 @@ final class LogFields {
     /// @return whether the field has taken the value
     boolean take(Name name, int at, ByteSink in, long value) throws LargeRequestException {
         int field = name.field().ordinal();
-        boolean isOutranked = name.rank() >= ranks[field] && !name.equals(LogNames.LEVEL);
+        boolean isOutranked = name.rank() >= ranks[field] && !name.equals(LogFieldNames.LEVEL);
         if (isOutranked || onlyLevel && !isLevel(name.field())) {
             return false;
         }
@@ -182,7 +182,7 @@ final class LogFields {
 
     private boolean takeTime() throws MalformedRequestException {
         long nanos = times.read(texts);
-        if (nanos == LogTimes.NONE) {
+        if (nanos == LogTimeParser.NONE) {
             return false;
         }
         time = nanos;
@@ -226,7 +226,7 @@ final class LogFields {
         json.string(texts);
         byte[] written = texts.array();
         int digits = texts.length();
-        while (digits > from && JsonText.hexDigit(written[digits - 1]) >= 0) {
+        while (digits > from && JsonTokenizer.hexDigit(written[digits - 1]) >= 0) {
             digits--;
         }
         int count = texts.length() - digits;
@@ -237,7 +237,7 @@ final class LogFields {
         Arrays.fill(id, (byte) 0);
         int all = 0;
         for (int i = bytes - count / 2; i < bytes; i++, digits += 2) {
-            id[i] = (byte) (JsonText.hexDigit(written[digits]) << 4 | JsonText.hexDigit(written[digits + 1]));
+            id[i] = (byte) (JsonTokenizer.hexDigit(written[digits]) << 4 | JsonTokenizer.hexDigit(written[digits + 1]));
             all |= id[i];
         }
         texts.truncate(from);
@@ -273,11 +273,11 @@ final class LogFields {
         return ranks[field.ordinal()] != NO_VALUE;
     }
 
-    /// The attributes of the line's resource, as KeyValues of a Resource. Call it once for a line.
+    /// The attributes of the line's resource, as GeneratedAttributes of a Resource. Call it once for a line.
     ByteSink resource() throws MalformedRequestException {
         if (has(Field.SERVICE)) {
             long service = text[Field.SERVICE.ordinal()];
-            TextFields.attribute(ResourceTag.ATTRIBUTES, "service.name", texts.array(), service, resource);
+            OtlpFieldWriter.attribute(ResourceTag.ATTRIBUTES, "service.name", texts.array(), service, resource);
         }
         origin.addTo(resource, 0);
         return resource;

@@ -1,12 +1,12 @@
 package io.openwit.wire.loglines;
 
 import io.openwit.wire.columnar.bytes.LittleEndian;
-import io.openwit.wire.encoding.JsonMembers;
-import io.openwit.wire.loglines.LogNames.Name;
+import io.openwit.wire.encoding.JsonMemberReader;
+import io.openwit.wire.loglines.LogFieldNames.Name;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// Caches what [LogNames] says about keys, because the lines of a request repeat them. Not thread-safe.
+/// Caches what [LogFieldNames] says about keys, because the lines of a request repeat them. Not thread-safe.
 public final class LogKeyCache {
     private static final int SLOT_BITS = 9;
     private static final Key UNKNOWN = key("", new byte[0], 0, 0);
@@ -14,20 +14,20 @@ public final class LogKeyCache {
     private final @Nullable Key[] slots = new Key[1 << SLOT_BITS];
 
     /// @param head with `tail`: the first and the last 8 bytes of `written`
-    /// @param plain the result of [LogNames#plain] for `object` and `written`
+    /// @param plain the result of [LogFieldNames#plain] for `object` and `written`
     /// @param isOrdinary whether the key neither fills a field nor tells which logger has written its line
     @SuppressWarnings("ArrayRecordComponent") // never compared
     public record Key(
             String object, byte[] written, long head, long tail, String plain, @Nullable Name name,
             boolean isOrdinary, boolean isOfConnection) {}
 
-    /// @param object as in [LogNames#plain]
+    /// @param object as in [LogFieldNames#plain]
     public Key of(String object, byte[] from, int at, int length) {
-        if (length == 0 || length > LogNames.MAX_BYTES) {
+        if (length == 0 || length > LogFieldNames.MAX_BYTES) {
             return UNKNOWN;
         }
         long tail = length > Long.BYTES ? LittleEndian.getLong(from, at + length - Long.BYTES) : 0;
-        long head = JsonMembers.head(from, at, length);
+        long head = JsonMemberReader.head(from, at, length);
         long hash = head + 31 * tail + object.hashCode();
         int slot = (int) (hash * 0x9E3779B97F4A7C15L >>> (Long.SIZE - SLOT_BITS));
         Key key = slots[slot];
@@ -41,9 +41,9 @@ public final class LogKeyCache {
     }
 
     private static Key key(String object, byte[] written, long head, long tail) {
-        String plain = LogNames.plain(object, written, 0, written.length);
+        String plain = LogFieldNames.plain(object, written, 0, written.length);
         return new Key(
-                object, written, head, tail, plain, LogNames.find(plain), LogNames.isOrdinary(plain),
-                LogNames.isOfConnection(plain));
+                object, written, head, tail, plain, LogFieldNames.find(plain), LogFieldNames.isOrdinary(plain),
+                LogFieldNames.isOfConnection(plain));
     }
 }

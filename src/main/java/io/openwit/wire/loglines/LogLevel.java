@@ -1,6 +1,6 @@
 package io.openwit.wire.loglines;
 
-import io.openwit.wire.loglines.LogNames.Name;
+import io.openwit.wire.loglines.LogFieldNames.Name;
 import io.openwit.wire.loglines.LogSeverities.Scale;
 import java.util.regex.Pattern;
 
@@ -37,7 +37,8 @@ public final class LogLevel {
     private boolean ofSerilog;
     private boolean ofWindows;
 
-    /// The severity number of [LogNames#LEVEL] if the line is an event of Windows, even if a name wins as its text.
+    /// The severity number of [LogFieldNames#LEVEL] if the line is an event of Windows, even if a name wins as its
+    /// text.
     private int inWindows;
 
     /// Begins a line.
@@ -53,9 +54,9 @@ public final class LogLevel {
 
     /// Notes the name of a member, because some loggers can only be recognised by their other members.
     void see(String plainName) {
-        ofSyslog |= LogNames.isOfSyslog(plainName);
+        ofSyslog |= LogFieldNames.isOfSyslog(plainName);
         ofSerilog |= plainName.equals(SERILOG_TIME);
-        ofWindows |= LogNames.isOfWindows(plainName);
+        ofWindows |= LogFieldNames.isOfWindows(plainName);
     }
 
     /// Takes the value of a member, unless it is no level or has a higher rank than the level before.
@@ -67,7 +68,7 @@ public final class LogLevel {
         if (isNumber(written)) {
             read = Integer.parseInt(written);
             found = LogSeverities.ofNumber(read, name.scale()) == LogSeverities.UNKNOWN ? Kind.NONE : Kind.NUMBER;
-            inWindows = name.equals(LogNames.LEVEL) ? LogSeverities.ofNumber(read, Scale.WINDOWS) : inWindows;
+            inWindows = name.equals(LogFieldNames.LEVEL) ? LogSeverities.ofNumber(read, Scale.WINDOWS) : inWindows;
         } else {
             read = LogSeverities.ofName(written);
             found = read != LogSeverities.UNKNOWN ? Kind.NAME

@@ -2,27 +2,27 @@ package io.openwit.wire.loglines;
 
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
-import io.openwit.wire.encoding.JsonText;
+import io.openwit.wire.encoding.JsonTokenizer;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
 import io.openwit.wire.encoding.OtlpTags.LogTag;
-import io.openwit.wire.loglines.LogNames.Field;
-import io.openwit.wire.loglines.LogNames.Name;
+import io.openwit.wire.loglines.LogFieldNames.Field;
+import io.openwit.wire.loglines.LogFieldNames.Name;
 import io.openwit.wire.rules.SecretKeyRules.Verdict;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the JSON object of a log line as a log record and its resource. Reused; not thread-safe.
 ///
-/// Every member first becomes an attribute. If [LogNames] knows its name and its value fits, its field takes the value,
-/// and the attribute is left out. [LineOrigin] only copies its values. An object remains an attribute as a whole, even
-/// if a field has taken the value of one of its members. No field takes a value that the operator's rules drop or hash,
-/// so the rules find it as an attribute.
+/// Every member first becomes an attribute. If [LogFieldNames] knows its name and its value fits, its field takes the
+/// value, and the attribute is left out. [LineOrigin] only copies its values. An object remains an attribute as a
+/// whole, even if a field has taken the value of one of its members. No field takes a value that the operator's rules
+/// drop or hash, so the rules find it as an attribute.
 public final class LogLine {
-    private final JsonText json;
-    private final JsonValues values;
-    private final LineSecrets secrets;
+    private final JsonTokenizer json;
+    private final JsonToAnyValue values;
+    private final LogLineSecretGuard secrets;
     private final LogFields fields;
     private final LogKeyCache keys = new LogKeyCache();
     private final ByteSink attributes;
@@ -36,8 +36,8 @@ public final class LogLine {
     /// For each field: the [Slice] of [#attributes] with the member whose value it has taken.
     private final long[] leftOut = new long[Field.values().length + 1];
 
-    /// Where the object [LogNames#MERGED] begins in the text, and the [Slice] of [#attributes] with its member; 0 if
-    /// the line has none.
+    /// Where the object [LogFieldNames#MERGED] begins in the text, and the [Slice] of [#attributes] with its member; 0
+    /// if the line has none.
     private int mergedAt;
 
     private long merged;
@@ -54,10 +54,10 @@ public final class LogLine {
 
     /// @param json the text to read; its owner opens and closes it
     /// @param maxBytes largest size of a record in protobuf
-    public LogLine(JsonText json, LineSecrets secrets, int maxBytes) {
+    public LogLine(JsonTokenizer json, LogLineSecretGuard secrets, int maxBytes) {
         this.secrets = secrets;
         this.json = json;
-        values = new JsonValues(json);
+        values = new JsonToAnyValue(json);
         fields = new LogFields(json, values, maxBytes);
         attributes = new ByteSink(maxBytes);
         inner = new ByteSink(maxBytes);
@@ -140,9 +140,10 @@ public final class LogLine {
         }
     }
 
-    /// Runtimes and log shippers keep the line of a logger in a line of their own: as the object [LogNames#MERGED], or
-    /// as a text in the message of a line without a level. The members of the logger's line become members of this line
-    /// and win over the others. Call it after [#read]; the position in the text is undefined afterwards.
+    /// Runtimes and log shippers keep the line of a logger in a line of their own: as the object
+    /// [LogFieldNames#MERGED], or as a text in the message of a line without a level. The members of the logger's line
+    /// become members of this line and win over the others. Call it after [#read]; the position in the text is
+    /// undefined afterwards.
     ///
     /// @param needsLevel whether a text counts only if it has a level. Any application may log JSON as its message
     public void unwrap(boolean needsLevel) throws MalformedRequestException {
@@ -195,7 +196,7 @@ public final class LogLine {
         int first = json.next();
         int at = json.position();
         if (first == '[') {
-            mayHaveEvents |= !LogNames.marksOfEvents(name).isEmpty();
+            mayHaveEvents |= !LogFieldNames.marksOfEvents(name).isEmpty();
             hasArray = true;
             hasArrayOfObjects |= json.take('[') && json.next() == '{';
             json.goTo(at);
@@ -209,9 +210,9 @@ public final class LogLine {
         if (known.isOrdinary()) {
             return;
         }
-        isOfJournal |= LogNames.isOfJournal(name);
+        isOfJournal |= LogFieldNames.isOfJournal(name);
         int behind = json.position();
-        if (first == '{' && name.equals(LogNames.MERGED) && !secrets.needKey(verdict, at, behind)) {
+        if (first == '{' && name.equals(LogFieldNames.MERGED) && !secrets.needKey(verdict, at, behind)) {
             mergedAt = at;
             merged = Slice.of(from, attributes.length() - from);
         }
@@ -256,7 +257,7 @@ public final class LogLine {
     private @Nullable Field offer(String name, Verdict verdict, int at, ByteSink in, long value)
             throws MalformedRequestException {
         fields.see(name);
-        Name known = LogNames.find(name);
+        Name known = LogFieldNames.find(name);
         if (known != null
                 && !(isUndeclared && known.field().isOrigin() && staysAttribute(known))
                 && secrets.mayTake(known.field(), verdict, at, json.position())
@@ -265,7 +266,7 @@ public final class LogLine {
             return staysAttribute(known) ? null : known.field();
         }
         json.goTo(at);
-        if (!verdict.isSecret() && LogNames.hasMembers(name) && json.next() == '{') {
+        if (!verdict.isSecret() && LogFieldNames.hasMembers(name) && json.next() == '{') {
             members(name, verdict);
         }
         return null;
@@ -273,10 +274,10 @@ public final class LogLine {
 
     private boolean staysAttribute(Name known) {
         return known.field() == Field.PRIORITY
-                || (known.field().isOrigin() && !(movesHostName && known.equals(LogNames.HOST_NAME)));
+                || (known.field().isOrigin() && !(movesHostName && known.equals(LogFieldNames.HOST_NAME)));
     }
 
-    /// The attributes of the line's resource, as KeyValues of a Resource. Call it once for a line.
+    /// The attributes of the line's resource, as GeneratedAttributes of a Resource. Call it once for a line.
     ByteSink resource() throws MalformedRequestException {
         return fields.resource();
     }

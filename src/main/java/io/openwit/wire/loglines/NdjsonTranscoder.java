@@ -5,14 +5,14 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.openwit.base.model.Signal;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
-import io.openwit.wire.encoding.JsonText;
+import io.openwit.wire.encoding.JsonTokenizer;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loglines.CriLines.Line;
-import io.openwit.wire.otlp.answer.ReadResult;
 import io.openwit.wire.otlp.answer.RejectReason;
+import io.openwit.wire.otlp.answer.RequestReadResult;
 import io.openwit.wire.otlp.json.JsonTranscoder;
-import io.openwit.wire.otlp.json.TextStart;
+import io.openwit.wire.otlp.json.TextFormatDetector;
 import io.openwit.wire.rules.RowRules;
 
 /// Converts newline-delimited JSON, one object for each line, to an OTLP request of log records. It serves loggers, log
@@ -20,7 +20,7 @@ import io.openwit.wire.rules.RowRules;
 ///
 /// [LogLine] reads an object. Objects may also be the elements of an array, follow each other on a line, or extend over
 /// several lines. An object that is itself an OTLP request, as the Collector writes to files, is read as such.
-/// [LogEnvelopes] reads objects with several events, and [CriLines] the lines of container runtimes.
+/// [CloudLogEnvelopes] reads objects with several events, and [CriLines] the lines of container runtimes.
 ///
 /// Anything else is counted as a rejected row: up to the end of the line, or the element if it is one of an array.
 public final class NdjsonTranscoder {
@@ -35,15 +35,15 @@ public final class NdjsonTranscoder {
     /// Longer than the name of any member of an OTLP request.
     private static final int MAX_OTLP_NAME_BYTES = 20;
 
-    private final JsonText json = JsonText.ofLogLines();
-    private final JsonValues values = new JsonValues(json);
-    private final LineSecrets secrets = new LineSecrets(json);
+    private final JsonTokenizer json = JsonTokenizer.ofLogLines();
+    private final JsonToAnyValue values = new JsonToAnyValue(json);
+    private final LogLineSecretGuard secrets = new LogLineSecretGuard(json);
     private final LogLine line = new LogLine(json, secrets, MAX_GROWTH * MAX_LINE_BYTES);
     private final JsonTranscoder requests = new JsonTranscoder();
     private final ByteSink scratch = new ByteSink(MAX_GROWTH * MAX_LINE_BYTES);
-    private final LogRequest records = new LogRequest();
+    private final LogRecordBatcher records = new LogRecordBatcher();
     private final CriLines criLines = new CriLines(json, line, records);
-    private final LogEnvelopes envelopes = new LogEnvelopes(json, secrets, line, records, scratch);
+    private final CloudLogEnvelopes envelopes = new CloudLogEnvelopes(json, secrets, line, records, scratch);
 
     private byte[] text = {};
     private int at;
@@ -74,12 +74,12 @@ public final class NdjsonTranscoder {
     /// @throws LargeRequestException the request is larger than `out` allows
     /// @throws MalformedRequestException the text is in UTF-16 or UTF-32
     /// @throws NoRoomException the memory of `out` has no room at the moment
-    public int toProtobuf(byte[] text, int offset, int length, ByteSink out, ReadResult result)
+    public int toProtobuf(byte[] text, int offset, int length, ByteSink out, RequestReadResult result)
             throws MalformedRequestException {
         int start = out.length();
         this.text = text;
         end = offset + length;
-        at = TextStart.open(text, offset, end);
+        at = TextFormatDetector.open(text, offset, end);
         lineEnd = endOfLine(at);
         lineNumber = 1;
         spareBytes = length;
@@ -118,7 +118,7 @@ public final class NdjsonTranscoder {
         this.text = text;
         end = offset + length;
         try {
-            int plain = TextStart.open(text, offset, end);
+            int plain = TextFormatDetector.open(text, offset, end);
             at = plain;
             lineEnd = endOfLine(at);
             while (at < end) {
@@ -156,7 +156,7 @@ public final class NdjsonTranscoder {
     }
 
     private int endOfLine(int from) {
-        return JsonText.endOfLine(text, from, end);
+        return JsonTokenizer.endOfLine(text, from, end);
     }
 
     /// Moves forward to `position`, which may be on a later line.
@@ -175,7 +175,7 @@ public final class NdjsonTranscoder {
         while (at < end) {
             switch (text[at]) {
                 // Files that were joined have a byte order mark in the middle.
-                case '\n' -> moveTo(TextStart.behindMark(text, at + 1, end));
+                case '\n' -> moveTo(TextFormatDetector.behindMark(text, at + 1, end));
                 case 0, ' ', '\t', '\r', ',', ']' -> at++;
                 case '[' -> {
                     if (!beginsObjects()) {
@@ -255,7 +255,7 @@ public final class NdjsonTranscoder {
         String problem = readLine(limit);
         if (line.mayHaveEvents()) {
             int behind = envelopes.read(at, limit);
-            if (behind != LogEnvelopes.NONE && isEnd(behind)) {
+            if (behind != CloudLogEnvelopes.NONE && isEnd(behind)) {
                 envelopes.append(out);
                 moveTo(behind);
                 return "";
@@ -298,7 +298,7 @@ public final class NdjsonTranscoder {
     }
 
     /// Counts what is at the current position as a rejected row, and moves behind it.
-    private void reject(String problem, ReadResult result) throws LargeRequestException {
+    private void reject(String problem, RequestReadResult result) throws LargeRequestException {
         int behind = endOfElement();
         result.reject(RejectReason.LINE_INVALID, 1, "line " + lineNumber + ' ' + problem);
         result.noteLine(Slice.of(at, behind - at), problem);

@@ -2,18 +2,18 @@ package io.openwit.wire.loki;
 
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
-import io.openwit.wire.encoding.JsonText;
+import io.openwit.wire.encoding.JsonTokenizer;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
 import io.openwit.wire.encoding.OtlpTags.LogTag;
 import io.openwit.wire.encoding.OtlpTags.ResourceTag;
-import io.openwit.wire.loglines.JsonValues;
-import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.loglines.JsonToAnyValue;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.otlp.json.TextStart;
+import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.json.TextFormatDetector;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.transcode.TextFields;
+import io.openwit.wire.transcode.OtlpFieldWriter;
 
 /// Converts a Loki push in JSON to OTLP. An entry in another form is rejected, and `null` stands for nothing.
 ///
@@ -24,28 +24,28 @@ public final class LokiJsonTranscoder {
     /// Longest label or entry of metadata.
     private static final int MAX_PAIR_BYTES = 16 << 20;
 
-    private final JsonText json = JsonText.ofLogLines();
-    private final JsonValues values = new JsonValues(json);
+    private final JsonTokenizer json = JsonTokenizer.ofLogLines();
+    private final JsonToAnyValue values = new JsonToAnyValue(json);
     private final ByteSink pair = new ByteSink(MAX_PAIR_BYTES);
     private final LokiStreams streams;
     private final ByteSink out;
-    private final ReadResult result;
+    private final RequestReadResult result;
 
-    private LokiJsonTranscoder(RowRules rules, ByteSink out, ReadResult result) {
+    private LokiJsonTranscoder(RowRules rules, ByteSink out, RequestReadResult result) {
         streams = new LokiStreams(rules, out);
         this.out = out;
         this.result = result;
     }
 
     /// As [Transcoder#toProtobuf].
-    public static void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, ReadResult result)
+    public static void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, RequestReadResult result)
             throws MalformedRequestException {
         new LokiJsonTranscoder(rules, out, result).request(body, length);
     }
 
     private void request(byte[] body, int length) throws MalformedRequestException {
         json.open(body, 0, length);
-        json.goTo(TextStart.open(body, 0, length));
+        json.goTo(TextFormatDetector.open(body, 0, length));
         boolean hasStreams = false;
         for (boolean more = json.begins('{', '}'); more; more = json.continues('}')) {
             if (name().equals("streams")) {
@@ -171,7 +171,7 @@ public final class LokiJsonTranscoder {
 
     private String name() throws MalformedRequestException {
         long key = key();
-        return TextFields.string(pair.array(), key);
+        return OtlpFieldWriter.string(pair.array(), key);
     }
 
     /// Reads the name of a member into [#pair].

@@ -1,6 +1,6 @@
 package io.openwit.wire.loki;
 
-import static io.openwit.wire.loglines.LogNames.weakest;
+import static io.openwit.wire.loglines.LogFieldNames.weakest;
 
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
@@ -10,14 +10,14 @@ import io.openwit.wire.encoding.OtlpTags.LogTag;
 import io.openwit.wire.encoding.OtlpTags.RequestTag;
 import io.openwit.wire.encoding.OtlpTags.ResourceTag;
 import io.openwit.wire.loglines.LineOrigin;
+import io.openwit.wire.loglines.LogFieldNames;
+import io.openwit.wire.loglines.LogFieldNames.Field;
+import io.openwit.wire.loglines.LogFieldNames.Name;
 import io.openwit.wire.loglines.LogKeyCache;
 import io.openwit.wire.loglines.LogLevel;
-import io.openwit.wire.loglines.LogNames;
-import io.openwit.wire.loglines.LogNames.Field;
-import io.openwit.wire.loglines.LogNames.Name;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.SecretKeyRules;
-import io.openwit.wire.transcode.TextFields;
+import io.openwit.wire.transcode.OtlpFieldWriter;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +36,7 @@ final class LokiStreams {
             "app_kubernetes_io_name", "container", "container_name", "k8s_container_name", "component", "workload",
             "job", "k8s_job_name");
 
-    /// Labels whose names are too common to count in a line of JSON. Any name in [LogNames] wins over them.
+    /// Labels whose names are too common to count in a line of JSON. Any name in [LogFieldNames] wins over them.
     private static final Map<String, Name> ORIGIN_LABELS = Map.of(
             "pod", weakest(Field.POD), "pod_name", weakest(Field.POD),
             "namespace", weakest(Field.NAMESPACE), "namespace_name", weakest(Field.NAMESPACE),
@@ -84,8 +84,8 @@ final class LokiStreams {
         if (Slice.length(value) == 0) {
             return; // In Loki, an empty label is no label.
         }
-        TextFields.attribute(ResourceTag.ATTRIBUTES, from, key, value, out);
-        String name = TextFields.string(from, key);
+        OtlpFieldWriter.attribute(ResourceTag.ATTRIBUTES, from, key, value, out);
+        String name = OtlpFieldWriter.string(from, key);
         int rank = SERVICE_LABELS.indexOf(name);
         if (rank >= 0 && rank < serviceRank && (rank == 0 || !isSecret(from, key))) {
             serviceRank = rank;
@@ -104,13 +104,14 @@ final class LokiStreams {
     /// Keeps a text in which not all labels can be told apart, unless it may have a value that rules drop or hash.
     void unreadLabels(byte[] from, long text) throws MalformedRequestException {
         if (secrets.isEmpty()) {
-            TextFields.attribute(ResourceTag.ATTRIBUTES, "loki.labels", from, text, out);
+            OtlpFieldWriter.attribute(ResourceTag.ATTRIBUTES, "loki.labels", from, text, out);
         }
     }
 
     void beginEntries() throws MalformedRequestException {
         if (serviceRank > 0 && serviceRank < SERVICE_LABELS.size()) {
-            TextFields.attribute(ResourceTag.ATTRIBUTES, "service.name", service, Slice.of(0, service.length), out);
+            OtlpFieldWriter.attribute(ResourceTag.ATTRIBUTES, "service.name", service, Slice.of(0, service.length),
+                    out);
         }
         origin.addTo(out, inner);
         streamSeverity = level.severity();
@@ -130,7 +131,7 @@ final class LokiStreams {
         if (known != null && !has(known.field()) && take(known, from, value)) {
             taken |= 1 << known.field().ordinal();
         } else {
-            TextFields.attribute(LogTag.ATTRIBUTES, from, key, value, out);
+            OtlpFieldWriter.attribute(LogTag.ATTRIBUTES, from, key, value, out);
         }
     }
 
@@ -151,20 +152,20 @@ final class LokiStreams {
     }
 
     private @Nullable Name find(byte[] from, long key) {
-        Name known = TextFields.is("detected_level", from, key)
-                ? LogNames.LEVEL
+        Name known = OtlpFieldWriter.is("detected_level", from, key)
+                ? LogFieldNames.LEVEL
                 : keys.of("", from, Slice.at(key), Slice.length(key)).name();
         return known == null || isSecret(from, key) ? null : known;
     }
 
     private boolean isSecret(byte[] from, long key) {
-        return !secrets.isEmpty() && secrets.of(TextFields.string(from, key)).isSecret();
+        return !secrets.isEmpty() && secrets.of(OtlpFieldWriter.string(from, key)).isSecret();
     }
 
     private boolean take(Name known, byte[] from, long value) throws MalformedRequestException {
         return switch (known.field()) {
-            case TRACE_ID -> TextFields.id(LogTag.TRACE_ID, TextFields.TRACE_ID_BYTES, from, value, out);
-            case SPAN_ID -> TextFields.id(LogTag.SPAN_ID, TextFields.SPAN_ID_BYTES, from, value, out);
+            case TRACE_ID -> OtlpFieldWriter.id(LogTag.TRACE_ID, OtlpFieldWriter.TRACE_ID_BYTES, from, value, out);
+            case SPAN_ID -> OtlpFieldWriter.id(LogTag.SPAN_ID, OtlpFieldWriter.SPAN_ID_BYTES, from, value, out);
             case SEVERITY -> {
                 level.clear();
                 boolean isLevel = takeLevel(known, from, value);
@@ -179,7 +180,7 @@ final class LokiStreams {
     }
 
     private boolean takeLevel(Name known, byte[] from, long value) {
-        return Slice.length(value) <= MAX_LEVEL_BYTES && level.take(known, TextFields.string(from, value), true);
+        return Slice.length(value) <= MAX_LEVEL_BYTES && level.take(known, OtlpFieldWriter.string(from, value), true);
     }
 
     private void putLevel(int severity, byte[] from, long text) throws MalformedRequestException {

@@ -1,17 +1,17 @@
 package io.openwit.wire.loki;
 
-import static io.openwit.wire.transcode.ProtoFields.LEN;
-import static io.openwit.wire.transcode.ProtoFields.VARINT;
+import static io.openwit.wire.transcode.ProtobufFieldCursor.LEN;
+import static io.openwit.wire.transcode.ProtobufFieldCursor.VARINT;
 
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.OtlpTags.LogTag;
 import io.openwit.wire.encoding.ProtobufReader;
-import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.otlp.answer.RequestReadResult;
 import io.openwit.wire.rules.RowRules;
-import io.openwit.wire.transcode.ProtoFields;
-import io.openwit.wire.transcode.TextFields;
+import io.openwit.wire.transcode.OtlpFieldWriter;
+import io.openwit.wire.transcode.ProtobufFieldCursor;
 import io.openwit.wire.transcode.Transcoder;
 
 /// Converts a Loki push in protobuf to OTLP.
@@ -32,7 +32,7 @@ public final class LokiTranscoder implements Transcoder {
     private static final long SECOND_NANOS = 1_000_000_000;
 
     @Override
-    public void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, ReadResult result)
+    public void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, RequestReadResult result)
             throws MalformedRequestException {
         ProtobufReader protobuf = new ProtobufReader("a Loki push");
         protobuf.open(body, length, length);
@@ -62,7 +62,7 @@ public final class LokiTranscoder implements Transcoder {
             throws MalformedRequestException {
         protobuf.prefetch(Slice.at(entry));
         streams.beginEntry(nanos(protobuf, protobuf.first(TIME, entry)));
-        TextFields.value(LogTag.BODY, protobuf.bytes(), protobuf.first(LINE, entry), out);
+        OtlpFieldWriter.value(LogTag.BODY, protobuf.bytes(), protobuf.first(LINE, entry), out);
         for (long pair = protobuf.first(METADATA, entry); pair != 0; pair = protobuf.after(pair, METADATA, entry)) {
             streams.metadata(protobuf.bytes(), protobuf.first(NAME, pair), protobuf.first(VALUE, pair));
         }
@@ -73,7 +73,7 @@ public final class LokiTranscoder implements Transcoder {
     private static long nanos(ProtobufReader protobuf, long timestamp) throws MalformedRequestException {
         long seconds = 0;
         int nanos = 0;
-        for (ProtoFields field = new ProtoFields(protobuf, timestamp); field.next();) {
+        for (ProtobufFieldCursor field = new ProtobufFieldCursor(protobuf, timestamp); field.next();) {
             seconds = field.tag() == SECONDS ? field.value() : seconds;
             nanos = field.tag() == NANOS ? (int) field.value() : nanos;
         }

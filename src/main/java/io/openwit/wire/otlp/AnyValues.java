@@ -10,14 +10,14 @@ import io.openwit.wire.columnar.bytes.Utf8;
 import io.openwit.wire.encoding.DecimalWriter;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.encoding.OtlpMessages;
+import io.openwit.wire.encoding.OtlpMessageSchemas;
 import io.openwit.wire.encoding.OtlpTags.ArrayTag;
 import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
 import io.openwit.wire.encoding.OtlpTags.KvlistTag;
 import io.openwit.wire.encoding.OtlpTags.ValueTag;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.otlp.answer.CorrectionReason;
-import io.openwit.wire.redact.KeyHint;
+import io.openwit.wire.redact.SecretKeyHint;
 import io.openwit.wire.rules.SecretKeyRules;
 import io.openwit.wire.rules.SecretKeyRules.Verdict;
 import io.openwit.wire.rules.TextHashes;
@@ -62,7 +62,7 @@ public final class AnyValues {
     private static final int END_TAG = 0x201;
     private static final int HASH_BYTES = 16;
 
-    private final RowState row;
+    private final RequestReaderState row;
     private final ProtobufReader protobuf;
     private final Fingerprint fingerprint;
     private final DecimalWriter decimals = new DecimalWriter();
@@ -82,14 +82,14 @@ public final class AnyValues {
     private int entryCount;
 
     /// Scratch arrays of [#sortEntries].
-    private final KeyOrder order = new KeyOrder(64);
+    private final AttributeKeySorter order = new AttributeKeySorter(64);
 
     private long[] sorted = new long[64];
 
     /// The text of a nested value is cut here, because it is already too long to be stored.
     private int textEnd = Integer.MAX_VALUE;
 
-    AnyValues(RowState row) {
+    AnyValues(RequestReaderState row) {
         this.row = row;
         protobuf = row.protobuf;
         fingerprint = row.fingerprint;
@@ -156,7 +156,7 @@ public final class AnyValues {
         // The parts of a merged value have been checked one by one.
         if (isNested(nested) && !protobuf.isMerged(value)) {
             int tag = nested == 'a' ? ValueTag.ARRAY_VALUE : ValueTag.KVLIST_VALUE;
-            row.check.message(OtlpMessages.ANY_VALUE.inside(tag), value, depth);
+            row.check.message(OtlpMessageSchemas.ANY_VALUE.inside(tag), value, depth);
         }
     }
 
@@ -192,7 +192,7 @@ public final class AnyValues {
                 case KeyValueTag.VALUE -> {
                     long part = protobuf.slice(p, end);
                     p = Slice.end(part);
-                    value = row.check.merge(OtlpMessages.ANY_VALUE, value, part, depth - 1);
+                    value = row.check.merge(OtlpMessageSchemas.ANY_VALUE, value, part, depth - 1);
                 }
                 default -> p = protobuf.skip(head, end);
             }
@@ -350,7 +350,7 @@ public final class AnyValues {
     private void kvlist(long value, int depth, Bytes text, @Nullable Verdict owner) throws MalformedRequestException {
         int first = entryCount;
         int tag = KvlistTag.VALUES;
-        KeyHint ofNames = KeyHint.NONE;
+        SecretKeyHint ofNames = SecretKeyHint.NONE;
         for (long entry = protobuf.first(tag, value); entry != 0; entry = protobuf.after(entry, tag, value)) {
             findEntry(entry, depth + 1);
             push();
@@ -360,7 +360,7 @@ public final class AnyValues {
             }
         }
         // Keys may be equal after their replacements.
-        boolean redactsKeys = owner != null && owner.hint() != KeyHint.EXCEPTED && findsInKeys(first);
+        boolean redactsKeys = owner != null && owner.hint() != SecretKeyHint.EXCEPTED && findsInKeys(first);
         boolean asPairs = sortEntries(first) || redactsKeys;
         fingerprint.add((long) (VALUE_TAG | 'k') << 32, entryCount - first);
         put(asPairs ? KV_OPEN : OBJECT_OPEN, text);
@@ -395,14 +395,14 @@ public final class AnyValues {
     /// The verdict on an entry of a kvlist.
     ///
     /// @param ofNames as for [SecretValueMasker#ofEntry]
-    Verdict ofMember(Verdict owner, long member, KeyHint ofNames) {
-        Verdict verdict = row.rules.secrets().ofMember(owner, KeyNames.text(protobuf.bytes(), member));
+    Verdict ofMember(Verdict owner, long member, SecretKeyHint ofNames) {
+        Verdict verdict = row.rules.secrets().ofMember(owner, StoredKeyNames.text(protobuf.bytes(), member));
         return row.secretMasker.ofEntry(verdict, member, ofNames);
     }
 
     private boolean findsInKeys(int first) {
         for (int i = first; i < entryCount && row.redactor.isOn(); i++) {
-            if (row.redactor.finds(protobuf.bytes(), entries[2 * i], KeyHint.NONE)) {
+            if (row.redactor.finds(protobuf.bytes(), entries[2 * i], SecretKeyHint.NONE)) {
                 return true;
             }
         }

@@ -6,15 +6,15 @@ import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.ProtobufReader;
 import java.util.Arrays;
 
-/// The KeyValues of attribute lists as slices of the wire, before they are read. Reused; not thread-safe.
+/// The GeneratedAttributes of attribute lists as slices of the wire, before they are read. Reused; not thread-safe.
 final class AttributeEntries {
     /// Bits of a field's first two bytes that hold its tag, and the bit that says that its length has a second byte.
     private static final int SHORT_HEAD = 0x80ff;
 
-    private final RowState row;
+    private final RequestReaderState row;
     private final ProtobufReader protobuf;
 
-    /// Number of KeyValues in all lists, and their slices in the order received.
+    /// Number of GeneratedAttributes in all lists, and their slices in the order received.
     private int entries;
 
     private long[] sources = new long[1024];
@@ -22,7 +22,7 @@ final class AttributeEntries {
     /// The first entry of each list, followed by the end of the last list.
     private int[] firsts = new int[AttributeLists.FIRST_CAPACITY + 1];
 
-    AttributeEntries(RowState row) {
+    AttributeEntries(RequestReaderState row) {
         this.row = row;
         protobuf = row.protobuf;
     }
@@ -45,7 +45,8 @@ final class AttributeEntries {
         sources[entries++] = entry;
     }
 
-    /// Adds the KeyValues of a field from `from` on, as long as each length has one byte and the array has room.
+    /// Adds the GeneratedAttributes of a field from `from` on, as long as each length has one byte and the array has
+    /// room.
     ///
     /// @return the position after them
     int addShort(int tag, int from, int end) {

@@ -1,6 +1,6 @@
 package io.openwit.wire.otlp;
 
-import io.openwit.wire.rules.SeenKey;
+import io.openwit.wire.rules.AttributeTypeCounts;
 import io.openwit.wire.rules.SeenKeys;
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// All arrays are in the order received.
 final class AttributeKeyCounter {
     /// Null for a key that is not counted.
-    private final @Nullable SeenKey[] counters;
+    private final @Nullable AttributeTypeCounts[] counters;
 
     /// Type letters of the values in the counted rows.
     private final byte[] letters;
@@ -29,7 +29,7 @@ final class AttributeKeyCounter {
 
     AttributeKeyCounter(String[] keys, SeenKeys seen) {
         letters = new byte[keys.length];
-        counters = new @Nullable SeenKey[keys.length];
+        counters = new @Nullable AttributeTypeCounts[keys.length];
         for (int i = 0; i < keys.length; i++) {
             counters[i] = seen.find(keys[i]);
         }
@@ -65,7 +65,7 @@ final class AttributeKeyCounter {
 
     /// Counts values of one key whose types differ.
     void add(int i, byte[] source, int from, int count) {
-        SeenKey counter = counters[i];
+        AttributeTypeCounts counter = counters[i];
         int done = 0;
         while (counter != null && done < count) {
             byte letter = source[from + done];
@@ -80,7 +80,7 @@ final class AttributeKeyCounter {
 
     /// The type that the `i`th key had first. That is `letter` if the key is new, or not counted.
     byte firstType(int i, byte letter) {
-        SeenKey counter = counters[i];
+        AttributeTypeCounts counter = counters[i];
         return counter == null ? letter : counter.first(letter);
     }
 
@@ -98,7 +98,7 @@ final class AttributeKeyCounter {
     /// Adds the accepted rows to the counters of the keys.
     void publish() {
         for (int i = 0; i < letters.length && accepted > 0; i++) {
-            SeenKey counter = counters[i];
+            AttributeTypeCounts counter = counters[i];
             if (counter != null) {
                 counter.add(letters[i], accepted);
             }

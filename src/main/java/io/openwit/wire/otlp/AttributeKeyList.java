@@ -10,8 +10,8 @@ import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.redact.NameValuePairs;
 import io.openwit.wire.redact.SearchedText;
-import io.openwit.wire.rules.KeyRule;
-import io.openwit.wire.rules.KeyRules;
+import io.openwit.wire.rules.AttributeKeyRule;
+import io.openwit.wire.rules.AttributeKeyRules;
 import java.util.BitSet;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
@@ -42,7 +42,7 @@ final class AttributeKeyList {
 
     private final long[] keys;
 
-    private final KeyPrefix[] prefixes;
+    private final EncodedKeyPrefix[] prefixes;
 
     /// Maps a position in the canonical order to a position in the order received.
     private final int[] order;
@@ -51,9 +51,9 @@ final class AttributeKeyList {
     private final long low;
 
     /// The rules by which [#names] were made.
-    private final KeyRules rules;
+    private final AttributeKeyRules rules;
 
-    private final KeyNames names;
+    private final StoredKeyNames names;
 
     /// The keys as strings; null until they are needed.
     private String @Nullable [] texts;
@@ -63,7 +63,7 @@ final class AttributeKeyList {
 
     /// What the schema says of these keys. Only the lists of rows have it, after [SchemaValidator] has seen them.
     @Nullable
-    KeyChecks checks;
+    AttributeKeyVerdicts checks;
 
     /// Version of the map to which [#numbers] belong.
     private long mapVersion;
@@ -95,7 +95,8 @@ final class AttributeKeyList {
     /// Copies the keys of `source`, which is sorted.
     ///
     /// @param kept whether the list will be looked up again and so needs its [#prefix]
-    AttributeKeyList(KeyOrder source, byte[] protobuf, Fingerprint fingerprint, KeyRules rules, KeyNames names,
+    AttributeKeyList(AttributeKeySorter source, byte[] protobuf, Fingerprint fingerprint, AttributeKeyRules rules,
+            StoredKeyNames names,
             boolean kept) {
         this.rules = rules;
         this.names = names;
@@ -106,7 +107,7 @@ final class AttributeKeyList {
         }
         bytes = new byte[keyBytes + Bytes.SLACK];
         keys = new long[count];
-        prefixes = new KeyPrefix[kept ? count : 0];
+        prefixes = new EncodedKeyPrefix[kept ? count : 0];
         order = new int[count];
         numbers = new int[names.count()];
         news = new int[count];
@@ -119,7 +120,7 @@ final class AttributeKeyList {
             System.arraycopy(protobuf, Slice.at(source.key(i)), bytes, end, length);
             keys[i] = Slice.of(end, length);
             if (kept) {
-                prefixes[i] = new KeyPrefix(bytes, end, length);
+                prefixes[i] = new EncodedKeyPrefix(bytes, end, length);
             }
             end += length;
         }
@@ -137,11 +138,11 @@ final class AttributeKeyList {
         return keys.length;
     }
 
-    KeyRules rules() {
+    AttributeKeyRules rules() {
         return rules;
     }
 
-    KeyNames names() {
+    StoredKeyNames names() {
         return names;
     }
 
@@ -189,7 +190,7 @@ final class AttributeKeyList {
     }
 
     /// The first bytes of a KeyValue that has the `i`th key.
-    KeyPrefix prefix(int i) {
+    EncodedKeyPrefix prefix(int i) {
         return prefixes[i];
     }
 
@@ -292,11 +293,12 @@ final class AttributeKeyList {
         if (target == 0 || letter == 'n') {
             return letter;
         }
-        return KeyRule.isHashed(target) ? (byte) 's' : target;
+        return AttributeKeyRule.isHashed(target) ? (byte) 's' : target;
     }
 
     static AttributeKeyList ofNoKeys(Fingerprint fingerprint) {
-        return new AttributeKeyList(new KeyOrder(0), new byte[Bytes.SLACK], fingerprint, KeyRules.NONE, KeyNames.NONE,
+        return new AttributeKeyList(new AttributeKeySorter(0), new byte[Bytes.SLACK], fingerprint,
+                AttributeKeyRules.NONE, StoredKeyNames.NONE,
                 true);
     }
 }

@@ -4,8 +4,8 @@ import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.otlp.answer.CorrectionReason;
-import io.openwit.wire.redact.KeyHint;
-import io.openwit.wire.rules.KeyRules;
+import io.openwit.wire.redact.SecretKeyHint;
+import io.openwit.wire.rules.AttributeKeyRules;
 import io.openwit.wire.rules.SecretKeyRules;
 import io.openwit.wire.rules.SecretKeyRules.Verdict;
 import java.util.Arrays;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class AttributeListReader {
     private static final BitSet NONE = new BitSet(0);
 
-    private final RowState row;
+    private final RequestReaderState row;
     private final ProtobufReader protobuf;
     private final AnyValues values;
     private final AttributeEntries entries;
@@ -34,7 +34,7 @@ final class AttributeListReader {
     private final int longestShort;
 
     /// The rules by which attributes are named and stored.
-    private KeyRules rules = KeyRules.NONE;
+    private AttributeKeyRules rules = AttributeKeyRules.NONE;
 
     /// Links lists that probably have the same keys, until they are grouped.
     private int[] nextAlike = new int[AttributeLists.FIRST_CAPACITY];
@@ -45,11 +45,11 @@ final class AttributeListReader {
     private int[] entriesFrom = new int[AttributeLists.FIRST_CAPACITY];
 
     /// The keys of a list whose keys are not known.
-    private final KeyOrder order = new KeyOrder(64);
+    private final AttributeKeySorter order = new AttributeKeySorter(64);
 
     /// @param maxEntries most attributes that are stored of a list
     AttributeListReader(
-            RowState row, AttributeEntries entries, AttributeValues table, KeyListCache known, int maxEntries,
+            RequestReaderState row, AttributeEntries entries, AttributeValues table, KeyListCache known, int maxEntries,
             boolean areOfRows) {
         this.row = row;
         this.entries = entries;
@@ -143,11 +143,11 @@ final class AttributeListReader {
         }
     }
 
-    /// Reads the `i`th values of a group. Their KeyValues are stored from `from` to `end`.
+    /// Reads the `i`th values of a group. Their GeneratedAttributes are stored from `from` to `end`.
     ///
     /// @return whether all have been read; a list whose value was not read loses its keys
     private boolean readPlace(SameKeyAttributeLists group, int i, int from, int end) throws MalformedRequestException {
-        KeyPrefix prefix = group.keys.prefix(i);
+        EncodedKeyPrefix prefix = group.keys.prefix(i);
         byte letter = group.keys.letter(i);
         Arrays.fill(table.letters, from, end, letter);
         boolean all = true;
@@ -226,7 +226,7 @@ final class AttributeListReader {
     }
 
     /// Compares the values of a list that has been read.
-    private KeyNames.Equality equality(int list) {
+    private StoredKeyNames.Equality equality(int list) {
         return (i, j) -> {
             int one = table.at(list, i);
             int other = table.at(list, j);
@@ -245,7 +245,7 @@ final class AttributeListReader {
         order.clear();
         int correctionsBefore = row.takeCorrections();
         int keyBytes = 0;
-        KeyHint ofNames = null;
+        SecretKeyHint ofNames = null;
         for (int i = 0; i < count; i++) {
             values.openEntry(entries.slice(first + i), 1);
             byte letter = values.letter;
@@ -256,7 +256,7 @@ final class AttributeListReader {
             if (AnyValues.isNested(letter)) {
                 SecretKeyRules secrets = rules.secrets();
                 Verdict owner =
-                        secrets.reachesIntoValues() ? secrets.inside(KeyNames.text(protobuf.bytes(), key)) : null;
+                        secrets.reachesIntoValues() ? secrets.inside(StoredKeyNames.text(protobuf.bytes(), key)) : null;
                 if (owner != null && row.secretMasker.isValueKey(key)) {
                     ofNames = ofNames == null ? hintOfNames(first, count) : ofNames;
                     owner = owner.or(ofNames);
@@ -275,8 +275,8 @@ final class AttributeListReader {
     }
 
     /// The strongest [SecretValueMasker#hintOfName] among entries.
-    private KeyHint hintOfNames(int first, int count) throws MalformedRequestException {
-        KeyHint hint = KeyHint.NONE;
+    private SecretKeyHint hintOfNames(int first, int count) throws MalformedRequestException {
+        SecretKeyHint hint = SecretKeyHint.NONE;
         for (int i = 0; i < count; i++) {
             values.openEntry(entries.slice(first + i), 1);
             hint = hint.or(row.secretMasker.hintOfOpenEntry());
@@ -296,7 +296,7 @@ final class AttributeListReader {
         }
         byte[] bytes = protobuf.bytes();
         boolean repeats = order.sort(bytes);
-        KeyNames names = KeyNames.of(order, bytes, repeats, unstorable, maxEntries, rules, equality(list));
+        StoredKeyNames names = StoredKeyNames.of(order, bytes, repeats, unstorable, maxEntries, rules, equality(list));
         boolean kept = unstorable.isEmpty() && KeyListCache.keeps(count, keyBytes);
         AttributeKeyList keys = new AttributeKeyList(order, bytes, row.keysFingerprint, rules, names, kept);
         if (kept) {

@@ -7,7 +7,7 @@ import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.rules.KeyRule;
+import io.openwit.wire.rules.AttributeKeyRule;
 import io.openwit.wire.rules.SecretKeyRules.Verdict;
 import io.openwit.wire.rules.TextHashes;
 
@@ -27,12 +27,12 @@ final class AttributeLists {
     /// Number of lists for which the arrays have room at first.
     static final int FIRST_CAPACITY = 64;
 
-    private final RowState row;
+    private final RequestReaderState row;
     private final KeyListCache known;
     final AttributeEntries entries;
     private final AttributeValues table;
     private final AttributeListReader reader;
-    private final AttributeStore store;
+    private final AttributeColumnWriter store;
 
     private int lists;
     private int longest;
@@ -44,18 +44,18 @@ final class AttributeLists {
     private long[] unused = new long[FIRST_CAPACITY];
 
     /// @param maxEntries most attributes that are stored of a list
-    AttributeLists(RowState row, int maxEntries) {
+    AttributeLists(RequestReaderState row, int maxEntries) {
         this(row, maxEntries, false);
     }
 
     /// @param areOfRows whether these are the attributes of rows; then the number of a list is that of its row
-    AttributeLists(RowState row, int maxEntries, boolean areOfRows) {
+    AttributeLists(RequestReaderState row, int maxEntries, boolean areOfRows) {
         this.row = row;
         known = new KeyListCache(row.keysFingerprint);
         entries = new AttributeEntries(row);
         table = new AttributeValues(known.none());
         reader = new AttributeListReader(row, entries, table, known, maxEntries, areOfRows);
-        store = new AttributeStore(row, table);
+        store = new AttributeColumnWriter(row, table);
     }
 
     /// Removes all lists.
@@ -95,7 +95,7 @@ final class AttributeLists {
         }
     }
 
-    /// Adds a KeyValue and the KeyValues directly after it in the same field. Usually this is the whole list.
+    /// Adds a KeyValue and the GeneratedAttributes directly after it in the same field. Usually this is the whole list.
     ///
     /// @param tag tag of the field, below 128
     /// @param at position after the tag of the first KeyValue
@@ -168,7 +168,7 @@ final class AttributeLists {
         }
         for (int place : places) {
             int at = table.at(0, table.keysOf[0].at(place));
-            boolean isHashed = KeyRule.isHashed(table.keysOf[0].names().target(place));
+            boolean isHashed = AttributeKeyRule.isHashed(table.keysOf[0].names().target(place));
             if (isHashed && table.letters[at] != 'n') {
                 byte[] hash = row.hashedValues.of(table.letters[at], table.contents[at], table.texts);
                 column.append(hash, 0, TextHashes.LENGTH);
@@ -205,7 +205,7 @@ final class AttributeLists {
             int at = table.at(list, keyList.at(place));
             if (table.letters[at] == 's'
                     && keyList.names().entry(place) != AttributeKeyList.LEFT_OUT
-                    && !KeyRule.isHashed(keyList.names().target(place))
+                    && !AttributeKeyRule.isHashed(keyList.names().target(place))
                     && row.isCorrectedValue(table.contents[at])) {
                 return true;
             }

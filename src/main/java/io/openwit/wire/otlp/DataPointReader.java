@@ -3,7 +3,7 @@ package io.openwit.wire.otlp;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.MetricKind;
-import io.openwit.wire.encoding.OtlpMessages;
+import io.openwit.wire.encoding.OtlpMessageSchemas;
 import io.openwit.wire.encoding.OtlpTags.BucketsTag;
 import io.openwit.wire.encoding.OtlpTags.ExponentialTag;
 import io.openwit.wire.encoding.OtlpTags.HistogramTag;
@@ -31,7 +31,7 @@ final class DataPointReader {
 
     private static final int MAX_EXPONENT = 1024;
 
-    private final RowState row;
+    private final RequestReaderState row;
     private final ProtobufReader protobuf;
     private final PointFields points;
     private final AttributeLists attributes;
@@ -40,7 +40,7 @@ final class DataPointReader {
     /// @param points receives the fields
     /// @param attributes receives the attributes of the points
     /// @param exemplars receives the exemplars of the points
-    DataPointReader(RowState row, PointFields points, AttributeLists attributes, Exemplars exemplars) {
+    DataPointReader(RequestReaderState row, PointFields points, AttributeLists attributes, Exemplars exemplars) {
         this.row = row;
         this.points = points;
         this.attributes = attributes;
@@ -152,12 +152,12 @@ final class DataPointReader {
                 case ExponentialTag.POSITIVE -> {
                     long part = protobuf.slice(at, end);
                     at = Slice.end(part);
-                    positiveBuckets = row.check.merge(OtlpMessages.BUCKETS, positiveBuckets, part, 0);
+                    positiveBuckets = row.check.merge(OtlpMessageSchemas.BUCKETS, positiveBuckets, part, 0);
                 }
                 case ExponentialTag.NEGATIVE -> {
                     long part = protobuf.slice(at, end);
                     at = Slice.end(part);
-                    negativeBuckets = row.check.merge(OtlpMessages.BUCKETS, negativeBuckets, part, 0);
+                    negativeBuckets = row.check.merge(OtlpMessageSchemas.BUCKETS, negativeBuckets, part, 0);
                 }
                 case ExponentialTag.FLAGS -> at = protobuf.varint(at, end, points.flags, i);
                 case ExponentialTag.EXEMPLARS -> at = exemplars.read(protobuf.slice(at, end));

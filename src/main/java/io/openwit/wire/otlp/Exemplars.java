@@ -20,7 +20,7 @@ final class Exemplars extends NestedRows {
     private long[] trace = new long[16];
     private long[] span = new long[16];
 
-    Exemplars(RowState row) {
+    Exemplars(RequestReaderState row) {
         super(row, row.limits.pointAttributes());
     }
 
@@ -76,7 +76,7 @@ final class Exemplars extends NestedRows {
             row.add(TRACE_TAG, trace[i]);
             row.add(SPAN_TAG, span[i]);
             fingerprint.save(high, low, i);
-            time[i] = RowState.innerTime(time[i]);
+            time[i] = RequestReaderState.innerTime(time[i]);
         }
         attributes.store(out.attributes, out.types, high, low);
         byte[] bytes = protobuf.bytes();

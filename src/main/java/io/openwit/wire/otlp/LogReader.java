@@ -1,14 +1,14 @@
 package io.openwit.wire.otlp;
 
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.Column;
-import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.DictionaryKeys;
 import io.openwit.wire.columnar.LogColumns;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.encoding.OtlpMessages;
+import io.openwit.wire.encoding.OtlpMessageSchemas;
 import io.openwit.wire.encoding.OtlpTags.LogTag;
 import io.openwit.wire.encoding.OtlpTags.ValueTag;
 import io.openwit.wire.encoding.ProtobufReader;
@@ -76,7 +76,7 @@ final class LogReader extends RowReader {
 
     private final long[] two = new long[RowCollector.ROWS];
 
-    LogReader(RowState row, RowCollector rows) {
+    LogReader(RequestReaderState row, RowCollector rows) {
         super(row, rows, row.limits.rowAttributes());
     }
 
@@ -130,8 +130,8 @@ final class LogReader extends RowReader {
 
     /// Whether a record has no times. Such a record happened at its arrival.
     private boolean isWithoutTimes(int i) {
-        return (time[i] == 0 || time[i] == RowState.YEAR_ONE)
-                && (observed[i] == 0 || observed[i] == RowState.YEAR_ONE);
+        return (time[i] == 0 || time[i] == RequestReaderState.YEAR_ONE)
+                && (observed[i] == 0 || observed[i] == RequestReaderState.YEAR_ONE);
     }
 
     /// Notes the position of each field of a record.
@@ -146,7 +146,7 @@ final class LogReader extends RowReader {
                 case LogTag.SEVERITY_TEXT -> at = protobuf.slice(at, end, severityText, i);
                 case LogTag.BODY -> {
                     at = protobuf.pass(at, end);
-                    body[i] = row.check.merge(OtlpMessages.ANY_VALUE, body[i], protobuf.content(at), 0);
+                    body[i] = row.check.merge(OtlpMessageSchemas.ANY_VALUE, body[i], protobuf.content(at), 0);
                 }
                 case LogTag.ATTRIBUTES -> at = attributes.addRun(LogTag.ATTRIBUTES, at, end);
                 case LogTag.DROPPED_ATTRIBUTES_COUNT -> at = protobuf.varint(at, end, dropped, i);
@@ -213,7 +213,7 @@ final class LogReader extends RowReader {
 
     @Override
     void check(int i, long message) throws MalformedRequestException {
-        row.check.message(OtlpMessages.LOG_RECORD, message, 0);
+        row.check.message(OtlpMessageSchemas.LOG_RECORD, message, 0);
     }
 
     @Override
@@ -276,7 +276,7 @@ final class LogReader extends RowReader {
     }
 
     @Override
-    void store(Columns to, int count) {
+    void store(BatchColumns to, int count) {
         LogColumns out = (LogColumns) to;
         byte[] bytes = protobuf.bytes();
         long correctedBefore = out.correctedTexts();
@@ -357,7 +357,7 @@ final class LogReader extends RowReader {
                 row.values.add(kind, content, texts);
                 if (AnyValues.isNested(kind) && Slice.length(content) > row.maxValueBytes()) {
                     // JSON that has been cut is stored as a string.
-                    int kept = RowState.cutText(texts.array(), Slice.at(content), row.maxValueBytes());
+                    int kept = RequestReaderState.cutText(texts.array(), Slice.at(content), row.maxValueBytes());
                     out.body.append(texts.array(), Slice.at(content), kept);
                     out.bodyType.appendNull();
                 } else {

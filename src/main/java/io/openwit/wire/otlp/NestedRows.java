@@ -8,7 +8,7 @@ import java.util.Arrays;
 /// The events, links or exemplars of a block of rows. They are read together with their rows and stored one after
 /// another. Each has its own fingerprint, which becomes part of its row's fingerprint. Not thread-safe.
 abstract class NestedRows {
-    final RowState row;
+    final RequestReaderState row;
     final ProtobufReader protobuf;
     final Fingerprint fingerprint;
     final AttributeLists attributes;
@@ -22,7 +22,7 @@ abstract class NestedRows {
     final int[] ends = new int[RowCollector.ROWS];
 
     /// @param maxAttributes most attributes that are stored of an inner row
-    NestedRows(RowState row, int maxAttributes) {
+    NestedRows(RequestReaderState row, int maxAttributes) {
         this.row = row;
         protobuf = row.protobuf;
         fingerprint = row.fingerprint;

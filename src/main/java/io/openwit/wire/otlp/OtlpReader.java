@@ -7,13 +7,13 @@ import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.encoding.OtlpMessages;
-import io.openwit.wire.encoding.OtlpMessages.MessageType;
+import io.openwit.wire.encoding.OtlpMessageSchemas;
+import io.openwit.wire.encoding.OtlpMessageSchemas.MessageType;
 import io.openwit.wire.encoding.OtlpTags.EntryTag;
 import io.openwit.wire.encoding.OtlpTags.RequestTag;
 import io.openwit.wire.encoding.ProtobufReader;
-import io.openwit.wire.otlp.answer.ReadResult;
-import io.openwit.wire.otlp.answer.RequestTimes;
+import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestTimePrecision;
 import io.openwit.wire.rules.ReaderLimits;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.SeenKeys;
@@ -50,7 +50,7 @@ public final class OtlpReader {
 
     private static final byte URL = EntryTag.SCHEMA_URL;
 
-    private final RowState row;
+    private final RequestReaderState row;
     private final ProtobufReader protobuf;
     private final RowCollector rows;
     private final LogReader logs;
@@ -75,7 +75,7 @@ public final class OtlpReader {
     private boolean hasJumped;
 
     public OtlpReader(ReaderLimits limits, FingerprintKey key) {
-        row = new RowState(limits, key);
+        row = new RequestReaderState(limits, key);
         protobuf = row.protobuf;
         rows = new RowCollector(row);
         logs = new LogReader(row, rows);
@@ -98,8 +98,8 @@ public final class OtlpReader {
         row.tenant(tenant);
     }
 
-    /// Sets whether values that must be hashed may already be hashes, as in a request from [RejectedRows]. The default
-    /// is false.
+    /// Sets whether values that must be hashed may already be hashes, as in a request from [RejectedRowCopier]. The
+    /// default is false.
     public void keepHashes(boolean kept) {
         row.hashedValues.hashes.keepHashes(kept);
     }
@@ -146,7 +146,7 @@ public final class OtlpReader {
     }
 
     /// How well the times of the rows identify the request that was read last.
-    public RequestTimes.Precision times() {
+    public RequestTimePrecision.Precision times() {
         return row.times.precision();
     }
 
@@ -163,8 +163,8 @@ public final class OtlpReader {
             int offset,
             int length,
             long arrivalNanos,
-            PartTarget target,
-            ReadResult result)
+            ColumnsProvider target,
+            RequestReadResult result)
             throws MalformedRequestException {
         int end = offset + length;
         if (offset < 0 || length < 0 || end > body.length - Bytes.SLACK || end < offset) {
@@ -196,7 +196,8 @@ public final class OtlpReader {
     }
 
     private void pass(
-            Signal signal, RowReader reader, byte[] body, int offset, int length, PartTarget target, ReadResult result)
+            Signal signal, RowReader reader, byte[] body, int offset, int length, ColumnsProvider target,
+            RequestReadResult result)
             throws MalformedRequestException {
         int end = offset + length;
         row.validator.forget();
@@ -223,7 +224,7 @@ public final class OtlpReader {
 
     private void resourceEntry(Signal signal, RowReader reader, int from, int end) throws MalformedRequestException {
         protobuf.prefetch(from);
-        findEnvelope(OtlpMessages.RESOURCE, from, end);
+        findEnvelope(OtlpMessageSchemas.RESOURCE, from, end);
         rows.resource(signal, envelope, url, end - from);
         long scopes = Slice.of(firstRow, end - firstRow);
         for (long entry = protobuf.first(ROW, scopes); entry != 0; entry = protobuf.after(entry, ROW, scopes)) {
@@ -232,7 +233,7 @@ public final class OtlpReader {
     }
 
     private void scopeEntry(RowReader reader, int from, int end) throws MalformedRequestException {
-        findEnvelope(OtlpMessages.SCOPE, from, end);
+        findEnvelope(OtlpMessageSchemas.SCOPE, from, end);
         long scope = envelope;
         long unseenFields = laterFields;
         int first = firstRow;
@@ -258,7 +259,7 @@ public final class OtlpReader {
         }
         if (!rows.scopeRead()) {
             // Without a row, the scope is not read, but it must be well formed all the same.
-            row.check.message(OtlpMessages.SCOPE, scope, 0);
+            row.check.message(OtlpMessageSchemas.SCOPE, scope, 0);
         }
     }
 
@@ -289,7 +290,7 @@ public final class OtlpReader {
                     at = protobuf.pass(at, end);
                     if (firstRow == end) {
                         firstRow = field;
-                        boolean jumps = mayJump && type == OtlpMessages.SCOPE;
+                        boolean jumps = mayJump && type == OtlpMessageSchemas.SCOPE;
                         int next = jumps ? ScopeTailFinder.find(protobuf.bytes(), at, at - field, end) : at;
                         hasJumped |= next != at;
                         at = next;

@@ -63,7 +63,7 @@ final class PointFields {
 
     private final long[] typeNames = new long[ROWS];
 
-    PointFields(ArrayLimits arrayLimits) {
+    PointFields(ReaderArrayLimits arrayLimits) {
         bucketCounts = new RepeatedNumbers(arrayLimits);
         bounds = new RepeatedNumbers(arrayLimits);
         positive = new RepeatedNumbers(arrayLimits);
@@ -155,7 +155,7 @@ final class PointFields {
     }
 
     /// Stores the points, without their metadata, attributes and exemplars.
-    void store(PointColumns out, NameColumns names, int rows) {
+    void store(PointColumns out, RedactedNameWriter names, int rows) {
         long counted = 0;
         long exponential = 0;
         long temporal = 0;

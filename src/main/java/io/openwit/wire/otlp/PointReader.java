@@ -1,11 +1,11 @@
 package io.openwit.wire.otlp;
 
-import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.PointColumns;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.MetricKind;
-import io.openwit.wire.encoding.OtlpMessages;
+import io.openwit.wire.encoding.OtlpMessageSchemas;
 import io.openwit.wire.encoding.OtlpTags.DataTag;
 import io.openwit.wire.encoding.OtlpTags.MetricTag;
 import io.openwit.wire.encoding.ProtobufReader;
@@ -59,7 +59,7 @@ final class PointReader extends RowReader {
 
     private long metricLow;
 
-    PointReader(RowState row, RowCollector rows) {
+    PointReader(RequestReaderState row, RowCollector rows) {
         super(row, rows, row.limits.pointAttributes());
     }
 
@@ -101,7 +101,7 @@ final class PointReader extends RowReader {
                         MetricTag.SUMMARY -> {
                     if (tagOfData != 0) {
                         // A later kind replaces this part, but the part must be well formed all the same.
-                        row.check.message(OtlpMessages.METRIC.inside(tagOfData), data, 0);
+                        row.check.message(OtlpMessageSchemas.METRIC.inside(tagOfData), data, 0);
                     }
                     data = protobuf.slice(at, end);
                     at = Slice.end(data);
@@ -127,7 +127,7 @@ final class PointReader extends RowReader {
         }
         if (!metricRead) {
             // Without a point, the metric leaves no row, but it must be well formed all the same.
-            row.check.message(OtlpMessages.METRIC, Slice.of(from, end - from), 0);
+            row.check.message(OtlpMessageSchemas.METRIC, Slice.of(from, end - from), 0);
         }
     }
 
@@ -275,7 +275,7 @@ final class PointReader extends RowReader {
 
     @Override
     void check(int i, long message) throws MalformedRequestException {
-        row.check.message(OtlpMessages.METRIC.inside(points.kind[i].tag).inside(DataTag.DATA_POINTS), message, 0);
+        row.check.message(OtlpMessageSchemas.METRIC.inside(points.kind[i].tag).inside(DataTag.DATA_POINTS), message, 0);
     }
 
     @Override
@@ -290,7 +290,7 @@ final class PointReader extends RowReader {
     }
 
     @Override
-    void store(Columns to, int count) {
+    void store(BatchColumns to, int count) {
         PointColumns out = (PointColumns) to;
         long correctedBefore = out.correctedTexts();
         for (int i = 0; i < count; i++) {

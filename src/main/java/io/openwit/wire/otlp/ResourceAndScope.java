@@ -3,12 +3,12 @@ package io.openwit.wire.otlp;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.openwit.base.model.Signal;
-import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.DictColumn;
-import io.openwit.wire.columnar.EnvelopeColumns;
 import io.openwit.wire.columnar.Fingerprint;
 import io.openwit.wire.columnar.IntColumn;
 import io.openwit.wire.columnar.MapColumn;
+import io.openwit.wire.columnar.ResourceScopeColumns;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.MalformedRequestException;
@@ -17,7 +17,7 @@ import io.openwit.wire.encoding.OtlpTags.ResourceTag;
 import io.openwit.wire.encoding.OtlpTags.ScopeTag;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.otlp.answer.CorrectionReason;
-import io.openwit.wire.redact.KeyHint;
+import io.openwit.wire.redact.SecretKeyHint;
 
 /// The resource and the scope of the current rows. Each is read and fingerprinted once. Columns store it with the first
 /// row and repeat it for the others. Not thread-safe.
@@ -49,7 +49,7 @@ final class ResourceAndScope {
     private static final int NAME_TAG = 7;
     private static final int VERSION_TAG = 8;
 
-    private final RowState row;
+    private final RequestReaderState row;
     private final ProtobufReader protobuf;
     private final Fingerprint fingerprint;
     private final Level resource;
@@ -61,7 +61,7 @@ final class ResourceAndScope {
     private long version;
     private int entries;
 
-    ResourceAndScope(RowState row) {
+    ResourceAndScope(RequestReaderState row) {
         this.row = row;
         protobuf = row.protobuf;
         fingerprint = row.fingerprint;
@@ -170,7 +170,7 @@ final class ResourceAndScope {
     /// Reads the scope of a ScopeLogs, ScopeSpans or ScopeMetrics for the rows of a tenant.
     ///
     /// @param message the InstrumentationScope message, or 0 if there is none
-    void readScope(Columns columns, long message, long url) throws MalformedRequestException {
+    void readScope(BatchColumns columns, long message, long url) throws MalformedRequestException {
         scope.begin(message, url);
         name = 0;
         version = 0;
@@ -219,8 +219,8 @@ final class ResourceAndScope {
     }
 
     /// Stores the resource of the next row, which is the first row with this resource in these columns.
-    void storeResource(Columns columns) {
-        EnvelopeColumns out = columns.envelope();
+    void storeResource(BatchColumns columns) {
+        ResourceScopeColumns out = columns.envelope();
         long correctedBefore = columns.correctedTexts();
         int before = row.maxValueBytes(resource.longest);
         resource.attributes.storeService(out.serviceName, SERVICE_NAME);
@@ -233,11 +233,11 @@ final class ResourceAndScope {
     }
 
     /// Stores the scope of the next row, which is the first row with this scope in these columns.
-    void storeScope(Columns columns) {
-        EnvelopeColumns out = columns.envelope();
+    void storeScope(BatchColumns columns) {
+        ResourceScopeColumns out = columns.envelope();
         long correctedBefore = columns.correctedTexts();
-        row.names.append(out.scopeName, name, KeyHint.NONE);
-        row.names.append(out.scopeVersion, version, KeyHint.TECHNICAL);
+        row.names.append(out.scopeName, name, SecretKeyHint.NONE);
+        row.names.append(out.scopeVersion, version, SecretKeyHint.TECHNICAL);
         scope.store(out.scope, out.scopeTypes, out.scopeDropped, out.scopeSchemaUrl);
         if (columns.correctedTexts() != correctedBefore) {
             scope.corrections |= CorrectionReason.UTF8.bit();
@@ -332,7 +332,7 @@ final class ResourceAndScope {
             } else {
                 droppedCounts.appendNull();
             }
-            row.names.append(urls, url, KeyHint.NONE);
+            row.names.append(urls, url, SecretKeyHint.NONE);
         }
     }
 }

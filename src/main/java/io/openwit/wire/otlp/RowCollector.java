@@ -1,15 +1,15 @@
 package io.openwit.wire.otlp;
 
 import io.openwit.base.model.Signal;
-import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.Fingerprint;
 import io.openwit.wire.columnar.RowBlock;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.answer.CorrectionReason;
-import io.openwit.wire.otlp.answer.ReadResult;
 import io.openwit.wire.otlp.answer.RejectReason;
+import io.openwit.wire.otlp.answer.RequestReadResult;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +38,7 @@ final class RowCollector {
 
     private static final long MIN_REQUEST_WEIGHT = 64 << 20;
 
-    private final RowState row;
+    private final RequestReaderState row;
     private final ResourceAndScope envelope;
     private final Fingerprint fingerprint;
 
@@ -68,7 +68,7 @@ final class RowCollector {
     /// Largest row of the current scope that fits in a message with its resource and scope.
     private int maxRowBytes;
 
-    /// The weight that the block adds to [Columns#partBytes].
+    /// The weight that the block adds to [BatchColumns#partBytes].
     private long weight;
 
     /// Weight of all rows of the request. Its parts stay in memory until it has been read.
@@ -86,9 +86,9 @@ final class RowCollector {
     private int sharedBytes;
 
     private @Nullable RowReader reader;
-    private @Nullable PartTarget target;
-    private @Nullable ReadResult result;
-    private @Nullable Columns columns;
+    private @Nullable ColumnsProvider target;
+    private @Nullable RequestReadResult result;
+    private @Nullable BatchColumns columns;
 
     /// Whether [#columns] are the ones for the current resource.
     private boolean isRouted;
@@ -113,17 +113,17 @@ final class RowCollector {
     /// End of the last row. The bytes between it and the next row count as part of the next row.
     private int chargedTo;
 
-    RowCollector(RowState row) {
+    RowCollector(RequestReaderState row) {
         this.row = row;
         envelope = new ResourceAndScope(row);
         fingerprint = row.fingerprint;
-        maxFullBytes = row.limits.maxPartBytes() - Columns.ROW_BYTES;
+        maxFullBytes = row.limits.maxPartBytes() - BatchColumns.ROW_BYTES;
         maxBlockBytes = Math.min(BLOCK_BYTES, row.limits.maxRowBytes() / ResourceAndScope.LEAST_SHARE_OF_ROWS);
     }
 
     /// @param offset where the request begins
     /// @param length length of the request
-    void open(RowReader reader, PartTarget target, ReadResult result, int offset, int length) {
+    void open(RowReader reader, ColumnsProvider target, RequestReadResult result, int offset, int length) {
         requestWeight = 0;
         maxRequestWeight = Math.max(MIN_REQUEST_WEIGHT, MAX_GROWTH * length);
         this.reader = reader;
@@ -224,7 +224,8 @@ final class RowCollector {
         return length > maxRowBytes;
     }
 
-    /// Limits the length of values so that the row fits in a message. [RowState#lengths] has the lengths of its values.
+    /// Limits the length of values so that the row fits in a message. [RequestReaderState#lengths] has the lengths of
+    /// its values.
     void cutLongest() {
         int longest = row.lengths.longest(maxRowBytes);
         row.maxValueBytes(Math.min(longest, row.limits.maxValueBytes()));
@@ -234,7 +235,7 @@ final class RowCollector {
     private void route() throws MalformedRequestException {
         long hash = envelope.resourceHash();
         if (!target().hasSections()) {
-            Columns chosen = target().columnsFor(hash);
+            BatchColumns chosen = target().columnsFor(hash);
             if (chosen != columns) {
                 moveTo(chosen);
             }
@@ -261,7 +262,7 @@ final class RowCollector {
         moveTo(target().nextPiece(columns(), envelope.resourceHash()));
     }
 
-    private void moveTo(Columns next) throws MalformedRequestException {
+    private void moveTo(BatchColumns next) throws MalformedRequestException {
         store();
         columns = next;
         resourceStored = false;
@@ -322,7 +323,7 @@ final class RowCollector {
         messages[block.count()] = Slice.of(from, end - from);
         block.add(stateHigh, stateLow, matchesAlone, time, length, entries);
         blockBytes += length;
-        long itsWeight = Columns.weight(length, entries);
+        long itsWeight = BatchColumns.weight(length, entries);
         weight += itsWeight;
         charge(itsWeight);
         if (!row.limits.truncate() && mayExceed(end - from)) {
@@ -433,7 +434,7 @@ final class RowCollector {
         if (runFrom == count) {
             return;
         }
-        Columns to = columns();
+        BatchColumns to = columns();
         int rows = count - runFrom;
         if (!scopeStored) {
             if (resourceStored) {
@@ -454,7 +455,7 @@ final class RowCollector {
         }
     }
 
-    private void storeRows(Columns to) throws LargeRequestException {
+    private void storeRows(BatchColumns to) throws LargeRequestException {
         int count = block.count();
         long before = to.dictionaryBytes();
         reader().store(to, count);
@@ -466,7 +467,7 @@ final class RowCollector {
         result().accept(corrections, count);
     }
 
-    private Columns columns() {
+    private BatchColumns columns() {
         return Objects.requireNonNull(columns, "no row has been begun");
     }
 
@@ -474,11 +475,11 @@ final class RowCollector {
         return Objects.requireNonNull(reader, "no request is being read");
     }
 
-    private PartTarget target() {
+    private ColumnsProvider target() {
         return Objects.requireNonNull(target, "no request is being read");
     }
 
-    private ReadResult result() {
+    private RequestReadResult result() {
         return Objects.requireNonNull(result, "no request is being read");
     }
 }

@@ -1,6 +1,6 @@
 package io.openwit.wire.otlp;
 
-import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.Fingerprint;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.ProtobufReader;
@@ -8,7 +8,7 @@ import java.util.Arrays;
 
 /// Reads the content of a ScopeLogs, ScopeSpans or ScopeMetrics: log records, spans, or metrics with their points.
 abstract sealed class RowReader permits LogReader, SpanReader, PointReader {
-    final RowState row;
+    final RequestReaderState row;
     final ProtobufReader protobuf;
     final Fingerprint fingerprint;
     final RowCollector rows;
@@ -22,7 +22,7 @@ abstract sealed class RowReader permits LogReader, SpanReader, PointReader {
     boolean hasTimeOutOfRange;
 
     /// @param maxAttributes most attributes that are stored of a row
-    RowReader(RowState row, RowCollector rows, int maxAttributes) {
+    RowReader(RequestReaderState row, RowCollector rows, int maxAttributes) {
         this.row = row;
         this.rows = rows;
         protobuf = row.protobuf;
@@ -98,7 +98,7 @@ abstract sealed class RowReader permits LogReader, SpanReader, PointReader {
     /// their order on the wire.
     ///
     /// @param count number of rows in the block, 1 or more
-    abstract void store(Columns to, int count);
+    abstract void store(BatchColumns to, int count);
 
     /// Adds the times of the block's rows to those of the request, without the ones out of range. Call it when the
     /// fingerprints are complete, because they contain the times as received: a resent row must match although its

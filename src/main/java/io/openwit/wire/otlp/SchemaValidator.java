@@ -5,7 +5,7 @@ import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.otlp.answer.RejectReason;
-import io.openwit.wire.rules.KeyRules;
+import io.openwit.wire.rules.AttributeKeyRules;
 import io.openwit.wire.rules.SeenKeys;
 import io.openwit.wire.rules.TypeConversions;
 import java.util.ArrayList;
@@ -18,14 +18,14 @@ final class SchemaValidator {
     /// Most key lists whose rows are not yet in the counters. If there are more, all are published.
     private static final int MAX_TALLIES = 256;
 
-    private final RowState row;
+    private final RequestReaderState row;
     private final ProtobufReader protobuf;
     private final AnyValues values;
 
     /// Scratch space for the texts of numbers.
     private final Bytes scratch = new Bytes(64);
 
-    private KeyRules rules = KeyRules.NONE;
+    private AttributeKeyRules rules = AttributeKeyRules.NONE;
     private SeenKeys seen = SeenKeys.NONE;
 
     /// The tallies that are not published yet.
@@ -40,14 +40,14 @@ final class SchemaValidator {
     private final @Nullable RejectReason[] reasons = new @Nullable RejectReason[RowCollector.ROWS];
     private final String[] details = new String[RowCollector.ROWS];
 
-    SchemaValidator(RowState row) {
+    SchemaValidator(RequestReaderState row) {
         this.row = row;
         protobuf = row.protobuf;
         values = row.values;
     }
 
     /// Sets the rules for the next requests.
-    void rules(KeyRules next, SeenKeys counters) {
+    void rules(AttributeKeyRules next, SeenKeys counters) {
         rules = next;
         seen = counters;
     }
@@ -68,7 +68,7 @@ final class SchemaValidator {
         if (isPaused || group.size == 0) {
             return;
         }
-        KeyChecks keyChecks = checksOf(group.keys);
+        AttributeKeyVerdicts keyChecks = checksOf(group.keys);
         AttributeKeyCounter keyCounter = keyChecks.keyCounter();
         if (!group.isMixed || group.size == 1) {
             // A group that is not mixed has the types of the lists before it, so they need not be compared.
@@ -96,10 +96,10 @@ final class SchemaValidator {
         }
     }
 
-    private KeyChecks checksOf(AttributeKeyList keys) {
-        KeyChecks known = keys.checks;
+    private AttributeKeyVerdicts checksOf(AttributeKeyList keys) {
+        AttributeKeyVerdicts known = keys.checks;
         if (known == null || !known.areFor(rules, seen)) {
-            known = new KeyChecks(keys, rules, seen);
+            known = new AttributeKeyVerdicts(keys, rules, seen);
             keys.checks = known;
         }
         return known;
@@ -114,7 +114,7 @@ final class SchemaValidator {
         keyCounter.isNoted = true;
     }
 
-    private void validate(KeyChecks keyChecks, SameKeyAttributeLists group, int[] members, byte[] letters,
+    private void validate(AttributeKeyVerdicts keyChecks, SameKeyAttributeLists group, int[] members, byte[] letters,
             long[] contents) {
         RejectReason fault = keyChecks.fault();
         if (fault != null) {
@@ -142,7 +142,7 @@ final class SchemaValidator {
     }
 
     /// @return null if the value fits
-    private @Nullable RejectReason validate(KeyChecks keyChecks, int i, byte letter, long content) {
+    private @Nullable RejectReason validate(AttributeKeyVerdicts keyChecks, int i, byte letter, long content) {
         byte expected = keyChecks.expected(i);
         if (keyChecks.fits(i, letter) || keyChecks.isHashed(i) && row.hashedValues.isKept(letter, content)) {
             return null;

@@ -2,27 +2,27 @@ package io.openwit.wire.otlp;
 
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.redact.KeyHint;
 import io.openwit.wire.redact.NameValuePairs;
 import io.openwit.wire.redact.SearchedText;
+import io.openwit.wire.redact.SecretKeyHint;
 import io.openwit.wire.rules.SecretKeyRules.Verdict;
 import org.jspecify.annotations.Nullable;
 
 /// Applies what `redact` concludes from names to the values of a request: to numbers and bytes under a secret's name,
 /// and to the values of [NameValuePairs]. Letters and contents are as in [AnyValues]. Not thread-safe.
 final class SecretValueMasker {
-    private final RowState row;
+    private final RequestReaderState row;
     private final Bytes scratch = new Bytes(64);
 
-    SecretValueMasker(RowState row) {
+    SecretValueMasker(RequestReaderState row) {
         this.row = row;
     }
 
     /// Whether a key can make a value of this type a secret. Under a name such as `token`, a double is a measurement.
-    static boolean mayBeSecret(byte letter, KeyHint hint) {
+    static boolean mayBeSecret(byte letter, SecretKeyHint hint) {
         return switch (letter) {
             case 's', 'x' -> hint.namesSecret();
-            case 'i' -> hint.namesPassword() || hint == KeyHint.TOKEN;
+            case 'i' -> hint.namesPassword() || hint == SecretKeyHint.TOKEN;
             case 'd' -> hint.namesPassword();
             default -> false;
         };
@@ -48,17 +48,17 @@ final class SecretValueMasker {
     }
 
     /// The hint that the value of a name key gives to the value keys beside it.
-    KeyHint hintOfName(byte letter, long content) {
-        return letter == 's' ? NameValuePairs.hintOfName(text(content)) : KeyHint.NONE;
+    SecretKeyHint hintOfName(byte letter, long content) {
+        return letter == 's' ? NameValuePairs.hintOfName(text(content)) : SecretKeyHint.NONE;
     }
 
     /// As [#hintOfName], for any entry that [AnyValues#openEntry] has opened.
-    KeyHint hintOfOpenEntry() {
-        return isNameKey(row.values.key) ? hintOfName(row.values.letter, row.values.content) : KeyHint.NONE;
+    SecretKeyHint hintOfOpenEntry() {
+        return isNameKey(row.values.key) ? hintOfName(row.values.letter, row.values.content) : SecretKeyHint.NONE;
     }
 
     /// The verdict on an entry, given the strongest [#hintOfName] among its neighbours.
-    Verdict ofEntry(Verdict verdict, long key, KeyHint ofNames) {
+    Verdict ofEntry(Verdict verdict, long key, SecretKeyHint ofNames) {
         return ofNames.namesSecret() && isValueKey(key) ? verdict.or(ofNames) : verdict;
     }
 

@@ -18,7 +18,7 @@ final class SpanEvents extends NestedRows {
     private long[] name = new long[16];
     private int[] dropped = new int[16];
 
-    SpanEvents(RowState row) {
+    SpanEvents(RequestReaderState row) {
         super(row, row.limits.rowAttributes());
     }
 
@@ -61,7 +61,7 @@ final class SpanEvents extends NestedRows {
             row.add(NAME_TAG, name[i]);
             fingerprint.save(high, low, i);
             dropped[i] += attributes.dropped(i);
-            time[i] = RowState.innerTime(time[i]);
+            time[i] = RequestReaderState.innerTime(time[i]);
         }
         attributes.store(out.attributes, out.types, high, low);
         for (int from = 0; from < count; from += Column.BLOCK) {

@@ -22,7 +22,7 @@ final class SpanLinks extends NestedRows {
     private int[] flags = new int[16];
     private int[] dropped = new int[16];
 
-    SpanLinks(RowState row) {
+    SpanLinks(RequestReaderState row) {
         super(row, row.limits.rowAttributes());
     }
 

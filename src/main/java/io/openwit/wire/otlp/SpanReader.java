@@ -1,14 +1,14 @@
 package io.openwit.wire.otlp;
 
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.Column;
-import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.DictionaryKeys;
 import io.openwit.wire.columnar.SpanColumns;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.encoding.OtlpMessages;
+import io.openwit.wire.encoding.OtlpMessageSchemas;
 import io.openwit.wire.encoding.OtlpTags.SpanTag;
 import io.openwit.wire.encoding.OtlpTags.StatusTag;
 import io.openwit.wire.encoding.ProtobufReader;
@@ -58,7 +58,7 @@ final class SpanReader extends RowReader {
     private final DictionaryKeys names = new DictionaryKeys(RowCollector.ROWS);
     private final DictionaryKeys otherTexts = new DictionaryKeys(RowCollector.ROWS);
 
-    SpanReader(RowState row, RowCollector rows) {
+    SpanReader(RequestReaderState row, RowCollector rows) {
         super(row, rows, row.limits.rowAttributes());
     }
 
@@ -180,7 +180,7 @@ final class SpanReader extends RowReader {
                 case SpanTag.STATUS -> {
                     long part = protobuf.slice(at, end);
                     at = Slice.end(part);
-                    status = row.check.merge(OtlpMessages.STATUS, status, part, 0);
+                    status = row.check.merge(OtlpMessageSchemas.STATUS, status, part, 0);
                 }
                 case SpanTag.FLAGS -> at = protobuf.fixed32(at, end, flags, i);
                 default -> at = protobuf.skip(head, end);
@@ -190,7 +190,7 @@ final class SpanReader extends RowReader {
 
     @Override
     void check(int i, long message) throws MalformedRequestException {
-        row.check.message(OtlpMessages.SPAN, message, 0);
+        row.check.message(OtlpMessageSchemas.SPAN, message, 0);
     }
 
     /// @return when the span happened; 0 if it has no time
@@ -236,7 +236,7 @@ final class SpanReader extends RowReader {
     }
 
     @Override
-    void store(Columns to, int count) {
+    void store(BatchColumns to, int count) {
         SpanColumns out = (SpanColumns) to;
         byte[] bytes = protobuf.bytes();
         long correctedBefore = out.correctedTexts();

@@ -1,13 +1,13 @@
 package io.openwit.wire.otlp;
 
-import io.openwit.wire.columnar.bytes.Ints;
+import io.openwit.wire.columnar.bytes.IntArrayList;
 import io.openwit.wire.columnar.bytes.Slice;
 import java.util.Arrays;
 
 /// The lengths of a row's values. If the row is too large for a message, the longest values are cut. Reused; not
 /// thread-safe.
 final class ValueLengths {
-    private final Ints lengths = new Ints(64);
+    private final IntArrayList lengths = new IntArrayList(64);
 
     void clear() {
         lengths.truncate(0);

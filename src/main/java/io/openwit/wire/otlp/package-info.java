@@ -1,13 +1,14 @@
 /// The decoder: reads OTLP requests in protobuf into columns.
 ///
 /// 1. [OtlpReader] reads the resources and scopes of a request. [ResourceAndScope] holds the current ones.
-/// 2. A [RowReader] reads the rows of a scope: [LogReader], [SpanReader] or [PointReader]. [RowState] is what the
-///    readers share.
-/// 3. [AttributeLists] collects attributes, [AttributeListReader] reads them, and [AttributeStore] stores them.
+/// 2. A [RowReader] reads the rows of a scope: [LogReader], [SpanReader] or [PointReader]. [RequestReaderState] is what
+///    the readers share.
+/// 3. [AttributeLists] collects attributes, [AttributeListReader] reads them, and [AttributeColumnWriter] stores them.
 ///    [AttributeKeyList] holds what is computed once for lists with the same keys, and [AnyValues] reads each value.
 /// 4. [SchemaValidator] checks the attributes against the operator's schema.
-/// 5. [RowCollector] stores the rows block by block, in the columns that a [PartTarget] supplies.
-/// 6. [RejectedRows] copies the rejected rows for the dead letters, and [RedactedCopy] leaves their secrets out.
+/// 5. [RowCollector] stores the rows block by block, in the columns that a [ColumnsProvider] supplies.
+/// 6. [RejectedRowCopier] copies the rejected rows for the dead letters, and [RedactingRequestCopier] leaves their
+///    secrets out.
 ///
 /// Design note: these classes are in one package because they share fields and arrays, for speed.
 @NullMarked

@@ -1,12 +1,12 @@
 package io.openwit.wire.prometheus;
 
-import static io.openwit.wire.transcode.ProtoFields.I64;
-import static io.openwit.wire.transcode.ProtoFields.LEN;
-import static io.openwit.wire.transcode.ProtoFields.VARINT;
+import static io.openwit.wire.transcode.ProtobufFieldCursor.I64;
+import static io.openwit.wire.transcode.ProtobufFieldCursor.LEN;
+import static io.openwit.wire.transcode.ProtobufFieldCursor.VARINT;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
-import io.openwit.wire.columnar.bytes.Longs;
+import io.openwit.wire.columnar.bytes.LongArrayList;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
@@ -16,7 +16,7 @@ import io.openwit.wire.encoding.OtlpTags.ExponentialTag;
 import io.openwit.wire.encoding.OtlpTags.HistogramTag;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.transcode.ElementLimit;
-import io.openwit.wire.transcode.ProtoFields;
+import io.openwit.wire.transcode.ProtobufFieldCursor;
 
 /// Converts the native histograms of a request to points of OTLP. Not thread-safe.
 final class NativeHistogram {
@@ -54,7 +54,7 @@ final class NativeHistogram {
     private final ProtobufReader protobuf;
     private final Buckets positive = new Buckets();
     private final Buckets negative = new Buckets();
-    private final Longs bounds = new Longs(32);
+    private final LongArrayList bounds = new LongArrayList(32);
     private long count;
     private long sum;
     private int schema;
@@ -70,7 +70,7 @@ final class NativeHistogram {
     boolean read(long message) throws MalformedRequestException {
         clear();
         boolean isCounter = true;
-        for (ProtoFields field = new ProtoFields(protobuf, message); field.next();) {
+        for (ProtobufFieldCursor field = new ProtobufFieldCursor(protobuf, message); field.next();) {
             switch (field.tag()) {
                 case COUNT -> count = field.value();
                 case FLOAT_COUNT -> isCounter = false;
@@ -147,11 +147,11 @@ final class NativeHistogram {
 
     /// The buckets of one sign.
     private final class Buckets {
-        final Longs spans = new Longs(32);
-        final Longs deltas = new Longs(32);
+        final LongArrayList spans = new LongArrayList(32);
+        final LongArrayList deltas = new LongArrayList(32);
 
         /// The result of [#expand]: the counts without gaps, and the index of the first one.
-        final Longs counts = new Longs(32);
+        final LongArrayList counts = new LongArrayList(32);
         int first;
 
         void clear() {
@@ -168,7 +168,7 @@ final class NativeHistogram {
             for (int span = 0; span < spans.size; span++) {
                 int offset = 0;
                 long length = 0;
-                for (ProtoFields field = new ProtoFields(protobuf, spans.get(span)); field.next();) {
+                for (ProtobufFieldCursor field = new ProtobufFieldCursor(protobuf, spans.get(span)); field.next();) {
                     offset = field.tag() == SPAN_OFFSET ? ProtobufReader.zigZag(field.value()) : offset;
                     length = field.tag() == SPAN_LENGTH ? field.value() & 0xFFFFFFFFL : length;
                 }

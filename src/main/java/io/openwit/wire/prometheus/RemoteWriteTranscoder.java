@@ -5,8 +5,8 @@ import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.ProtobufReader;
-import io.openwit.wire.otlp.answer.ReadResult;
 import io.openwit.wire.otlp.answer.RejectReason;
+import io.openwit.wire.otlp.answer.RequestReadResult;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.rules.SecretKeyRules;
 import io.openwit.wire.transcode.Transcoder;
@@ -35,7 +35,7 @@ public final class RemoteWriteTranscoder implements Transcoder {
     }
 
     @Override
-    public void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, ReadResult result)
+    public void toProtobuf(byte[] body, int length, RowRules rules, ByteSink out, RequestReadResult result)
             throws MalformedRequestException {
         ProtobufReader protobuf = new ProtobufReader("a request of remote write " + (isV2 ? "2.0" : "1.0"));
         protobuf.open(body, length, length);
@@ -81,7 +81,7 @@ public final class RemoteWriteTranscoder implements Transcoder {
     }
 
     @Override
-    public void decoded(ReadResult result) {
+    public void decoded(RequestReadResult result) {
         result.explain(RejectReason.VALUE_MISSING, NOT_EXPRESSIBLE);
         counts = written.without(result);
         written = new WrittenSampleCounter();

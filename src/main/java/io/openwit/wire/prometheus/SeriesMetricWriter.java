@@ -2,7 +2,7 @@ package io.openwit.wire.prometheus;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.wire.columnar.bytes.Longs;
+import io.openwit.wire.columnar.bytes.LongArrayList;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
@@ -14,7 +14,7 @@ import io.openwit.wire.encoding.OtlpTags.RequestTag;
 import io.openwit.wire.encoding.OtlpTags.ResourceTag;
 import io.openwit.wire.encoding.OtlpTags.ScopeTag;
 import io.openwit.wire.rules.SecretKeyRules;
-import io.openwit.wire.transcode.TextFields;
+import io.openwit.wire.transcode.OtlpFieldWriter;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -38,12 +38,12 @@ final class SeriesMetricWriter {
     private final ByteSink out;
 
     /// The labels of the series: those of its points, those of its resource and scope, and its name.
-    private final Longs own = new Longs(32);
-    private final Longs shared = new Longs(32);
+    private final LongArrayList own = new LongArrayList(32);
+    private final LongArrayList shared = new LongArrayList(32);
     private long name;
 
     /// The labels of the open resource and scope.
-    private final Longs openShared = new Longs(32);
+    private final LongArrayList openShared = new LongArrayList(32);
     private long openName;
     private @Nullable Shape openShape;
 
@@ -69,10 +69,10 @@ final class SeriesMetricWriter {
         name = 0;
         for (int i = 0; i < series.labels.size; i += 2) {
             long key = series.labels.get(i);
-            if (name == 0 && TextFields.is("__name__", body, key)) {
+            if (name == 0 && OtlpFieldWriter.is("__name__", body, key)) {
                 name = series.labels.get(i + 1);
             } else if (Slice.length(series.labels.get(i + 1)) > 0) { // In Prometheus, an empty label is no label.
-                Longs to = isShared(key) ? shared : own;
+                LongArrayList to = isShared(key) ? shared : own;
                 to.put(key);
                 to.put(series.labels.get(i + 1));
             }
@@ -90,13 +90,13 @@ final class SeriesMetricWriter {
     }
 
     private boolean isShared(long key) {
-        return (TextFields.is("job", body, key) || TextFields.is("instance", body, key)
-                || TextFields.begins(SCOPE, body, key)) && mayLose(key);
+        return (OtlpFieldWriter.is("job", body, key) || OtlpFieldWriter.is("instance", body, key)
+                || OtlpFieldWriter.begins(SCOPE, body, key)) && mayLose(key);
     }
 
     /// Whether a label may lose its name. The operator's rules find a value only by its name.
     boolean mayLose(long key) {
-        return secrets.isEmpty() || !secrets.of(TextFields.string(body, key)).isSecret();
+        return secrets.isEmpty() || !secrets.of(OtlpFieldWriter.string(body, key)).isSecret();
     }
 
     private boolean areEqual(long one, long other) {
@@ -111,9 +111,9 @@ final class SeriesMetricWriter {
         for (int i = 0; i < shared.size; i += 2) {
             openShared.put(shared.get(i));
             openShared.put(shared.get(i + 1));
-            if (!TextFields.begins(SCOPE, body, shared.get(i))) {
-                String key = TextFields.is("job", body, shared.get(i)) ? "service.name" : "service.instance.id";
-                TextFields.attribute(ResourceTag.ATTRIBUTES, key, body, shared.get(i + 1), out);
+            if (!OtlpFieldWriter.begins(SCOPE, body, shared.get(i))) {
+                String key = OtlpFieldWriter.is("job", body, shared.get(i)) ? "service.name" : "service.instance.id";
+                OtlpFieldWriter.attribute(ResourceTag.ATTRIBUTES, key, body, shared.get(i + 1), out);
             }
         }
         out.closeShort(resource);
@@ -125,14 +125,14 @@ final class SeriesMetricWriter {
         int scope = out.openShort(EntryTag.ENVELOPE);
         long url = 0;
         for (int i = 0; i < shared.size; i += 2) {
-            if (TextFields.begins(SCOPE, body, shared.get(i))) {
-                String key = TextFields.string(body, shared.get(i)).substring(SCOPE.length());
+            if (OtlpFieldWriter.begins(SCOPE, body, shared.get(i))) {
+                String key = OtlpFieldWriter.string(body, shared.get(i)).substring(SCOPE.length());
                 long value = shared.get(i + 1);
                 switch (key) {
                     case "name" -> out.putField(ScopeTag.NAME, body, value);
                     case "version" -> out.putField(ScopeTag.VERSION, body, value);
                     case "schema_url" -> url = value;
-                    default -> TextFields.attribute(ScopeTag.ATTRIBUTES, key, body, value, out);
+                    default -> OtlpFieldWriter.attribute(ScopeTag.ATTRIBUTES, key, body, value, out);
                 }
             }
         }
@@ -152,7 +152,7 @@ final class SeriesMetricWriter {
         }
         int point = out.openMedium(DataTag.DATA_POINTS);
         for (int i = 0; i < own.size; i += 2) {
-            TextFields.attribute(attributesTag, body, own.get(i), own.get(i + 1), out);
+            OtlpFieldWriter.attribute(attributesTag, body, own.get(i), own.get(i + 1), out);
         }
         return point;
     }
@@ -169,7 +169,7 @@ final class SeriesMetricWriter {
         out.putField(MetricTag.UNIT, body, shape.unit);
         if (shape.type > 0 && shape.type < TYPES.size()) {
             byte[] type = TYPES.get((int) shape.type).getBytes(UTF_8);
-            TextFields.attribute(MetricTag.METADATA, "prometheus.type", type, Slice.of(0, type.length), out);
+            OtlpFieldWriter.attribute(MetricTag.METADATA, "prometheus.type", type, Slice.of(0, type.length), out);
         }
         dataAt = out.openMessage(shape.kind.tag);
         if (shape.kind.isTemporal()) {

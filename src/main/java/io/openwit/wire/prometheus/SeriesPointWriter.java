@@ -1,10 +1,10 @@
 package io.openwit.wire.prometheus;
 
-import static io.openwit.wire.transcode.ProtoFields.I64;
-import static io.openwit.wire.transcode.ProtoFields.VARINT;
+import static io.openwit.wire.transcode.ProtobufFieldCursor.I64;
+import static io.openwit.wire.transcode.ProtobufFieldCursor.VARINT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.wire.columnar.bytes.Longs;
+import io.openwit.wire.columnar.bytes.LongArrayList;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
@@ -16,8 +16,8 @@ import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
 import io.openwit.wire.encoding.OtlpTags.NumberTag;
 import io.openwit.wire.encoding.OtlpTags.ValueTag;
 import io.openwit.wire.encoding.ProtobufReader;
-import io.openwit.wire.transcode.ProtoFields;
-import io.openwit.wire.transcode.TextFields;
+import io.openwit.wire.transcode.OtlpFieldWriter;
+import io.openwit.wire.transcode.ProtobufFieldCursor;
 import java.util.List;
 
 /// Writes the samples, histograms and exemplars of series as points. Not thread-safe.
@@ -41,7 +41,7 @@ final class SeriesPointWriter {
     private final WrittenSampleCounter written;
     private final ByteSink out;
     private final NativeHistogram histogram;
-    private final Longs labels = new Longs(32);
+    private final LongArrayList labels = new LongArrayList(32);
 
     /// The open point, and the tag of its exemplars.
     private int point;
@@ -66,7 +66,7 @@ final class SeriesPointWriter {
     /// @return whether there is a point
     boolean begin() throws MalformedRequestException {
         metric.nextSeries();
-        for (ProtoFields field = new ProtoFields(protobuf, series.data); field.next();) {
+        for (ProtobufFieldCursor field = new ProtobufFieldCursor(protobuf, series.data); field.next();) {
             if (field.tag() == SeriesReader.SAMPLES) {
                 sample(field.value());
             } else if (field.tag() == series.histogramsTag) {
@@ -98,7 +98,7 @@ final class SeriesPointWriter {
         long value = 0;
         long millis = 0;
         long start = 0;
-        for (ProtoFields field = new ProtoFields(protobuf, message); field.next();) {
+        for (ProtobufFieldCursor field = new ProtobufFieldCursor(protobuf, message); field.next();) {
             switch (field.tag()) {
                 case SAMPLE_VALUE -> value = field.value();
                 case SAMPLE_TIME -> millis = field.value();
@@ -154,7 +154,8 @@ final class SeriesPointWriter {
     private void exemplar(long message) throws MalformedRequestException {
         exemplarValue = 0;
         exemplarMillis = 0;
-        for (ProtoFields field = new ProtoFields(protobuf, series.readLabels(message, labels)); field.next();) {
+        for (ProtobufFieldCursor field = new ProtobufFieldCursor(protobuf, series.readLabels(message, labels));
+                field.next();) {
             exemplarValue = field.tag() == EXEMPLAR_VALUE ? field.value() : exemplarValue;
             exemplarMillis = field.tag() == EXEMPLAR_TIME ? field.value() : exemplarMillis;
         }
@@ -162,9 +163,9 @@ final class SeriesPointWriter {
         out.putNumber(ExemplarTag.TIME_UNIX_NANO, nanos(exemplarMillis));
         out.putNumber(ExemplarTag.AS_DOUBLE, exemplarValue);
         for (int i = 0; i < labels.size; i += 2) {
-            if (!id(i, "trace_id", ExemplarTag.TRACE_ID, TextFields.TRACE_ID_BYTES)
-                    && !id(i, "span_id", ExemplarTag.SPAN_ID, TextFields.SPAN_ID_BYTES)) {
-                TextFields.attribute(
+            if (!id(i, "trace_id", ExemplarTag.TRACE_ID, OtlpFieldWriter.TRACE_ID_BYTES)
+                    && !id(i, "span_id", ExemplarTag.SPAN_ID, OtlpFieldWriter.SPAN_ID_BYTES)) {
+                OtlpFieldWriter.attribute(
                         ExemplarTag.FILTERED_ATTRIBUTES, protobuf.bytes(), labels.get(i), labels.get(i + 1), out);
             }
         }
@@ -174,9 +175,9 @@ final class SeriesPointWriter {
 
     /// Writes a label of an exemplar as an id, if it is one.
     private boolean id(int label, String name, int tag, int bytes) throws MalformedRequestException {
-        return TextFields.is(name, protobuf.bytes(), labels.get(label))
+        return OtlpFieldWriter.is(name, protobuf.bytes(), labels.get(label))
                 && metric.mayLose(labels.get(label))
-                && TextFields.id(tag, bytes, protobuf.bytes(), labels.get(label + 1), out);
+                && OtlpFieldWriter.id(tag, bytes, protobuf.bytes(), labels.get(label + 1), out);
     }
 
     private void openPoint(MetricKind kind, boolean isOfExemplars) throws MalformedRequestException {

@@ -1,16 +1,16 @@
 package io.openwit.wire.prometheus;
 
-import static io.openwit.wire.transcode.ProtoFields.LEN;
-import static io.openwit.wire.transcode.ProtoFields.VARINT;
+import static io.openwit.wire.transcode.ProtobufFieldCursor.LEN;
+import static io.openwit.wire.transcode.ProtobufFieldCursor.VARINT;
 
-import io.openwit.wire.columnar.bytes.Longs;
+import io.openwit.wire.columnar.bytes.LongArrayList;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.ProtobufReader;
 import io.openwit.wire.transcode.ElementLimit;
-import io.openwit.wire.transcode.ProtoFields;
+import io.openwit.wire.transcode.ProtobufFieldCursor;
 import java.nio.ByteBuffer;
 
 /// Reads the time series of a request one after another, and hides how the two versions differ. Texts and messages are
@@ -46,7 +46,7 @@ final class SeriesReader {
     final int exemplarsTag;
 
     /// Names and values in turn.
-    final Longs labels = new Longs(32);
+    final LongArrayList labels = new LongArrayList(32);
 
     long type;
     long help;
@@ -60,7 +60,7 @@ final class SeriesReader {
 
     private final ProtobufReader protobuf;
     private final boolean isV2;
-    private final Longs symbols = new Longs(32);
+    private final LongArrayList symbols = new LongArrayList(32);
     private long expandedBytes;
 
     /// @throws MalformedRequestException the request has the other version, as which it would seem to be empty
@@ -70,7 +70,7 @@ final class SeriesReader {
         seriesTag = isV2 ? V2_SERIES : V1_SERIES;
         histogramsTag = (isV2 ? 3 : 4) << 3 | LEN;
         exemplarsTag = (isV2 ? 4 : 3) << 3 | LEN;
-        for (ProtoFields field = new ProtoFields(protobuf, request); field.next();) {
+        for (ProtobufFieldCursor field = new ProtobufFieldCursor(protobuf, request); field.next();) {
             if (field.tag() == (isV2 ? V1_SERIES : V2_SERIES)) {
                 throw new MalformedRequestException(
                         "the body is remote write " + (isV2 ? "1.0" : "2.0") + ", but its Content-Type is not");
@@ -92,7 +92,7 @@ final class SeriesReader {
         help = 0;
         unit = 0;
         startMillis = 0;
-        for (ProtoFields field = new ProtoFields(protobuf, data); isV2 && field.next();) {
+        for (ProtobufFieldCursor field = new ProtobufFieldCursor(protobuf, data); isV2 && field.next();) {
             if (field.tag() == V2_METADATA) {
                 readMetadata(field.value());
             } else if (field.tag() == V2_START) {
@@ -117,11 +117,11 @@ final class SeriesReader {
     /// Reads the labels of a series or an exemplar.
     ///
     /// @return as [#data]
-    long readLabels(long message, Longs texts) throws MalformedRequestException {
+    long readLabels(long message, LongArrayList texts) throws MalformedRequestException {
         texts.truncate(0);
         int rest = Slice.at(message);
         boolean isBeginning = true;
-        for (ProtoFields field = new ProtoFields(protobuf, message); field.next();) {
+        for (ProtobufFieldCursor field = new ProtobufFieldCursor(protobuf, message); field.next();) {
             isBeginning &= field.tag() == LABELS;
             rest = isBeginning ? Slice.end(field.value()) : rest;
             if (isV2 && (field.tag() == LABELS || field.tag() == V2_UNPACKED_LABELS)) {
@@ -139,7 +139,7 @@ final class SeriesReader {
         return Slice.of(rest, Slice.end(message) - rest);
     }
 
-    private void readLabel(long message, Longs texts) throws MalformedRequestException {
+    private void readLabel(long message, LongArrayList texts) throws MalformedRequestException {
         byte[] bytes = protobuf.bytes();
         int at = Slice.at(message);
         int end = Slice.end(message);
@@ -156,7 +156,7 @@ final class SeriesReader {
     }
 
     private void readMetadata(long message) throws MalformedRequestException {
-        for (ProtoFields field = new ProtoFields(protobuf, message); field.next();) {
+        for (ProtobufFieldCursor field = new ProtobufFieldCursor(protobuf, message); field.next();) {
             switch (field.tag()) {
                 case TYPE -> type = field.value();
                 case HELP -> help = symbol(field.value(), message);

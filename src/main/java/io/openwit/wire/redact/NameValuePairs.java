@@ -31,28 +31,28 @@ public final class NameValuePairs {
     }
 
     /// The hint that the name in a record gives to the value.
-    public static KeyHint hintOfName(SearchedText name) {
-        return name.startOfWord(name.length(), IN_NAME) == 0 ? hintOfSecret(name, name.length()) : KeyHint.NONE;
+    public static SecretKeyHint hintOfName(SearchedText name) {
+        return name.startOfWord(name.length(), IN_NAME) == 0 ? hintOfSecret(name, name.length()) : SecretKeyHint.NONE;
     }
 
     /// The hint that an element of a list gives to the next one.
     ///
     /// @param isPair whether the list has only these two elements
-    public static KeyHint hintOfElement(SearchedText element, boolean isPair) {
+    public static SecretKeyHint hintOfElement(SearchedText element, boolean isPair) {
         int end = element.length();
         boolean isName = hintOfSecret(element, end).namesSecret() && element.startOfWord(end, IN_NAME) == 0;
-        return isName ? hintOfElement(element, 0, end, isPair) : KeyHint.NONE;
+        return isName ? hintOfElement(element, 0, end, isPair) : SecretKeyHint.NONE;
     }
 
     /// A longer list may be one of field names, so only an option or a header counts in it.
-    static KeyHint hintOfElement(SearchedText text, int from, int end, boolean isPair) {
-        KeyHint hint = hintOfSecret(text, end);
+    static SecretKeyHint hintOfElement(SearchedText text, int from, int end, boolean isPair) {
+        SecretKeyHint hint = hintOfSecret(text, end);
         boolean isOption = text.at(from) == '-';
         if (isPair || isOption) {
-            return hint == KeyHint.PASSWORD && !isOption ? KeyHint.PASSWORD_OR_FIELD : hint;
+            return hint == SecretKeyHint.PASSWORD && !isOption ? SecretKeyHint.PASSWORD_OR_FIELD : hint;
         }
         boolean isHeader = text.string(from, end).contains("-") || text.endsWith(end, "authorization");
-        return !isHeader ? KeyHint.NONE : hint.namesPassword() ? KeyHint.TOKEN : hint;
+        return !isHeader ? SecretKeyHint.NONE : hint.namesPassword() ? SecretKeyHint.TOKEN : hint;
     }
 
     static boolean isValueKey(SearchedText text, int end) {
@@ -62,8 +62,8 @@ public final class NameValuePairs {
     /// The hint for the value of a record in a text. The name may come before or after the value.
     ///
     /// @param sign the `:` or `=` after the value's key
-    static KeyHint hintOfRecord(SearchedText text, int sign) {
-        KeyHint hint = hintOfPreviousString(text, sign);
+    static SecretKeyHint hintOfRecord(SearchedText text, int sign) {
+        SecretKeyHint hint = hintOfPreviousString(text, sign);
         boolean hasName = false;
         int at = sign - 1;
         for (int depth = 0; at >= 0 && sign - at < MAX_DISTANCE && !isEdgeOfRecord(text, at); at--) {
@@ -87,20 +87,20 @@ public final class NameValuePairs {
     }
 
     /// In `"id":"DB_PASSWORD","value":`, the string directly before the key `"value"` is the name under any key.
-    private static KeyHint hintOfPreviousString(SearchedText text, int sign) {
+    private static SecretKeyHint hintOfPreviousString(SearchedText text, int sign) {
         String key = "\"value\"";
         return text.hasBefore(sign, key)
                 ? hintOfSecret(text, SecretNames.endOfName(text, sign - key.length(), GAP + ","))
-                : KeyHint.NONE;
+                : SecretKeyHint.NONE;
     }
 
-    private static KeyHint hintOfLaterName(SearchedText text, int sign) {
+    private static SecretKeyHint hintOfLaterName(SearchedText text, int sign) {
         int limit = Math.min(text.length(), sign + MAX_DISTANCE);
-        KeyHint hint = KeyHint.NONE;
+        SecretKeyHint hint = SecretKeyHint.NONE;
         for (int at = sign + 1, depth = 0; at < limit && depth >= 0 && !isEdgeOfRecord(text, at); at++) {
             depth += nesting(text, at);
             if (text.isIn(at, QUOTES)) {
-                at = SecretValues.closingQuote(text, at, limit);
+                at = SecretValueBounds.closingQuote(text, at, limit);
             } else if (depth == 0 && isSign(text, at) && isNameKey(text, SecretNames.endOfName(text, at, GAP))) {
                 hint = hint.or(hintOfNameAfter(text, at));
             }
@@ -130,16 +130,16 @@ public final class NameValuePairs {
         return NAME_KEYS.stream().anyMatch(key -> text.endsWith(end, key));
     }
 
-    private static KeyHint hintOfNameAfter(SearchedText text, int sign) {
+    private static SecretKeyHint hintOfNameAfter(SearchedText text, int sign) {
         int from = text.after(sign + 1, GAP + ">");
         int end = text.afterWord(from, IN_NAME);
         boolean isPartOfString = text.isIn(from - 1, QUOTES) && !text.isIn(end, QUOTES);
-        return isPartOfString ? KeyHint.NONE : hintOfSecret(text, end);
+        return isPartOfString ? SecretKeyHint.NONE : hintOfSecret(text, end);
     }
 
     /// A pair passes on no other hint than that of a secret.
-    private static KeyHint hintOfSecret(SearchedText text, int nameEnd) {
-        KeyHint hint = SecretNames.hint(text, nameEnd);
-        return hint.namesSecret() ? hint : KeyHint.NONE;
+    private static SecretKeyHint hintOfSecret(SearchedText text, int nameEnd) {
+        SecretKeyHint hint = SecretNames.hint(text, nameEnd);
+        return hint.namesSecret() ? hint : SecretKeyHint.NONE;
     }
 }

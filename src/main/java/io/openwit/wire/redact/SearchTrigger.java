@@ -14,53 +14,53 @@ enum SearchTrigger {
     /// A backslash, a percent sign, or the start of a colour code.
     ESCAPE(null, "[\\\\%\\e]", 0, (_, _) -> SearchTrigger.NOT_FOUND),
 
-    AT_SIGN(SensitiveKind.EMAIL, "@", 0, MailAddresses::mark),
+    AT_SIGN(SensitiveKind.EMAIL, "@", 0, MailAddressFinder::mark),
 
     /// The byte before a card number, and the number's first seven.
-    CARD(SensitiveKind.CARD, "\\P{Alnum} [2-6] \\d \\d \\d [-+\\d\\s] \\d \\d", 1, AccountNumbers::card),
+    CARD(SensitiveKind.CARD, "\\P{Alnum} [2-6] \\d \\d \\d [-+\\d\\s] \\d \\d", 1, AccountNumberFinder::card),
 
     /// The byte before an IBAN, its country and its check digits.
-    IBAN(SensitiveKind.IBAN, "\\P{Alnum} \\p{Alpha} \\p{Alpha} \\d \\d", 1, AccountNumbers::iban),
+    IBAN(SensitiveKind.IBAN, "\\P{Alnum} \\p{Alpha} \\p{Alpha} \\d \\d", 1, AccountNumberFinder::iban),
 
     /// The end of an IPv4 address's first number, and what follows it. Host names have hyphens for the dots.
-    IPV4(SensitiveKind.IP, "\\d [-.] \\d [-.\\d] [-.\\d]", 1, IpAddresses::ipv4),
+    IPV4(SensitiveKind.IP, "\\d [-.] \\d [-.\\d] [-.\\d]", 1, IpAddressFinder::ipv4),
 
     /// The end of an IPv6 address's first group. Addresses in use have four digits there, unlike times and MAC
     /// addresses.
-    IPV6(SensitiveKind.IP, "\\p{XDigit} \\p{XDigit} \\p{XDigit} :", 3, IpAddresses::ipv6WithFullGroup),
+    IPV6(SensitiveKind.IP, "\\p{XDigit} \\p{XDigit} \\p{XDigit} :", 3, IpAddressFinder::ipv6WithFullGroup),
 
     /// The byte before an IPv6 address, and its `::` or `0:`.
-    IPV6_WITH_ZEROS(SensitiveKind.IP, "\\P{Alnum} [0:] :", 1, IpAddresses::ipv6),
+    IPV6_WITH_ZEROS(SensitiveKind.IP, "\\P{Alnum} [0:] :", 1, IpAddressFinder::ipv6),
 
-    URL(SensitiveKind.SECRET, ": / /", 2, UrlSecrets::password),
+    URL(SensitiveKind.SECRET, ": / /", 2, UrlSecretFinder::password),
 
     /// The end of a path's segment such as `services/` or `hooks/`.
-    WEBHOOK(SensitiveKind.SECRET, "[ghilo] [ceo] [ekorw] [ks] /", 4, UrlSecrets::webhook),
+    WEBHOOK(SensitiveKind.SECRET, "[ghilo] [ceo] [ekorw] [ks] /", 4, UrlSecretFinder::webhook),
 
     /// The end of a name, and the sign between it and its value, or the end of its tag in XML. A bot's
     /// token has such a colon too.
-    ASSIGNMENT(SensitiveKind.SECRET, "[\\w\"'\\]\\s\\e] [:=>]", 1, NamedSecrets::afterSign),
+    ASSIGNMENT(SensitiveKind.SECRET, "[\\w\"'\\]\\s\\e] [:=>]", 1, NamedSecretFinder::afterSign),
 
     /// The end of a string in a list.
-    LIST_ELEMENT(SensitiveKind.SECRET, "[\"'] ,", 1, NamedSecrets::nextInList),
+    LIST_ELEMENT(SensitiveKind.SECRET, "[\"'] ,", 1, NamedSecretFinder::nextInList),
 
-    OPTION(SensitiveKind.SECRET, "- - [a-z]", 2, NamedSecrets::ofOption),
+    OPTION(SensitiveKind.SECRET, "- - [a-z]", 2, NamedSecretFinder::ofOption),
 
     /// The end of `password`, `identified`, `secret`, `_key` or `token`, and a blank or a parenthesis.
-    SQL_KEYWORD(SensitiveKind.SECRET, "(?i)[wfc_o] (?i)[oirk] (?i)[re] (?i)[dtyn] [\\s(]", 4, SqlSecrets::afterKeyword),
+    SQL_KEYWORD(SensitiveKind.SECRET, "(?i)[wfc_o] (?i)[oirk] (?i)[re] (?i)[dtyn] [\\s(]", 4, SqlSecretFinder::afterKeyword),
 
     /// The end of `Bearer` or `Basic`, and a blank.
-    AUTH_SCHEME(SensitiveKind.SECRET, "(?i)a (?i)[rs] (?i)[ei] (?i)[rc] [\\s+]", 4, SecretForms::afterScheme),
+    AUTH_SCHEME(SensitiveKind.SECRET, "(?i)a (?i)[rs] (?i)[ei] (?i)[rc] [\\s+]", 4, SecretFormatFinder::afterScheme),
 
     /// The `{"` that begins a JWT, in base64.
-    JWT(SensitiveKind.SECRET, "e y J", 0, SecretForms::jwt),
+    JWT(SensitiveKind.SECRET, "e y J", 0, SecretFormatFinder::jwt),
 
     /// A part of `-----BEGIN`.
-    PRIVATE_KEY(SensitiveKind.SECRET, "B E G", 0, SecretForms::privateKey),
+    PRIVATE_KEY(SensitiveKind.SECRET, "B E G", 0, SecretFormatFinder::privateKey),
 
-    /// Three bytes of each of [SecretForms#PREFIXES], such as `hp_` and `AKI`.
-    KEY_PREFIX(SensitiveKind.SECRET, "[aehpr-uwx] [bcfikmopr-u] [-_]", 2, SecretForms::apiKey),
-    CAPITAL_KEY_PREFIX(SensitiveKind.SECRET, "[AS] [KSIG] [Iz.]", 2, SecretForms::apiKey);
+    /// Three bytes of each of [SecretFormatFinder#PREFIXES], such as `hp_` and `AKI`.
+    KEY_PREFIX(SensitiveKind.SECRET, "[aehpr-uwx] [bcfikmopr-u] [-_]", 2, SecretFormatFinder::apiKey),
+    CAPITAL_KEY_PREFIX(SensitiveKind.SECRET, "[AS] [KSIG] [Iz.]", 2, SecretFormatFinder::apiKey);
 
     /// The result of [#follow] that lets the search continue at the next byte.
     static final int NOT_FOUND = 0;

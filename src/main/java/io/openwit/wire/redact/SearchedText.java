@@ -43,7 +43,7 @@ public final class SearchedText {
     /// For each position: 0, or 1 more than the kind of its value.
     private byte[] marks = NO_MARKS;
 
-    /// For each [KeyHint]: the end of the last object or list whose values have been marked.
+    /// For each [SecretKeyHint]: the end of the last object or list whose values have been marked.
     private int[] searchedUntil = NOT_SEARCHED;
 
     public SearchedText(byte[] bytes, int offset, int length) {
@@ -294,13 +294,13 @@ public final class SearchedText {
         return i < length && marks[i] == kind(i - 1) + 1;
     }
 
-    /// Notes that [NestedValues] has marked up to a position, as this hint asks.
-    void searchedUntil(KeyHint hint, int end) {
-        searchedUntil = searchedUntil.length > 0 ? searchedUntil : new int[KeyHint.values().length];
+    /// Notes that [NestedSecretFinder] has marked up to a position, as this hint asks.
+    void searchedUntil(SecretKeyHint hint, int end) {
+        searchedUntil = searchedUntil.length > 0 ? searchedUntil : new int[SecretKeyHint.values().length];
         searchedUntil[hint.ordinal()] = end;
     }
 
-    boolean isSearched(KeyHint hint, int i) {
+    boolean isSearched(SecretKeyHint hint, int i) {
         return searchedUntil.length > 0 && i < searchedUntil[hint.ordinal()];
     }
 }

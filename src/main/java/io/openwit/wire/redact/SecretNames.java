@@ -17,21 +17,22 @@ final class SecretNames {
             + "|chang.*|updat.*|creat.*|modif.*");
 
     /// @param isSuffix whether the word before it decides
-    private record Ending(String word, KeyHint hint, boolean isSuffix) {}
+    private record Ending(String word, SecretKeyHint hint, boolean isSuffix) {}
 
     /// The endings by their last two letters. The first one that matches counts.
     private static final Ending[][] ENDINGS = new Ending[1 << 10][0];
 
     static {
         // Harmless names whose ending would otherwise match, as `conversion` matches `version`.
-        endings(KeyHint.NONE, "conversion firsttoken pertoken peroutputtoken");
+        endings(SecretKeyHint.NONE, "conversion firsttoken pertoken peroutputtoken");
 
-        endings(KeyHint.TECHNICAL, "version spanid traceid");
-        endings(KeyHint.PASSWORD,
+        endings(SecretKeyHint.TECHNICAL, "version spanid traceid");
+        endings(SecretKeyHint.PASSWORD,
                 "password passwd pwd passphrase secret apikey accesskey secretkey privatekey accountkey");
-        endings(KeyHint.PASSWORD_OR_COUNT, "passwords apikeys");
-        endings(KeyHint.TOKEN, "token authorization pass passcode secrets signingkey encryptionkey masterkey appkey");
-        endings(KeyHint.SIGNATURE, "signature sig hmac tokens credentials");
+        endings(SecretKeyHint.PASSWORD_OR_COUNT, "passwords apikeys");
+        endings(SecretKeyHint.TOKEN,
+                "token authorization pass passcode secrets signingkey encryptionkey masterkey appkey");
+        endings(SecretKeyHint.SIGNATURE, "signature sig hmac tokens credentials");
         suffixes("old new current previous confirm confirmation repeat again primary secondary backup");
         suffixes("value base hash hex raw plain plaintext text string");
         suffixes("prod production live staging dev test");
@@ -39,12 +40,12 @@ final class SecretNames {
 
     private SecretNames() {}
 
-    private static void endings(KeyHint hint, String words) {
+    private static void endings(SecretKeyHint hint, String words) {
         Arrays.stream(words.split(" ")).forEach(word -> add(new Ending(word, hint, false)));
     }
 
     private static void suffixes(String words) {
-        Arrays.stream(words.split(" ")).forEach(word -> add(new Ending(word, KeyHint.NONE, true)));
+        Arrays.stream(words.split(" ")).forEach(word -> add(new Ending(word, SecretKeyHint.NONE, true)));
     }
 
     private static void add(Ending ending) {
@@ -70,12 +71,12 @@ final class SecretNames {
 
     /// Whether a value follows a name such as `version`.
     static boolean isTechnical(SearchedText text, int value) {
-        return hint(text, endOfName(text, value, "\"':= ")) == KeyHint.TECHNICAL;
+        return hint(text, endOfName(text, value, "\"':= ")) == SecretKeyHint.TECHNICAL;
     }
 
     /// The hint of the name that ends at `end`. A secret's name may have a number and suffixes, as `password2`,
     /// `SECRET_KEY_BASE` and `password[old]` do.
-    static KeyHint hint(SearchedText text, int nameEnd) {
+    static SecretKeyHint hint(SearchedText text, int nameEnd) {
         int end = text.at(nameEnd - 1) == ']' ? nameEnd - 1 : nameEnd;
         int wordEnd = withoutNumber(text, end);
         Ending ending = endingAt(text, wordEnd);
@@ -111,14 +112,15 @@ final class SecretNames {
     }
 
     /// The hint of a variable with any one word after a secret's name, such as `API_KEY_EU` or `db_password_eu`.
-    private static KeyHint hintOfVariable(SearchedText text, int end) {
+    private static SecretKeyHint hintOfVariable(SearchedText text, int end) {
         int lastWord = text.startOfWord(end, "");
         Ending before = lastWord < end && text.at(lastWord - 1) == '_' ? endingAt(text, lastWord - 1) : null;
         if (before == null || !before.hint.namesSecret() || DESCRIPTION.matcher(text.string(lastWord, end)).matches()) {
-            return KeyHint.NONE;
+            return SecretKeyHint.NONE;
         }
-        boolean isPassword = before.hint == KeyHint.PASSWORD && before.word.startsWith("pass");
-        return isPassword ? KeyHint.TOKEN : text.isCapital(lastWord) ? KeyHint.SIGNATURE : KeyHint.NONE;
+        boolean isPassword = before.hint == SecretKeyHint.PASSWORD && before.word.startsWith("pass");
+        return isPassword ? SecretKeyHint.TOKEN
+                : text.isCapital(lastWord) ? SecretKeyHint.SIGNATURE : SecretKeyHint.NONE;
     }
 
     /// Whether a key in a secret's object only says which secret is meant, as in `secret: {secretName: tls}`.

@@ -38,12 +38,12 @@ public final class SensitiveValueFinder {
     /// Returns the text with marks, and without escapes; null if nothing is marked.
     ///
     /// @param spared hashes that are not marked where they follow a quote
-    public @Nullable SearchedText search(SearchedText original, KeyHint hint, Set<String> spared) {
-        if (hint == KeyHint.EXCEPTED || original.length() == 0) {
+    public @Nullable SearchedText search(SearchedText original, SecretKeyHint hint, Set<String> spared) {
+        if (hint == SecretKeyHint.EXCEPTED || original.length() == 0) {
             return null;
         }
         SearchedText text = original;
-        long wanted = hint == KeyHint.TECHNICAL ? clues & ~CARDS_AND_IPV4 : clues;
+        long wanted = hint == SecretKeyHint.TECHNICAL ? clues & ~CARDS_AND_IPV4 : clues;
         if (!followClues(text, wanted)) {
             text = UnescapedCopy.removedFrom(original);
             followClues(text, wanted & ~ESCAPES);
@@ -57,7 +57,7 @@ public final class SensitiveValueFinder {
             }
         }
         if (findsSecrets && hint.namesSecret()) {
-            SecretValues.markWhole(text, hint);
+            SecretValueBounds.markWhole(text, hint);
         }
         if (!text.hasMarks()) {
             return null;
@@ -67,7 +67,7 @@ public final class SensitiveValueFinder {
     }
 
     /// Whether the key of a value makes the value a secret.
-    public boolean isSecret(SearchedText value, KeyHint hint) {
+    public boolean isSecret(SearchedText value, SecretKeyHint hint) {
         return findsSecrets && hint.fits(value, 0, value.length());
     }
 

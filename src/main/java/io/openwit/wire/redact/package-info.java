@@ -5,17 +5,17 @@
 ///
 /// | class | recognises |
 /// |---|---|
-/// | [MailAddresses], [IpAddresses] | `ann@example.com`, `192.0.2.7` |
-/// | [AccountNumbers] | card numbers and IBANs |
-/// | [SecretForms] | JWTs, API keys, private keys, `Bearer x` |
-/// | [UrlSecrets] | passwords in URLs, the paths of webhooks, the tokens of bots |
-/// | [SqlSecrets] | `PASSWORD 'x'`, `IDENTIFIED BY 'x'` |
-/// | [NamedSecrets] | `password=x`, `--token x`, `('api-key', 'x')` |
+/// | [MailAddressFinder], [IpAddressFinder] | `ann@example.com`, `192.0.2.7` |
+/// | [AccountNumberFinder] | card numbers and IBANs |
+/// | [SecretFormatFinder] | JWTs, API keys, private keys, `Bearer x` |
+/// | [UrlSecretFinder] | passwords in URLs, the paths of webhooks, the tokens of bots |
+/// | [SqlSecretFinder] | `PASSWORD 'x'`, `IDENTIFIED BY 'x'` |
+/// | [NamedSecretFinder] | `password=x`, `--token x`, `('api-key', 'x')` |
 ///
-/// For a named secret, [SecretNames] and [NameValuePairs] turn the name into a [KeyHint], which says how the value must
-/// look. [SecretValues] and [NestedValues] find where the value ends.
+/// For a named secret, [SecretNames] and [NameValuePairs] turn the name into a [SecretKeyHint], which says how the
+/// value must look. [SecretValueBounds] and [NestedSecretFinder] find where the value ends.
 ///
-/// A [UserPattern] marks its matches too. [JsonShape] tells which bytes must stay for JSON to remain valid.
+/// A [UserPattern] marks its matches too. [JsonSyntaxMap] tells which bytes must stay for JSON to remain valid.
 ///
 /// The time is linear because a finder reads a bounded number of bytes before it rejects a candidate, and the search
 /// continues after a value that it accepts.

@@ -13,7 +13,7 @@ import io.openwit.base.model.TenantId;
 /// @param truncate whether values and lists beyond the limit are cut and counted; otherwise the row is rejected
 /// @param maxPastNanos a time further than this before the arrival of its row is out of range
 /// @param maxFutureNanos a time further than this after the arrival of its row is out of range
-/// @param maxPartBytes a part with a larger weight is split; see [io.openwit.wire.columnar.Columns#partBytes]
+/// @param maxPartBytes a part with a larger weight is split; see [io.openwit.wire.columnar.BatchColumns#partBytes]
 /// @param maxRowBytes size of a row with its resource and scope; the longest values are cut until the row fits
 /// @param maxSharedAttributes most attributes of a resource or scope, which are stored again with each of its rows
 /// @param maxDepth deepest nesting of AnyValues; a plain body has depth 1
@@ -29,7 +29,8 @@ public record ReaderLimits(
         int maxSharedAttributes,
         int maxDepth,
         RetentionDays retention) {
-    /// Leaves room for the rest of a message, which has at most [io.openwit.wire.columnar.Columns#MAX_MESSAGE_BYTES].
+    /// Leaves room for the rest of a message, which has at most
+    /// [io.openwit.wire.columnar.BatchColumns#MAX_MESSAGE_BYTES].
     public static final int MAX_ROW_BYTES = 3 << 20;
 
     /// A row has room for one attribute per this many bytes, with its key, its value and their places in dictionaries.

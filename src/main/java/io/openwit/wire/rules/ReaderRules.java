@@ -9,14 +9,14 @@ public final class ReaderRules {
     /// Most rules that are remembered. If there are more, all are forgotten.
     private static final int MAX_KNOWN = 64;
 
-    private static final Compiled NONE = new Compiled(KeyRules.NONE, KeyRules.NONE);
+    private static final Compiled NONE = new Compiled(AttributeKeyRules.NONE, AttributeKeyRules.NONE);
 
     private final Map<RowRules, Compiled> known = new IdentityHashMap<>();
     private Compiled current = NONE;
 
     /// @param ofRows for the attributes of rows
     /// @param ofOthers for the attributes of resources, scopes, events, links, exemplars and metrics
-    private record Compiled(KeyRules ofRows, KeyRules ofOthers) {}
+    private record Compiled(AttributeKeyRules ofRows, AttributeKeyRules ofOthers) {}
 
     public void set(RowRules rules) {
         if (rules == RowRules.NONE) {
@@ -29,7 +29,8 @@ public final class ReaderRules {
                 known.clear();
             }
             SecretKeyRules secrets = new SecretKeyRules(rules);
-            found = new Compiled(new KeyRules(rules, secrets, true), new KeyRules(rules, secrets, false));
+            found = new Compiled(new AttributeKeyRules(rules, secrets, true),
+                    new AttributeKeyRules(rules, secrets, false));
             known.put(rules, found);
         }
         current = found;
@@ -39,18 +40,18 @@ public final class ReaderRules {
         return current.ofRows().secrets();
     }
 
-    public KeyRules ofRows() {
+    public AttributeKeyRules ofRows() {
         return current.ofRows();
     }
 
-    public KeyRules ofOthers() {
+    public AttributeKeyRules ofOthers() {
         return current.ofOthers();
     }
 
     /// The rules by which attributes are named and stored. Rules that leave them as they are count as none, so that
     /// tenants with such rules share the known lists of keys.
-    public KeyRules naming(boolean ofRows) {
-        KeyRules rules = ofRows ? current.ofRows() : current.ofOthers();
-        return rules.isPlain() ? KeyRules.NONE : rules;
+    public AttributeKeyRules naming(boolean ofRows) {
+        AttributeKeyRules rules = ofRows ? current.ofRows() : current.ofOthers();
+        return rules.isPlain() ? AttributeKeyRules.NONE : rules;
     }
 }

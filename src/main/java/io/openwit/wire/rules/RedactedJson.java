@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// other bytes stay as they are. An instance makes one search, and a string with JSON in it gets a search of its own.
 ///
 /// Design note: this class follows only quotes, colons and brackets, and checks no syntax. A parser would give up on
-/// JSON that was cut off, has a flaw or stands among other text, and such JSON has the same secrets. [LooseJson] tells
-/// its members from prose.
+/// JSON that was cut off, has a flaw or stands among other text, and such JSON has the same secrets.
+/// [LenientJsonScanner] tells its members from prose.
 public final class RedactedJson {
     /// Most open brackets whose owners are kept apart. Deeper brackets share one owner, see [#follow].
     private static final int MAX_DEPTH = 256;
@@ -45,7 +45,7 @@ public final class RedactedJson {
     private final Search search;
     private final byte[] text;
     private final int end;
-    private final LooseJson json;
+    private final LenientJsonScanner json;
     private final TextEdits edits;
     private final int wrappings;
 
@@ -67,7 +67,7 @@ public final class RedactedJson {
         this.end = end;
         this.edits = edits;
         this.wrappings = wrappings;
-        json = new LooseJson(text, from, end);
+        json = new LenientJsonScanner(text, from, end);
         edited = from;
     }
 
@@ -222,7 +222,7 @@ public final class RedactedJson {
     /// @return the position behind what was left out
     private int drop(int key, int value) {
         int before = key;
-        while (before > edited && LooseJson.isSpace(text[before - 1])) {
+        while (before > edited && LenientJsonScanner.isSpace(text[before - 1])) {
             before--;
         }
         int behind = json.behindValue(value);

@@ -1,7 +1,7 @@
 package io.openwit.wire.rules;
 
-import io.openwit.wire.encoding.JsonText;
-import io.openwit.wire.redact.KeyHint;
+import io.openwit.wire.encoding.JsonTokenizer;
+import io.openwit.wire.redact.SecretKeyHint;
 import io.openwit.wire.redact.SensitiveKind;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -41,9 +41,9 @@ public final class SecretKeyRules {
     ///
     /// @param paths the beginnings of listed paths that lead into the value; each ends with a dot
     /// @param hint for the [Redactor]
-    public record Verdict(boolean isDropped, boolean isHashed, List<String> paths, KeyHint hint) {
+    public record Verdict(boolean isDropped, boolean isHashed, List<String> paths, SecretKeyHint hint) {
         public Verdict(boolean isDropped, boolean isHashed, List<String> paths) {
-            this(isDropped, isHashed, paths, KeyHint.NONE);
+            this(isDropped, isHashed, paths, SecretKeyHint.NONE);
         }
 
         public boolean isSecret() {
@@ -51,7 +51,7 @@ public final class SecretKeyRules {
         }
 
         /// This verdict with the stronger of two hints.
-        public Verdict or(KeyHint other) {
+        public Verdict or(SecretKeyHint other) {
             return hint.or(other) == hint ? this : new Verdict(isDropped, isHashed, paths, other);
         }
     }
@@ -89,7 +89,7 @@ public final class SecretKeyRules {
         reachesIntoValues = searchesJson || redacts;
         boolean findsSecrets = normalisation.redaction().find().contains(SensitiveKind.SECRET);
         renamedToSecrets = normalisation.rename().keySet().stream()
-                .filter(key -> findsSecrets && of(key).hint.namesSecret() && of(key).hint != KeyHint.of(key))
+                .filter(key -> findsSecrets && of(key).hint.namesSecret() && of(key).hint != SecretKeyHint.of(key))
                 .collect(Collectors.toUnmodifiableSet());
     }
 
@@ -178,7 +178,7 @@ public final class SecretKeyRules {
     /// Whether a value in JSON has a secret that only a path through its key names.
     ///
     /// @param owner the verdict on the value's key
-    public boolean isFoundByPath(Verdict owner, JsonText json, int from, int end) {
+    public boolean isFoundByPath(Verdict owner, JsonTokenizer json, int from, int end) {
         return RedactedJson.countSecrets(this, owner, json.bytes(), from, end)
                 != RedactedJson.countSecrets(this, KEPT, json.bytes(), from, end);
     }
@@ -194,11 +194,11 @@ public final class SecretKeyRules {
                 .filter(path -> isNested() && (dropped.beginWith(path) || hashed.beginWith(path)))
                 .distinct()
                 .toList();
-        KeyHint hint = names.stream().anyMatch(excepted::match) ? KeyHint.EXCEPTED
-                : names.stream().map(KeyHint::of).reduce(KeyHint.NONE, KeyHint::or);
+        SecretKeyHint hint = names.stream().anyMatch(excepted::match) ? SecretKeyHint.EXCEPTED
+                : names.stream().map(SecretKeyHint::of).reduce(SecretKeyHint.NONE, SecretKeyHint::or);
         return new Verdict(
                 names.stream().anyMatch(dropped::match), names.stream().anyMatch(hashed::match), paths,
-                redacts ? hint : KeyHint.NONE);
+                redacts ? hint : SecretKeyHint.NONE);
     }
 
     private List<String> namesOf(String key) {

@@ -21,7 +21,7 @@ public final class SeenKeys {
     /// Longer keys are not counted.
     static final int MAX_KEY_LENGTH = 256;
 
-    private final Map<String, SeenKey> keys = new ConcurrentHashMap<>();
+    private final Map<String, AttributeTypeCounts> keys = new ConcurrentHashMap<>();
     private final AtomicInteger room;
     private volatile boolean isComplete = true;
 
@@ -33,8 +33,8 @@ public final class SeenKeys {
     /// The counters of a key. A new key is entered.
     ///
     /// @return null if the key is not counted because of a limit
-    public @Nullable SeenKey find(String key) {
-        SeenKey found = keys.get(key);
+    public @Nullable AttributeTypeCounts find(String key) {
+        AttributeTypeCounts found = keys.get(key);
         if (found != null) {
             return found;
         }
@@ -47,14 +47,14 @@ public final class SeenKeys {
         }
         return keys.computeIfAbsent(key, name -> {
             room.decrementAndGet();
-            return new SeenKey(name);
+            return new AttributeTypeCounts(name);
         });
     }
 
     /// Adopts the first types of all keys, without their counts.
     public void firstTypesOf(SeenKeys other) {
-        for (SeenKey known : other.keys.values()) {
-            SeenKey own = find(known.name());
+        for (AttributeTypeCounts known : other.keys.values()) {
+            AttributeTypeCounts own = find(known.name());
             if (own != null) {
                 own.first(known.first((byte) 'n'));
             }
@@ -62,8 +62,8 @@ public final class SeenKeys {
     }
 
     /// All keys, sorted by name.
-    public List<SeenKey> keys() {
-        return keys.values().stream().sorted(Comparator.comparing(SeenKey::name)).toList();
+    public List<AttributeTypeCounts> keys() {
+        return keys.values().stream().sorted(Comparator.comparing(AttributeTypeCounts::name)).toList();
     }
 
     /// Whether every key has been counted. False if keys are missing because of a limit.

@@ -1,5 +1,6 @@
 /// What the translations of other protocols share: their contract [Transcoder], a cursor over protobuf
-/// ([ProtoFields]), a writer of attributes and ids ([TextFields]), and the limit of a list ([ElementLimit]).
+/// ([ProtobufFieldCursor]), a writer of attributes and ids ([OtlpFieldWriter]), and the limit of a list
+/// ([ElementLimit]).
 @NullMarked
 package io.openwit.wire.transcode;
 

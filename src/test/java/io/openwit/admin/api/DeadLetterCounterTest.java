@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.admin.AdminCaller;
-import io.openwit.admin.PageJson;
+import io.openwit.admin.AdminPageJson;
 import io.openwit.base.deadletter.InputDeadLetter;
 import io.openwit.base.deadletter.InputDeadLetterStore;
 import io.openwit.base.disk.FileDisk;
@@ -124,6 +124,6 @@ class DeadLetterCounterTest {
     private JsonNode groups() throws IOException {
         DeadLetterGroups groups = new DeadLetterGroups();
         census.count(AdminCaller.EVERYTHING, groups);
-        return new ObjectMapper().readTree(PageJson.compact(groups.page()));
+        return new ObjectMapper().readTree(AdminPageJson.compact(groups.page()));
     }
 }

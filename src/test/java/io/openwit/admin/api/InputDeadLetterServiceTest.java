@@ -18,7 +18,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.source.SourceFixture;
 import io.openwit.source.kafka.PayloadFormat;
-import io.openwit.source.kafka.TopicRule;
+import io.openwit.source.kafka.TopicMapping;
 import io.openwit.wal.ManualClocks;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -44,7 +44,7 @@ class InputDeadLetterServiceTest {
     void open() throws IOException {
         letters = new InputDeadLetterStore(new FileDisk(), directory, Kind.RECORDS, 1 << 20, source.telemetry);
         InputRedrive redrive = new InputRedrive(
-                List.of(new TopicRule("orders", PayloadFormat.OTLP_JSON, Signal.LOGS, null, false, false)));
+                List.of(new TopicMapping("orders", PayloadFormat.OTLP_JSON, Signal.LOGS, null, false, false)));
         redrive.through(source.gateway);
         service = new InputDeadLetterService(letters, redrive);
     }

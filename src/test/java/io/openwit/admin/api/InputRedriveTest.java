@@ -11,7 +11,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.source.SourceFixture;
 import io.openwit.source.kafka.PayloadFormat;
-import io.openwit.source.kafka.TopicRule;
+import io.openwit.source.kafka.TopicMapping;
 import io.openwit.wire.columnar.OpenedRows;
 import io.openwit.wire.redact.SensitiveKind;
 import io.openwit.wire.rules.Normalisation;
@@ -108,7 +108,7 @@ class InputRedriveTest {
         source.batches.clear();
         TenantId acme = new TenantId("acme");
         InputRedrive redrive =
-                new InputRedrive(List.of(new TopicRule("lines", format, Signal.LOGS, acme, false, false)));
+                new InputRedrive(List.of(new TopicMapping("lines", format, Signal.LOGS, acme, false, false)));
         redrive.through(source.gateway);
         redrive.send("1", new InputDeadLetter(Instant.EPOCH, "kafka", rows > 0 ? acme : null,
                 rows > 0 ? Signal.LOGS : null, "", rows, place, recordMillis, payload)).join();

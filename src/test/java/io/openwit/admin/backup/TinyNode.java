@@ -20,7 +20,7 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
-import io.openwit.storage.files.StoredTenant;
+import io.openwit.storage.files.TenantStorageFiles;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
@@ -148,7 +148,7 @@ final class TinyNode implements AutoCloseable {
     }
 
     void eraseInStorage(String tenant) throws IOException {
-        StoredTenant files = new StoredTenant(storage.store, new TenantId(tenant));
+        TenantStorageFiles files = new TenantStorageFiles(storage.store, new TenantId(tenant));
         files.dropParquet();
         catchUp();
         assertThat(files.remove()).isTrue();

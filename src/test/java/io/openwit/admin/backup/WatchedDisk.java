@@ -3,7 +3,7 @@ package io.openwit.admin.backup;
 import io.openwit.base.disk.DelegatingDisk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.FileDisk;
-import io.openwit.base.system.Volume;
+import io.openwit.base.system.FileSystemVolume;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -75,7 +75,7 @@ final class WatchedDisk extends DelegatingDisk {
     public void syncDirectory(Path directory) {}
 
     @Override
-    public Optional<Volume> volume(Path directory) {
+    public Optional<FileSystemVolume> volume(Path directory) {
         return Optional.empty();
     }
 

@@ -9,7 +9,7 @@ import io.openwit.base.disk.DelegatingDisk;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.BatchOrigin;
+import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
@@ -45,7 +45,7 @@ class BatchDeadLetterStoreTest {
     private static BatchDeadLetter letter(int number, String reason) {
         return new BatchDeadLetter(
                 BatchId.parse("n1-5e0f93aa-3-" + number),
-                Optional.of(BatchOrigin.parse("gateway-5e0f93aa-7-" + number + " 2")),
+                Optional.of(GatewayBatchName.parse("gateway-5e0f93aa-7-" + number + " 2")),
                 new TenantId("acme"), Signal.LOGS, 7,
                 Instant.parse("2026-12-17T14:00:00.123Z"), "transfer", "grpc://store:9401", reason, 0, 0);
     }

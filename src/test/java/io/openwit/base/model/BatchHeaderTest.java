@@ -49,7 +49,7 @@ class BatchHeaderTest {
 
     @Test
     void theOriginIsNoSource() throws MalformedBatchException {
-        BatchId origin = new BatchId(BatchOrigin.GATEWAY, -7, Long.MAX_VALUE, 3);
+        BatchId origin = new BatchId(GatewayBatchName.GATEWAY, -7, Long.MAX_VALUE, 3);
         SourceRange records = new SourceRange("topic", 1, 2, 3);
         for (List<SourceRange> sources : List.of(List.<SourceRange>of(), List.of(records))) {
             List<SourceRange> all = new ArrayList<>(sources);
@@ -66,7 +66,7 @@ class BatchHeaderTest {
     /// The bytes stand in stored WALs, and other releases send them.
     @Test
     void theBytesOfAnOriginStayTheSame() {
-        BatchId origin = new BatchId(BatchOrigin.GATEWAY, 0x12ab34cd, 77, 9);
+        BatchId origin = new BatchId(GatewayBatchName.GATEWAY, 0x12ab34cd, 77, 9);
         byte[] entry = new byte[24];
 
         ByteBuffer encoded = withSources(List.of(SourceRange.ofOrigin(origin))).encoded();
@@ -140,7 +140,8 @@ class BatchHeaderTest {
 
     private static BatchHeader small() {
         return withSources(List.of(
-                SourceRange.ofOrigin(new BatchId(BatchOrigin.GATEWAY, 4, 5, 6)), new SourceRange("topic", 1, 2, 3)));
+                SourceRange.ofOrigin(new BatchId(GatewayBatchName.GATEWAY, 4, 5, 6)),
+                new SourceRange("topic", 1, 2, 3)));
     }
 
     private static BatchHeader withSources(List<SourceRange> sources) {

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.base.model.NodeId;
-import io.openwit.base.postgres.address.AddressException;
 import io.openwit.base.postgres.address.PostgresAddress;
+import io.openwit.base.postgres.address.PostgresAddressException;
 import io.openwit.follower.metastore.BatchTables;
 import io.openwit.follower.metastore.NodeStart;
 import io.openwit.guards.Effort;
@@ -150,7 +150,7 @@ public class EmbeddedPostgresServerTest {
     public static Connection connect(String connectionString) throws SQLException, MetastoreConfigException {
         try {
             return PostgresAddress.parse(connectionString, Optional.empty()).connect();
-        } catch (AddressException e) {
+        } catch (PostgresAddressException e) {
             throw new MetastoreConfigException(e.getMessage());
         }
     }

@@ -11,13 +11,13 @@ import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.cluster.control.ControlTables;
 import io.openwit.follower.handoff.TestClocks;
-import io.openwit.follower.metastore.BatchFinder;
 import io.openwit.follower.metastore.BatchInfo.State;
 import io.openwit.follower.metastore.BatchSearch;
 import io.openwit.follower.metastore.BatchTables;
 import io.openwit.follower.metastore.MetadataTables;
 import io.openwit.follower.metastore.NodeStart;
-import io.openwit.follower.metastore.StartupQueries;
+import io.openwit.follower.metastore.PostgresBatchLookup;
+import io.openwit.follower.metastore.PostgresStartupQueries;
 import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -93,7 +93,8 @@ class MetadataDatabaseTest {
             BatchTables batches = new BatchTables(absent, 1, Long.MAX_VALUE);
             Thread.currentThread().interrupt();
 
-            assertThatThrownBy(() -> new StartupQueries(absent, alarms).lastEpoch(batches, new NodeId("n1"), true))
+            assertThatThrownBy(
+                    () -> new PostgresStartupQueries(absent, alarms).lastEpoch(batches, new NodeId("n1"), true))
                     .isInstanceOf(InterruptedException.class);
             assertThat(alarms.standing()).isEmpty();
         } finally {
@@ -175,7 +176,7 @@ class MetadataDatabaseTest {
                 .table("openwit_schema_history");
     }
 
-    /// Flyway finds the scripts by itself, so this also fails for a script that [Migrations#SCRIPTS] lacks.
+    /// Flyway finds the scripts by itself, so this also fails for a script that [PostgresMigrations#SCRIPTS] lacks.
     @Test
     void anEarlierReleaseAcceptsTheHistoryOfTheTables() {
         assertThat(earlierRelease().load().migrate().migrationsExecuted).isZero();
@@ -202,7 +203,7 @@ class MetadataDatabaseTest {
             ControlTables control = new ControlTables(newer);
             assertThat(control.lease("c1", 0, Duration.ofSeconds(10)).holder()).isEqualTo("c1");
             assertThat(control.orders()).isEmpty();
-            BatchFinder finder = new BatchFinder(newer);
+            PostgresBatchLookup finder = new PostgresBatchLookup(newer);
             assertThat(finder.search(new BatchSearch(
                     Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), 10)))
                     .extracting(BatchSearch.Found::state)

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.model.NodeId;
 import io.openwit.cluster.control.ControlTables;
-import io.openwit.follower.metastore.BatchDaysTest;
-import io.openwit.follower.metastore.BatchFinder;
-import io.openwit.follower.metastore.BatchRow;
+import io.openwit.follower.metastore.BatchTablePartitionsTest;
+import io.openwit.follower.metastore.BatchTableRow;
 import io.openwit.follower.metastore.BatchTables;
 import io.openwit.follower.metastore.MetadataTables;
 import io.openwit.follower.metastore.NodeStart;
 import io.openwit.follower.metastore.PositionSample;
-import io.openwit.follower.metastore.StartupQueries;
+import io.openwit.follower.metastore.PostgresBatchLookup;
+import io.openwit.follower.metastore.PostgresStartupQueries;
 import io.openwit.guards.Effort;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -70,12 +70,12 @@ class PgBouncerTest {
             try (MetadataDatabase database = pooled.open(1)) {
                 NodeId node = new NodeId(name);
                 BatchTables tables = new BatchTables(database, 3, Long.MAX_VALUE);
-                new StartupQueries(database, PostgresPrivilegesTest.alarms()).lastEpoch(tables, node, false);
+                new PostgresStartupQueries(database, PostgresPrivilegesTest.alarms()).lastEpoch(tables, node, false);
                 MetadataTables.Known known = tables.recordStart(new NodeStart(node, epoch, 1, false, 0), List.of(), 0);
                 for (int i = 0; i < WRITES; i++) {
-                    BatchRow row = BatchDaysTest.row(node, epoch * WRITES + i, Instant.EPOCH);
+                    BatchTableRow row = BatchTablePartitionsTest.row(node, epoch * WRITES + i, Instant.EPOCH);
                     known = tables.write(known, 0, List.of(row), List.of(new PositionSample("handoff", i, 0)));
-                    assertThat(new BatchFinder(database).find(row.id())).isPresent();
+                    assertThat(new PostgresBatchLookup(database).find(row.id())).isPresent();
                 }
                 new ControlTables(database).lease(name, 0, Duration.ofSeconds(1));
                 new ControlTables(database).orders();

@@ -11,7 +11,7 @@ import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.metastore.BatchTables;
-import io.openwit.follower.metastore.StartupQueries;
+import io.openwit.follower.metastore.PostgresStartupQueries;
 import io.openwit.guards.Effort;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -145,7 +145,7 @@ class PostgresPrivilegesTest {
     private static OptionalLong start(TestDatabase node, boolean hasWal) throws Exception {
         try (MetadataDatabase database = node.open(1)) {
             BatchTables tables = new BatchTables(database, 1, Long.MAX_VALUE);
-            OptionalLong epoch = new StartupQueries(database, alarms()).lastEpoch(tables, NODE, hasWal);
+            OptionalLong epoch = new PostgresStartupQueries(database, alarms()).lastEpoch(tables, NODE, hasWal);
             if (!hasWal) {
                 tables.forgetOld(Long.MAX_VALUE);
                 tables.makeDays(0);

@@ -1,7 +1,7 @@
 package io.openwit.base.postgres;
 
-import io.openwit.base.postgres.address.AddressException;
 import io.openwit.base.postgres.address.PostgresAddress;
+import io.openwit.base.postgres.address.PostgresAddressException;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -69,7 +69,7 @@ public record TestDatabase(String address) {
     private PostgresAddress parsed() {
         try {
             return PostgresAddress.parse(address, Optional.empty());
-        } catch (AddressException e) {
+        } catch (PostgresAddressException e) {
             throw new IllegalArgumentException(e);
         }
     }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.pkitesting.CertificateBuilder.Algorithm;
 import io.netty.pkitesting.X509Bundle;
-import io.openwit.base.reload.InvalidFileException;
+import io.openwit.base.reload.InvalidConfigFileException;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -106,7 +106,7 @@ class PemFileTest {
     void mistakesInBothFilesAreReportedAtOnce() throws Exception {
         assertThatThrownBy(() -> identity("nothing", "-----BEGIN ENCRYPTED PRIVATE KEY-----\nAA==\n"
                 + "-----END ENCRYPTED PRIVATE KEY-----\n"))
-                .isInstanceOfSatisfying(InvalidFileException.class, mistaken -> assertThat(mistaken.mistakes())
+                .isInstanceOfSatisfying(InvalidConfigFileException.class, mistaken -> assertThat(mistaken.mistakes())
                         .satisfiesExactly(
                                 first -> assertThat(first).startsWith("cert.pem: has no certificate"),
                                 second -> assertThat(second).startsWith("key.pem:1: the key is encrypted")));
@@ -154,7 +154,7 @@ class PemFileTest {
                         third -> assertThat(third).startsWith(authorities + ": has no certificate"));
     }
 
-    private static TlsIdentity identity(String certificates, String key) throws InvalidFileException {
+    private static TlsIdentity identity(String certificates, String key) throws InvalidConfigFileException {
         return TlsIdentity.of(() -> pem("cert.pem", certificates), () -> pem("key.pem", key));
     }
 

@@ -61,7 +61,7 @@ class RefusedHandshakesTest {
     @BeforeEach
     void open() throws Exception {
         authority = new Authority(directory, "root");
-        ServerTls tls = new Certificates(RunningStorage.CLOCKS, telemetry)
+        ServerTls tls = new NodeCertificates(RunningStorage.CLOCKS, telemetry)
                 .server(authority.sign("door").trusting(authority), ClientCertificates.DEMANDED);
         InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         grpc = NettyServerBuilder.forAddress(any, tls.forGrpc("grpc", telemetry.audit())).build().start();

@@ -16,7 +16,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.netty.pkitesting.X509Bundle;
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.Authority.Signed;
 import io.openwit.base.tls.ServerTls.ClientCertificates;
@@ -56,7 +56,7 @@ class WithdrawnCertificatesTest {
 
     private final ManualClocks clocks = new ManualClocks();
     private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-    private final Certificates certificates = new Certificates(clocks, telemetry);
+    private final NodeCertificates certificates = new NodeCertificates(clocks, telemetry);
     private final HealthStatusManager health = new HealthStatusManager();
     private final org.eclipse.jetty.server.Server jetty = new org.eclipse.jetty.server.Server();
     private final SourceFixture behind = new SourceFixture();
@@ -279,7 +279,7 @@ class WithdrawnCertificatesTest {
     /// A change counts from the second check on.
     private void readFiles() {
         for (int i = 0; i < 3; i++) {
-            pass(Duration.ofNanos(ReloadedFiles.CHECK_NANOS));
+            pass(Duration.ofNanos(WatchedConfigFiles.CHECK_NANOS));
         }
     }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.Signal;
 import io.openwit.cli.load.LoadOptions;
-import io.openwit.config.rules.ConfigRules;
+import io.openwit.config.rules.CrossKeyChecks;
 import io.openwit.follower.output.OutputSettings;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,15 +16,16 @@ import org.junit.jupiter.api.io.TempDir;
 final class BenchedProgramTest {
     @Test
     void aNodeThatForwardsGetsValidSettingsWithOneOutput(@TempDir Path directory) throws Exception {
-        PeersPlan plan = new PeersPlan(Optional.empty(), true, List.of(LoadShape.SDK), LoadOptions.Protocol.HTTP,
-                Signal.LOGS, 1, Duration.ZERO, Duration.ZERO);
+        PeerBenchPlan plan =
+                new PeerBenchPlan(Optional.empty(), true, List.of(LoadShape.SDK), LoadOptions.Protocol.HTTP,
+                        Signal.LOGS, 1, Duration.ZERO, Duration.ZERO);
 
         List<String> command = new BenchedProgram.OpenWit(Path.of("openwit"), plan)
                 .prepare(directory, new BenchedProgram.Ports(20_001, 20_002, 20_003, 20_004));
 
         List<String> sets = command.stream().skip(2).map(word -> word.substring("--set=".length())).toList();
         assertThat(sets).contains("handoff.enabled=false");
-        assertThat(ConfigRules.read(Optional.empty(), sets, Optional.empty(), _ -> null).get(OutputSettings.OUTPUTS))
+        assertThat(CrossKeyChecks.read(Optional.empty(), sets, Optional.empty(), _ -> null).get(OutputSettings.OUTPUTS))
                 .hasSize(1);
     }
 }

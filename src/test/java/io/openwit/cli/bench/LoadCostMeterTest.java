@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A shell script stands in for the Collector.
 class LoadCostMeterTest {
-    private static final PeersPlan PLAN = new PeersPlan(
+    private static final PeerBenchPlan PLAN = new PeerBenchPlan(
             Optional.empty(), false, List.of(LoadShape.SDK), Protocol.HTTP, Signal.LOGS, 1, Duration.ZERO,
             Duration.ZERO);
 

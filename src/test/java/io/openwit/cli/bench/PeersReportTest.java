@@ -2,7 +2,7 @@ package io.openwit.cli.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.cli.bench.PeerFigures.Sample;
+import io.openwit.cli.bench.PeerBenchResults.Sample;
 import java.io.StringReader;
 import java.time.Duration;
 import java.util.Optional;
@@ -15,8 +15,8 @@ import org.w3c.dom.NodeList;
 import org.xml.sax.InputSource;
 
 class PeersReportTest {
-    private final PeerFigures openWit = new PeerFigures("OpenWit");
-    private final PeerFigures collector = new PeerFigures("Collector");
+    private final PeerBenchResults openWit = new PeerBenchResults("OpenWit");
+    private final PeerBenchResults collector = new PeerBenchResults("Collector");
     private final PeersReport report = new PeersReport("logs", openWit, Optional.of(collector));
 
     @BeforeEach
@@ -30,7 +30,7 @@ class PeersReportTest {
         collector.addStart(Duration.ofMillis(150));
     }
 
-    private static void add(PeerFigures figures, LoadShape shape, double... cpuMicros) {
+    private static void add(PeerBenchResults figures, LoadShape shape, double... cpuMicros) {
         for (double micros : cpuMicros) {
             figures.add(shape, new Sample(micros, micros / 10, 123_456, 1, 2, 300));
         }

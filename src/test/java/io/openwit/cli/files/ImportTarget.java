@@ -11,7 +11,7 @@ import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loglines.NdjsonTranscoder;
 import io.openwit.wire.loglines.TimeWarning;
-import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.otlp.answer.RequestReadResult;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -90,7 +90,7 @@ public final class ImportTarget implements FileImport.Target {
         for (LoadRequest request : requests.stream().filter(each -> each.signal() == signal).toList()) {
             byte[] body = request.body().array();
             if (request.isLines()) {
-                new NdjsonTranscoder().toProtobuf(body, 0, body.length, out, new ReadResult());
+                new NdjsonTranscoder().toProtobuf(body, 0, body.length, out, new RequestReadResult());
             } else {
                 out.put(body, 0, body.length);
             }

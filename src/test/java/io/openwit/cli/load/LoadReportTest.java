@@ -23,12 +23,12 @@ final class LoadReportTest {
         Map<Signal, LoadReport.SignalReport> signals = new LinkedHashMap<>();
         signals.put(Signal.LOGS, new LoadReport.SignalReport(
                 LOGS,
-                List.of(new RowRange(0, 299), new RowRange(400, 699)),
-                List.of(new RowRange(300, 399)),
-                List.of(new RowRange(700, 799)),
-                List.of(new RowRange(800, 999))));
+                List.of(new GeneratedRowRange(0, 299), new GeneratedRowRange(400, 699)),
+                List.of(new GeneratedRowRange(300, 399)),
+                List.of(new GeneratedRowRange(700, 799)),
+                List.of(new GeneratedRowRange(800, 999))));
         signals.put(Signal.TRACES, new LoadReport.SignalReport(
-                TRACES, List.of(new RowRange(0, 99)), List.of(), List.of(), List.of()));
+                TRACES, List.of(new GeneratedRowRange(0, 99)), List.of(), List.of(), List.of()));
         return new LoadReport(
                 "run-1",
                 "grpc://127.0.0.1:4317",

@@ -91,7 +91,7 @@ final class LoadRunTest {
         }
     }
 
-    private static long rows(List<RowRange> ranges) {
+    private static long rows(List<GeneratedRowRange> ranges) {
         return ranges.stream().mapToLong(range -> range.last() - range.first() + 1).sum();
     }
 
@@ -109,7 +109,8 @@ final class LoadRunTest {
             assertThat(report.total().requestsRetried()).isZero();
             assertBooksBalance(report);
             for (Signal signal : Signal.values()) {
-                assertThat(report.signals().get(signal).acknowledged()).containsExactly(new RowRange(0, 10 * ROWS - 1));
+                assertThat(report.signals().get(signal).acknowledged())
+                        .containsExactly(new GeneratedRowRange(0, 10 * ROWS - 1));
                 Set<Long> seen = new HashSet<>();
                 for (Received request : received(signal)) {
                     for (List<KeyValue> row : OtlpGeneratorTest.attributes(signal, request.body())) {
@@ -196,9 +197,9 @@ final class LoadRunTest {
         try (Target target = target(Protocol.GRPC)) {
             LoadReport report = finish(start(options(Protocol.GRPC, target.port()).maxRequests(2)));
 
-            assertThat(report.signals().get(Signal.LOGS).refused()).containsExactly(new RowRange(0, ROWS - 1));
+            assertThat(report.signals().get(Signal.LOGS).refused()).containsExactly(new GeneratedRowRange(0, ROWS - 1));
             assertThat(report.signals().get(Signal.LOGS).acknowledged())
-                    .containsExactly(new RowRange(ROWS, 2 * ROWS - 1));
+                    .containsExactly(new GeneratedRowRange(ROWS, 2 * ROWS - 1));
             assertThat(report.firstRefusal()).contains("RESOURCE_EXHAUSTED");
             assertThat(report.total().requestsRetried()).isEqualTo(1);
             assertBooksBalance(report);
@@ -234,9 +235,9 @@ final class LoadRunTest {
             LoadReport.SignalReport logs = report.signals().get(Signal.LOGS);
             assertThat(logs.counts().rowsRejected()).isEqualTo(3);
             assertThat(logs.counts().rowsAcknowledged()).isEqualTo(3 * ROWS - 3);
-            assertThat(logs.partlyAcknowledged()).containsExactly(new RowRange(ROWS, 2 * ROWS - 1));
+            assertThat(logs.partlyAcknowledged()).containsExactly(new GeneratedRowRange(ROWS, 2 * ROWS - 1));
             assertThat(logs.acknowledged())
-                    .containsExactly(new RowRange(0, ROWS - 1), new RowRange(2 * ROWS, 3 * ROWS - 1));
+                    .containsExactly(new GeneratedRowRange(0, ROWS - 1), new GeneratedRowRange(2 * ROWS, 3 * ROWS - 1));
             assertThat(report.firstRefusal()).contains("rejected 3 rows").contains("three are too old");
             assertBooksBalance(report);
         }
@@ -299,7 +300,7 @@ final class LoadRunTest {
 
                 assertThat(report.total().rowsUnacknowledged()).isZero();
                 assertThat(report.signals().get(Signal.LOGS).acknowledged())
-                        .containsExactly(new RowRange(0, report.total().rowsSent() - 1));
+                        .containsExactly(new GeneratedRowRange(0, report.total().rowsSent() - 1));
                 assertThat(report.lastTrouble()).isNotEmpty();
                 assertBooksBalance(report);
             }
@@ -318,8 +319,8 @@ final class LoadRunTest {
 
             LoadReport.SignalReport logs = report.signals().get(Signal.LOGS);
             assertThat(report.finished()).isTrue();
-            assertThat(logs.acknowledged()).containsExactly(new RowRange(0, ROWS - 1));
-            assertThat(logs.unacknowledged()).containsExactly(new RowRange(ROWS, 2 * ROWS - 1));
+            assertThat(logs.acknowledged()).containsExactly(new GeneratedRowRange(0, ROWS - 1));
+            assertThat(logs.unacknowledged()).containsExactly(new GeneratedRowRange(ROWS, 2 * ROWS - 1));
             assertThat(report.total().requestsUnacknowledged()).isEqualTo(1);
             assertThat(report.elapsed()).isBetween(Duration.ofSeconds(4), Duration.ofSeconds(15));
             assertBooksBalance(report);
@@ -434,9 +435,10 @@ final class LoadRunTest {
             LoadReport report = run.report();
 
             assertThat(report.finished()).isFalse();
-            assertThat(report.signals().get(Signal.LOGS).acknowledged()).containsExactly(new RowRange(0, ROWS - 1));
+            assertThat(report.signals().get(Signal.LOGS).acknowledged())
+                    .containsExactly(new GeneratedRowRange(0, ROWS - 1));
             assertThat(report.signals().get(Signal.LOGS).unacknowledged())
-                    .containsExactly(new RowRange(ROWS, 2 * ROWS - 1));
+                    .containsExactly(new GeneratedRowRange(ROWS, 2 * ROWS - 1));
         }
     }
 

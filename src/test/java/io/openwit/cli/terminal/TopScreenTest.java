@@ -2,7 +2,7 @@ package io.openwit.cli.terminal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.admin.PageJson;
+import io.openwit.admin.AdminPageJson;
 import io.openwit.admin.console.flow.FlowView;
 import io.openwit.admin.console.flow.TenantsPage;
 import io.openwit.base.telemetry.Alarm;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class TopScreenTest {
     @Test
     void theBacklogOfAnOutputIsCalledAnUpperBound() {
-        FlowView flow = PageJson.as(FlowView.class, Map.of(
+        FlowView flow = AdminPageJson.as(FlowView.class, Map.of(
                 "time", "2026-12-27T05:45:00Z",
                 "started", "2026-12-27T05:40:00Z",
                 "verdict", Map.of("level", "bad", "sentence", "An output fails."),
@@ -31,7 +31,7 @@ class TopScreenTest {
     @Test
     void eachAlarmIsShownWithItsWholeRemedy() {
         for (Alarm alarm : Alarm.values()) {
-            FlowView flow = PageJson.as(FlowView.class, Map.of(
+            FlowView flow = AdminPageJson.as(FlowView.class, Map.of(
                     "time", "2026-12-27T05:45:00Z",
                     "started", "2026-12-27T05:40:00Z",
                     "verdict", Map.of("level", "bad", "sentence", "An alarm is active."),
@@ -75,7 +75,7 @@ class TopScreenTest {
     }
 
     private static FlowView flowWith(String member, Object value) {
-        return PageJson.as(FlowView.class, Map.of(
+        return AdminPageJson.as(FlowView.class, Map.of(
                 "time", "2026-12-27T05:45:00Z",
                 "started", "2026-12-27T05:40:00Z",
                 "verdict", Map.of("level", "bad", "sentence", "An alarm is active."),
@@ -92,7 +92,7 @@ class TopScreenTest {
         List<Object> many = Collections.nCopies(9, huge);
 
         List<String> lines = TopScreen.of(
-                PageJson.as(FlowView.class, Map.of(
+                AdminPageJson.as(FlowView.class, Map.of(
                         "node", hostile,
                         "time", "2026-12-27T05:45:00Z",
                         "started", "2026-12-27T05:40:00Z",
@@ -101,7 +101,7 @@ class TopScreenTest {
                         "wal", huge,
                         "followers", many,
                         "alarms", many)),
-                PageJson.as(TenantsPage.Tenants.class, Map.of("tenants", many)).tenants(),
+                AdminPageJson.as(TenantsPage.Tenants.class, Map.of("tenants", many)).tenants(),
                 false);
 
         assertThat(Stream.concat(lines.stream(), TopScreen.ofFailure(hostile).stream())).allSatisfy(line -> {

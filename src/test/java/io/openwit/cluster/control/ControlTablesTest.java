@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.DrainOrder;
+import io.openwit.base.model.DrainCommandRecord;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RoutingPlan;
 import io.openwit.base.postgres.EmbeddedPostgresServer;
@@ -149,11 +149,11 @@ class ControlTablesTest {
     @Test
     void drainsStayUntilTheyAreTakenBack() throws Exception {
         NodeId node = new NodeId("n1");
-        tables.drain(node, true, DrainOrder.NONE);
-        DrainOrder drain = tables.drain(node, true, DrainOrder.NONE);
+        tables.drain(node, true, DrainCommandRecord.NONE);
+        DrainCommandRecord drain = tables.drain(node, true, DrainCommandRecord.NONE);
         assertThat(tables.orders().get(node).drains()).isTrue();
 
-        DrainOrder undrain = tables.drain(node, false, DrainOrder.NONE);
+        DrainCommandRecord undrain = tables.drain(node, false, DrainCommandRecord.NONE);
         tables.restore(node, drain);
         assertThat(tables.orders()).containsEntry(node, undrain);
         assertThat(sql("delete from openwit_drains where node = 'n1'")).as("rows that release 0.2.0 reads").isZero();
@@ -162,7 +162,7 @@ class ControlTablesTest {
     @Test
     void aLostRowIsNoUndrainButTheStatementOfRelease020Is() throws Exception {
         NodeId node = new NodeId("n2");
-        DrainOrder drain = tables.drain(node, true, DrainOrder.NONE);
+        DrainCommandRecord drain = tables.drain(node, true, DrainCommandRecord.NONE);
 
         for (String loss : List.of(
                 "delete from openwit_drains where node = 'n2'",
@@ -194,9 +194,9 @@ class ControlTablesTest {
                 address + (address.contains("?") ? "&" : "?") + "options=-c%20role%3Dlimited", 2)) {
             ControlTables untimed = new ControlTables(limited);
 
-            DrainOrder drain = untimed.drain(node, true, DrainOrder.NONE);
-            assertThat(untimed.orders()).containsEntry(node, DrainOrder.UNTIMED_DRAIN);
-            untimed.drain(node, false, DrainOrder.NONE);
+            DrainCommandRecord drain = untimed.drain(node, true, DrainCommandRecord.NONE);
+            assertThat(untimed.orders()).containsEntry(node, DrainCommandRecord.UNTIMED_DRAIN);
+            untimed.drain(node, false, DrainCommandRecord.NONE);
             assertThat(untimed.reconcile(node, drain, untimed.orders()).drains()).isFalse();
         }
     }

@@ -1,7 +1,7 @@
 package io.openwit.cluster.control;
 
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.DrainOrder;
+import io.openwit.base.model.DrainCommandRecord;
 import io.openwit.base.model.NodeId;
 import java.io.IOException;
 import java.time.Duration;
@@ -12,7 +12,7 @@ import java.util.Set;
 
 /// Keeps what Postgres would keep, and can be away.
 public final class TestStore implements ControlStore {
-    public final Map<NodeId, DrainOrder> orders = new HashMap<>();
+    public final Map<NodeId, DrainCommandRecord> orders = new HashMap<>();
 
     /// Drains without a time, as in a Postgres that has no record of undrains.
     public final Set<NodeId> drains = new HashSet<>();
@@ -55,23 +55,23 @@ public final class TestStore implements ControlStore {
     }
 
     @Override
-    public Map<NodeId, DrainOrder> orders() throws IOException {
+    public Map<NodeId, DrainCommandRecord> orders() throws IOException {
         answer();
-        Map<NodeId, DrainOrder> all = new HashMap<>(orders);
-        drains.forEach(node -> all.put(node, DrainOrder.UNTIMED_DRAIN));
+        Map<NodeId, DrainCommandRecord> all = new HashMap<>(orders);
+        drains.forEach(node -> all.put(node, DrainCommandRecord.UNTIMED_DRAIN));
         return all;
     }
 
     @Override
-    public DrainOrder drain(NodeId node, boolean wanted, DrainOrder after) throws IOException {
+    public DrainCommandRecord drain(NodeId node, boolean wanted, DrainCommandRecord after) throws IOException {
         micros = Math.max(micros, after.micros()) + 1;
-        DrainOrder order = new DrainOrder(wanted, micros);
+        DrainCommandRecord order = new DrainCommandRecord(wanted, micros);
         restore(node, order);
         return order;
     }
 
     @Override
-    public void restore(NodeId node, DrainOrder order) throws IOException {
+    public void restore(NodeId node, DrainCommandRecord order) throws IOException {
         answer();
         drains.remove(node);
         orders.merge(node, order, (stored, given) -> stored.micros() < given.micros() ? given : stored);

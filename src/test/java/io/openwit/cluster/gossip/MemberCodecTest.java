@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.base.model.DrainOrder;
+import io.openwit.base.model.DrainCommandRecord;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
@@ -42,9 +42,9 @@ class MemberCodecTest {
 
     @Test
     void theLargestPlanKeepsTheTimesOfItsOrders() throws ProtocolException {
-        Map<NodeId, DrainOrder> orders = new HashMap<>();
+        Map<NodeId, DrainCommandRecord> orders = new HashMap<>();
         for (int i = 0; i <= 40; i++) {
-            orders.put(new NodeId("%064d".formatted(i)), new DrainOrder(i != 7, 1_000 + i));
+            orders.put(new NodeId("%064d".formatted(i)), new DrainCommandRecord(i != 7, 1_000 + i));
         }
         Set<NodeId> draining = new HashSet<>(orders.keySet());
         draining.removeIf(node -> !orders.get(node).drains());

@@ -143,7 +143,7 @@ class MembershipTest {
 
         // With two secrets, each half drops all packets of the other.
         List<TestMember> half = started.subList(0, 2);
-        half.forEach(member -> member.secret = new SharedSecret("another secret".getBytes(UTF_8)));
+        half.forEach(member -> member.secret = new GossipSecret("another secret".getBytes(UTF_8)));
         await().atMost(LIMIT).until(() -> started.stream().allMatch(member -> member.alive().size() <= 2));
         half.forEach(member -> member.secret = TestMember.SECRET);
 
@@ -159,7 +159,7 @@ class MembershipTest {
     @Test
     void aNodeWithAnotherSecretStaysOutside() throws IOException {
         TestMember n1 = with(TestMember.start("n1"));
-        SharedSecret wrong = new SharedSecret("another secret".getBytes(UTF_8));
+        GossipSecret wrong = new GossipSecret("another secret".getBytes(UTF_8));
         TestMember stranger = TestMember.start("n2", 1, 0, wrong, n1.port());
 
         await().until(() -> n1.refused("secret") >= 2);

@@ -21,14 +21,14 @@ class PacketAuthenticatorTest {
 
     private final ManualClocks clocks = new ManualClocks();
     private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-    private SharedSecret secret = new SharedSecret(OLD);
+    private GossipSecret secret = new GossipSecret(OLD);
     private final PacketAuthenticator check = new PacketAuthenticator(() -> secret, clocks, telemetry);
 
     private GossipPacket packet(long run, long counter) {
         return new GossipPacket(run, counter, clocks.wallNanos(), "n2:7946", "hello".getBytes(UTF_8));
     }
 
-    private byte[] signed(long run, long counter, SharedSecret by) throws ProtocolException {
+    private byte[] signed(long run, long counter, GossipSecret by) throws ProtocolException {
         return packet(run, counter).sign(by, clocks.monotonicNanos());
     }
 
@@ -49,7 +49,7 @@ class PacketAuthenticatorTest {
 
     @Test
     void aStrangersPacketIsCountedAndAuditedAtALimitedRate() throws ProtocolException {
-        SharedSecret wrong = new SharedSecret(NEW);
+        GossipSecret wrong = new GossipSecret(NEW);
         for (int i = 0; i < 100; i++) {
             assertThat(accepts(signed(1, i, wrong))).isFalse();
         }
@@ -129,7 +129,7 @@ class PacketAuthenticatorTest {
     void aFloodOfStrangersDoesNotKeepMembersOut() throws ProtocolException {
         assertThat(accepts(signed(1, 0, secret))).isTrue();
         clocks.passSeconds(1);
-        byte[] forged = signed(1, 1, new SharedSecret(NEW));
+        byte[] forged = signed(1, 1, new GossipSecret(NEW));
         for (int i = 0; i < 5 * PacketAuthenticator.STRANGERS_PER_SECOND; i++) {
             assertThat(check.accept(forged, STRANGER)).isEmpty();
         }
@@ -143,9 +143,9 @@ class PacketAuthenticatorTest {
 
     @Test
     void membersGetANewSecretOneAfterTheOther() throws ProtocolException {
-        SharedSecret before = new SharedSecret(OLD);
-        SharedSecret after = new SharedSecret(NEW);
-        SharedSecret changing = before.replacedBy(NEW, clocks.monotonicNanos());
+        GossipSecret before = new GossipSecret(OLD);
+        GossipSecret after = new GossipSecret(NEW);
+        GossipSecret changing = before.replacedBy(NEW, clocks.monotonicNanos());
 
         secret = changing;
         assertThat(accepts(signed(1, 0, before))).as("from a member that has only the old one").isTrue();
@@ -157,7 +157,7 @@ class PacketAuthenticatorTest {
         assertThat(accepts(signed(3, 2, changing))).as("to a member that was restarted").isTrue();
 
         secret = changing;
-        clocks.pass(SharedSecret.OVERLAP.toNanos());
+        clocks.pass(GossipSecret.OVERLAP.toNanos());
         assertThat(accepts(signed(1, 1, before))).as("when the time is over").isFalse();
         assertThat(accepts(signed(3, 3, changing))).isTrue();
     }

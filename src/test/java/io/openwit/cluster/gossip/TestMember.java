@@ -24,27 +24,27 @@ import java.util.stream.Stream;
 
 /// A member of a cluster in the test's process, on 127.0.0.1.
 final class TestMember {
-    static final SharedSecret SECRET = new SharedSecret("the secret of the test's members".getBytes(UTF_8));
+    static final GossipSecret SECRET = new GossipSecret("the secret of the test's members".getBytes(UTF_8));
 
     /// Each start of a member draws another run.
     private static final AtomicLong SEEDS = new AtomicLong();
 
     final Telemetry telemetry = new Telemetry(new SystemClocks(), OpenTelemetry.noop());
     final Membership membership;
-    volatile SharedSecret secret;
+    volatile GossipSecret secret;
     private final Thread receiver;
     private volatile boolean stopping;
 
     /// @param port 0 for a free one
-    static TestMember start(String node, long epoch, int port, SharedSecret secret, Integer... seeds)
+    static TestMember start(String node, long epoch, int port, GossipSecret secret, Integer... seeds)
             throws IOException {
         List<String> addresses = Stream.of(seeds).map(seed -> "127.0.0.1:" + seed).toList();
         return start(node, epoch, new HostPort("127.0.0.1", port), addresses, secret, InetAddress::getAllByName);
     }
 
     static TestMember start(
-            String node, long epoch, HostPort listen, List<String> seeds, SharedSecret secret,
-            HostAddresses.Resolver resolver)
+            String node, long epoch, HostPort listen, List<String> seeds, GossipSecret secret,
+            HostResolver.Resolver resolver)
             throws IOException {
         TestMember member = new TestMember(node, epoch, listen, seeds, secret, resolver);
         member.membership.join();
@@ -56,8 +56,8 @@ final class TestMember {
     }
 
     private TestMember(
-            String node, long epoch, HostPort listen, List<String> seeds, SharedSecret secret,
-            HostAddresses.Resolver resolver)
+            String node, long epoch, HostPort listen, List<String> seeds, GossipSecret secret,
+            HostResolver.Resolver resolver)
             throws IOException {
         this.secret = secret;
         membership = new Membership(
@@ -69,7 +69,7 @@ final class TestMember {
                 new SystemClocks(),
                 new Random(SEEDS.incrementAndGet()),
                 telemetry,
-                new HostAddresses(resolver, Runnable::run, new SystemClocks()));
+                new HostResolver(resolver, Runnable::run, new SystemClocks()));
         receiver = Thread.ofPlatform().name("gossip-" + node).daemon(true).start(() -> {
             while (!stopping) {
                 if (!membership.receiver().step()) {

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
+import io.openwit.base.keys.ConfigValueType;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.keys.Role;
-import io.openwit.base.keys.ValueType;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RetentionDays;
 import io.openwit.base.model.TenantId;
@@ -24,7 +24,7 @@ import io.openwit.source.http.HttpSettings;
 import io.openwit.source.kafka.KafkaSettings;
 import io.openwit.storage.config.StorageSettings;
 import io.openwit.wal.ingest.IngestSettings;
-import io.openwit.wire.bulk.BulkSettings;
+import io.openwit.wire.bulk.IngestLinkSettings;
 import io.openwit.wire.rules.ReaderLimits;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -93,7 +93,7 @@ class ConfigTest {
         assertThatThrownBy(() -> read("storage_node.retention.max_bytes: 500\n")).hasMessageContaining("1MiB");
         assertThatThrownBy(() -> read("storage_node.retention.tenants: {\"a b\": {days: 3}}\n"))
                 .hasMessageContaining("storage_node.retention.tenants.a b: a tenant name");
-        assertThat(RetentionRules.warnings(read("storage_node.retention: {max_bytes: 500MB, tenants:"
+        assertThat(RetentionConfigCheck.warnings(read("storage_node.retention: {max_bytes: 500MB, tenants:"
                 + " {a: {max_bytes: 5GB}, b: {max_bytes: 5MB}}}\n")))
                 .satisfiesExactly(
                         all -> assertThat(all).contains("retention.max_bytes is below 1GB"),
@@ -112,8 +112,8 @@ class ConfigTest {
 
     @Test
     void endpointOfTheStoreMayHaveAnUnderscoreAndIsWarnedOfAPath() throws Exception {
-        assertThat(LakeRules.warning(read("object_store.endpoint: http://store_1:9000/\n"))).isEmpty();
-        assertThat(LakeRules.warning(read("object_store.endpoint: https://s3.1234-team/telemetry\n")))
+        assertThat(LakeConfigCheck.warning(read("object_store.endpoint: http://store_1:9000/\n"))).isEmpty();
+        assertThat(LakeConfigCheck.warning(read("object_store.endpoint: https://s3.1234-team/telemetry\n")))
                 .get().asString().contains("has the path /telemetry");
         assertThat(mistakes("object_store.endpoint: https://store_1\n"))
                 .singleElement().asString().contains("underscore");
@@ -136,10 +136,10 @@ class ConfigTest {
         String all = "lake.warehouse: file:///srv/lake\nstorage_node.flight.bind_addr: 0.0.0.0:9401\n"
                 + "security.allow_unauthenticated: true\n";
 
-        assertThat(LakeRules.advertised(read(all))).isEmpty();
-        assertThat(LakeRules.advertised(read(all + "networking.advertise_address: s1.example:7946\n")))
+        assertThat(LakeConfigCheck.advertised(read(all))).isEmpty();
+        assertThat(LakeConfigCheck.advertised(read(all + "networking.advertise_address: s1.example:7946\n")))
                 .contains(new HostPort("s1.example", 0));
-        assertThat(LakeRules.advertised(read(all + "lake.advertise_address: s1.example:19401\n")))
+        assertThat(LakeConfigCheck.advertised(read(all + "lake.advertise_address: s1.example:19401\n")))
                 .contains(new HostPort("s1.example", 19401));
         for (String wrong : List.of("0.0.0.0", "s1.example:port")) {
             assertThat(mistakes(all + "lake.advertise_address: " + wrong + "\n"))
@@ -194,7 +194,8 @@ class ConfigTest {
         assertThat(config.get(NodeSettings.DATA_DIR)).isEqualTo(Path.of("/var/lib/openwit"));
         assertThat(config.get(GatewaySettings.BATCH_TIMEOUT_MS)).isEqualTo(50);
         assertThat(config.get(IngestSettings.WAL_SEGMENT_BYTES)).isEqualTo(16 << 20);
-        assertThat(config.get(BulkSettings.INGEST_NODES)).containsExactly(new HostPort("a", 1), new HostPort("::1", 2));
+        assertThat(config.get(IngestLinkSettings.INGEST_NODES)).containsExactly(new HostPort("a", 1),
+                new HostPort("::1", 2));
         assertThat(config.get(KafkaSettings.KAFKA_TOPICS))
                 .containsExactly(Map.of("pattern", "otlp_{signal}_{tenant}", "format", "otlp_proto"));
         assertThat(config.settings())
@@ -267,19 +268,19 @@ class ConfigTest {
     @CsvSource({"4096,4096", "64MiB,67108864", "64 MiB,67108864", "1.5KiB,1536", "2GB,2000000000",
         "1TiB,1099511627776"})
     void sizesHaveUnits(String text, long bytes) {
-        assertThat(ValueType.bytes(text)).isEqualTo(bytes);
+        assertThat(ConfigValueType.bytes(text)).isEqualTo(bytes);
     }
 
     @ParameterizedTest
     @CsvSource({"200ms,200", "10s,10000", "5m,300000", "1h,3600000", "7d,604800000", "0.5s,500"})
     void timesHaveUnits(String text, long millis) {
-        assertThat(ValueType.duration(text)).isEqualTo(Duration.ofMillis(millis));
+        assertThat(ConfigValueType.duration(text)).isEqualTo(Duration.ofMillis(millis));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "-1MiB", "MiB", "1mib", "9999999999999TiB", "0.3B"})
     void aMalformedSizeIsRefused(String text) {
-        assertThatThrownBy(() -> ValueType.bytes(text)).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> ConfigValueType.bytes(text)).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
@@ -359,7 +360,7 @@ class ConfigTest {
     void aFileThatIsNotThereIsNamed() {
         Path missing = directory.resolve("missing.yaml");
 
-        assertThatThrownBy(() -> ConfigRules.read(Optional.of(missing), List.of(), Optional.empty(), _ -> null))
+        assertThatThrownBy(() -> CrossKeyChecks.read(Optional.of(missing), List.of(), Optional.empty(), _ -> null))
                 .isInstanceOf(ConfigException.class)
                 .hasMessage(missing + ": the file does not exist");
     }
@@ -367,7 +368,7 @@ class ConfigTest {
     @Test
     void theCommandLineWinsAndTheOriginOfEachValueIsKnown() throws Exception {
         write("admin: {port: 1}\nnode: {id: a}\ndeployment: {role: gateway}\n");
-        Config config = ConfigRules.read(
+        Config config = CrossKeyChecks.read(
                 Optional.of(file),
                 List.of("admin.port=2", "admin.port=3", "gateway.ingest_nodes=h:1,h:2"),
                 Optional.of("storage"),
@@ -375,7 +376,7 @@ class ConfigTest {
 
         assertThat(config.get(AdminSettings.ADMIN_PORT)).isEqualTo(3);
         assertThat(config.get(NodeSettings.DEPLOYMENT_ROLE)).isEqualTo(Role.STORAGE);
-        assertThat(config.get(BulkSettings.INGEST_NODES)).hasSize(2);
+        assertThat(config.get(IngestLinkSettings.INGEST_NODES)).hasSize(2);
         assertThat(config.settings())
                 .filteredOn(setting -> List.of("admin.port", "node.id", "deployment.role", "admin.bind")
                         .contains(setting.name()))
@@ -441,7 +442,8 @@ class ConfigTest {
     /// Without authentication, the first release did not read the file.
     @Test
     void withoutAuthenticationATokensFileMayBeMissing() throws ConfigException {
-        assertThat(ConfigRules.warnings(read(List.of("security.authentication.tokens_file=none.yaml")), Instant.now()))
+        assertThat(
+                CrossKeyChecks.warnings(read(List.of("security.authentication.tokens_file=none.yaml")), Instant.now()))
                 .containsExactly(
                         "--set: security.authentication.tokens_file: none.yaml does not exist, so no tenant has"
                                 + " a quota");
@@ -492,8 +494,8 @@ class ConfigTest {
         String role = "deployment.role=gateway";
         String seeds = "networking.gossip.seeds=127.0.0.1:7946";
 
-        assertThat(ConfigRules.warnings(read(List.of(role, seeds)), Instant.now())).isEmpty();
-        assertThat(ConfigRules.warnings(read(List.of(role, seeds, "gateway.ingest_nodes=a:1")), Instant.now()))
+        assertThat(CrossKeyChecks.warnings(read(List.of(role, seeds)), Instant.now())).isEmpty();
+        assertThat(CrossKeyChecks.warnings(read(List.of(role, seeds, "gateway.ingest_nodes=a:1")), Instant.now()))
                 .singleElement()
                 .asString()
                 .contains("gateway.ingest_nodes is set, so this gateway sends to these nodes alone");
@@ -508,8 +510,8 @@ class ConfigTest {
         List<String> sets = new ArrayList<>(files);
         sets.add("ingestion.http.tls.enabled=true");
 
-        assertThat(ConfigRules.warnings(read(sets), Instant.now())).singleElement().asString().contains("has ended");
-        assertThat(ConfigRules.warnings(read(files), Instant.now())).singleElement().asString()
+        assertThat(CrossKeyChecks.warnings(read(sets), Instant.now())).singleElement().asString().contains("has ended");
+        assertThat(CrossKeyChecks.warnings(read(files), Instant.now())).singleElement().asString()
                 .contains("ingestion.http.tls.cert_path has no effect, because ingestion.http.tls.enabled is false");
     }
 
@@ -526,10 +528,10 @@ class ConfigTest {
         sets.addAll(List.of(section + ".cert_path=" + node.certificate(), section + ".key_path=" + node.key()));
         String words = section + ".cert_path: " + node.certificate() + ": the certificate's extended key usage lacks";
 
-        assertThat(ConfigRules.warnings(read(sets), Instant.now())).anyMatch(warning -> warning.contains(words));
+        assertThat(CrossKeyChecks.warnings(read(sets), Instant.now())).anyMatch(warning -> warning.contains(words));
 
         sets.add(token + "=" + Files.writeString(directory.resolve("token"), "secret"));
-        assertThat(ConfigRules.warnings(read(sets), Instant.now())).anyMatch(warning -> warning.contains(words));
+        assertThat(CrossKeyChecks.warnings(read(sets), Instant.now())).anyMatch(warning -> warning.contains(words));
     }
 
     @Test
@@ -548,12 +550,12 @@ class ConfigTest {
         sets.add("ingestion.http.tls.client_ca_path=" + authority.file());
 
         sets.add("storage_node.tls.client_ca_path=" + authority.file());
-        assertThat(ConfigRules.warnings(read(sets), Instant.now())).singleElement().asString()
+        assertThat(CrossKeyChecks.warnings(read(sets), Instant.now())).singleElement().asString()
                 .startsWith("--set: storage_node.tls.client_ca_path is also ingestion.http.tls.client_ca_path, so the"
                         + " certificate of a tenant counts as that of a node");
 
         sets.set(sets.size() - 1, "storage_node.tls.client_ca_path=" + ofNodes.file());
-        assertThat(ConfigRules.warnings(read(sets), Instant.now())).isEmpty();
+        assertThat(CrossKeyChecks.warnings(read(sets), Instant.now())).isEmpty();
     }
 
     @Test
@@ -655,18 +657,18 @@ class ConfigTest {
     void aConfigurationOfTheFirstReleaseStartsWithoutASecretForGossip() throws Exception {
         Config config = read(List.of("networking.gossip.listen_addr=0.0.0.0:7946"));
 
-        assertThat(GossipRules.listen(config)).isEmpty();
-        assertThat(ConfigRules.warnings(config, Instant.now()))
+        assertThat(GossipConfigCheck.listen(config)).isEmpty();
+        assertThat(CrossKeyChecks.warnings(config, Instant.now()))
                 .hasSize(2)
                 .allMatch(warning -> warning.contains("the node belongs to no cluster"));
     }
 
     @Test
     void aNodeBelongsToAClusterOnlyIfTheConfigurationNamesOne() throws ConfigException {
-        assertThat(GossipRules.listen(read())).isEmpty();
-        assertThat(GossipRules.listen(read(List.of("networking.gossip.seeds=n1:7946"))))
+        assertThat(GossipConfigCheck.listen(read())).isEmpty();
+        assertThat(GossipConfigCheck.listen(read(List.of("networking.gossip.seeds=n1:7946"))))
                 .contains(new HostPort("127.0.0.1", 7946));
-        assertThat(GossipRules.listen(read(List.of("networking.gossip.listen_addr=127.0.0.1:0"))))
+        assertThat(GossipConfigCheck.listen(read(List.of("networking.gossip.listen_addr=127.0.0.1:0"))))
                 .contains(new HostPort("127.0.0.1", 0));
     }
 
@@ -678,7 +680,8 @@ class ConfigTest {
     void theAdvertisedAddressMayHaveAPort(String written, String host, int port) throws ConfigException {
         Config config = read(List.of("networking.advertise_address=" + written));
 
-        assertThat(GossipRules.advertised(config, new HostPort("0.0.0.0", 7946))).isEqualTo(new HostPort(host, port));
+        assertThat(GossipConfigCheck.advertised(config, new HostPort("0.0.0.0", 7946)))
+                .isEqualTo(new HostPort(host, port));
     }
 
     /// A package has the sample as `etc/openwit.yaml`.
@@ -686,7 +689,7 @@ class ConfigTest {
     void theSampleHasEveryKeyWithAnEffectAtItsDefaultAndNoOther() throws Exception {
         Path sample = Path.of("docs/openwit.example.yaml");
         String text = Files.readString(sample);
-        Config config = ConfigRules.read(Optional.of(sample), List.of(), Optional.empty(), _ -> null);
+        Config config = CrossKeyChecks.read(Optional.of(sample), List.of(), Optional.empty(), _ -> null);
 
         List<String> mistakes = new ArrayList<>();
         for (Config.Setting<?> setting : config.settings()) {
@@ -713,7 +716,7 @@ class ConfigTest {
     }
 
     private static Config read(List<String> sets) throws ConfigException {
-        return ConfigRules.read(Optional.empty(), sets, Optional.empty(), _ -> null);
+        return CrossKeyChecks.read(Optional.empty(), sets, Optional.empty(), _ -> null);
     }
 
     private Config read(String yaml) throws ConfigException {
@@ -722,7 +725,7 @@ class ConfigTest {
 
     private Config read(String yaml, Map<String, String> environment) throws ConfigException {
         write(yaml);
-        return ConfigRules.read(Optional.of(file), List.of(), Optional.empty(), environment::get);
+        return CrossKeyChecks.read(Optional.of(file), List.of(), Optional.empty(), environment::get);
     }
 
     private List<String> mistakes(String yaml) throws IOException {

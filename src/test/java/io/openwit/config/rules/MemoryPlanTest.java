@@ -107,7 +107,7 @@ class MemoryPlanTest {
     void limitsThatDoNotFitAreAWarningInAConfigurationOfTheFirstRelease() throws ConfigException {
         Config config = read(List.of("memory.max_memory_gb=1", "processing.dedup.max_entries=8388608"));
 
-        assertThat(ConfigRules.warnings(config, Instant.now()))
+        assertThat(CrossKeyChecks.warnings(config, Instant.now()))
                 .singleElement()
                 .asString()
                 .startsWith("--set: memory.max_memory_gb: the limits of this configuration do not fit: sum=")
@@ -177,6 +177,6 @@ class MemoryPlanTest {
     }
 
     private static Config read(List<String> sets) throws ConfigException {
-        return ConfigRules.read(Optional.empty(), sets, Optional.empty(), _ -> null);
+        return CrossKeyChecks.read(Optional.empty(), sets, Optional.empty(), _ -> null);
     }
 }

@@ -8,7 +8,7 @@ import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.Authority;
@@ -27,7 +27,7 @@ import io.openwit.follower.handoff.otlp.OtlpEndpoint.Encoding;
 import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
 import io.openwit.follower.handoff.select.ExcludedValueCondition;
 import io.openwit.follower.handoff.select.MinSeverityCondition;
-import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.handoff.select.OutputSelection;
 import io.openwit.follower.handoff.select.ServiceNameCondition;
 import io.openwit.follower.handoff.select.TraceSampler;
 import io.openwit.follower.output.OutputConfig;
@@ -100,12 +100,13 @@ class OutputConfigsTest {
         OtlpEndpoint vendor = new OtlpEndpoint(
                 URI.create("https://otlp.vendor.example"), Protocol.GRPC, Encoding.ZSTD,
                 Map.of("X-Scope-OrgID", "{tenant}"), token, 1 << 20, 2 << 20, Duration.ofSeconds(5), Map.of());
-        Selection selection = new Selection(Set.of(Signal.LOGS, Signal.TRACES), Set.of(new TenantId("shop")), List.of(
-                new MinSeverityCondition(13),
-                new ServiceNameCondition(List.of("checkout", "pay*")),
-                new ExcludedValueCondition(
-                        Map.of("url.path", List.of("/healthz", "/ready"), "http.status_code", List.of("200"))),
-                new TraceSampler(0.1)));
+        OutputSelection selection = new OutputSelection(Set.of(Signal.LOGS, Signal.TRACES),
+                Set.of(new TenantId("shop")), List.of(
+                        new MinSeverityCondition(13),
+                        new ServiceNameCondition(List.of("checkout", "pay*")),
+                        new ExcludedValueCondition(
+                                Map.of("url.path", List.of("/healthz", "/ready"), "http.status_code", List.of("200"))),
+                        new TraceSampler(0.1)));
         HandoffConfig warehouse = new HandoffConfig(
                 new FlightEndpoint("warehouse.example", 9401, true), token, Acknowledge.PER_STREAM, 7, 8 << 20,
                 HandoffConfig.DEFAULT_ANSWER_TIMEOUT, 65_536, Compression.NONE);
@@ -113,8 +114,8 @@ class OutputConfigsTest {
                 new OutputConfig(
                         "vendor", new Backend.Otlp(vendor), NO_FILES, selection, OnLag.GAP, OptionalLong.of(1 << 30)),
                 withDefaults("warehouse", new Backend.Flight(warehouse)));
-        assertThat(FlightEndpoints.isStorageInside(config)).isFalse();
-        assertThat(ConfigRules.warnings(config, Instant.now())).isEmpty();
+        assertThat(StorageEndpointsReader.isStorageInside(config)).isFalse();
+        assertThat(CrossKeyChecks.warnings(config, Instant.now())).isEmpty();
     }
 
     @ParameterizedTest
@@ -155,7 +156,7 @@ class OutputConfigsTest {
                 """));
 
         assertThat(outputs).map(OutputConfig::identity).doesNotHaveDuplicates();
-        assertThat(outputs).map(output -> output.keyOf(Selection.ALL, "")).doesNotHaveDuplicates();
+        assertThat(outputs).map(output -> output.keyOf(OutputSelection.ALL, "")).doesNotHaveDuplicates();
     }
 
     @Test
@@ -345,7 +346,7 @@ class OutputConfigsTest {
                 .singleElement().asString().contains("handoff.flight names a server");
         assertThat(mistakes(ingest, output)).singleElement().asString().contains("set handoff.enabled: false");
         assertThat(OutputConfigs.of(read(ingest + "handoff.enabled: false", output))).hasSize(1);
-        assertThat(FlightEndpoints.isStorageInside(read("", output))).isTrue();
+        assertThat(StorageEndpointsReader.isStorageInside(read("", output))).isTrue();
     }
 
     @Test
@@ -357,7 +358,7 @@ class OutputConfigsTest {
                 """;
 
         assertThat(OutputConfigs.of(read(common, "deployment.role=gateway"))).isEmpty();
-        assertThat(FlightEndpoints.isStorageInside(read(common, "deployment.role=storage"))).isTrue();
+        assertThat(StorageEndpointsReader.isStorageInside(read(common, "deployment.role=storage"))).isTrue();
     }
 
     @Test
@@ -378,7 +379,8 @@ class OutputConfigsTest {
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         OtlpEndpoint started = endpoint("endpoint: http://b, headers: {Own: 1}, headers_file: DIR/headers");
         Config config = read(Files.readString(file()));
-        ReloadedFiles<OtlpEndpoint> file = ReloadedHeaders.open(config, "x", started, clocks, telemetry).orElseThrow();
+        WatchedConfigFiles<OtlpEndpoint> file =
+                ReloadedHeaders.open(config, "x", started, clocks, telemetry).orElseThrow();
 
         for (String content : List.of("Key: renewed", "own: 2", "Key: a-{tenant}", "")) {
             Files.writeString(directory.resolve("headers"), content);
@@ -413,7 +415,7 @@ class OutputConfigsTest {
                 normalisation.redact.find: [ip]
                 """);
 
-        assertThat(ConfigRules.warnings(config, Instant.now())).satisfiesExactly(
+        assertThat(CrossKeyChecks.warnings(config, Instant.now())).satisfiesExactly(
                 warning -> assertThat(warning).contains("normalisation.hash has no key"),
                 warning -> assertThat(warning).contains(":4: outputs[x]: ", "port 4317, which usually takes gRPC"),
                 warning -> assertThat(warning).contains("max_lag_bytes has no effect"),
@@ -437,7 +439,7 @@ class OutputConfigsTest {
     void excludingAnAttributeOfTheResourceIsAWarning(String key, String words) throws Exception {
         Config config = read("outputs: [{name: x, flight.endpoint: b, select.exclude: {" + key + ": a}}]");
 
-        assertThat(ConfigRules.warnings(config, Instant.now()))
+        assertThat(CrossKeyChecks.warnings(config, Instant.now()))
                 .hasSize(words == null ? 0 : 1)
                 .allSatisfy(warning -> assertThat(warning).contains("outputs[x]: ", key, words));
     }
@@ -451,21 +453,21 @@ class OutputConfigsTest {
         Config beside = forward(url, "handoff.enabled=true", "outputs=[{name: x, flight.endpoint: b}]");
 
         assertThat(OutputConfigs.of(alone)).containsExactly(forward);
-        assertThat(FlightEndpoints.isStorageInside(alone)).isFalse();
+        assertThat(StorageEndpointsReader.isStorageInside(alone)).isFalse();
         assertThat(OutputConfigs.of(alone.withContent(new byte[0]))).as("after a reload").containsExactly(forward);
         assertThat(OutputConfigs.of(beside)).hasSize(2).endsWith(forward);
-        assertThat(FlightEndpoints.isStorageInside(beside)).isTrue();
+        assertThat(StorageEndpointsReader.isStorageInside(beside)).isTrue();
         assertThat(catchThrowableOfType(
                 ConfigException.class, () -> forward(url, "outputs=[{name: Forward, flight.endpoint: b}]")))
                 .hasMessageStartingWith("--forward: another output has the name forward");
     }
 
     private static OutputConfig withDefaults(String name, Backend backend) {
-        return new OutputConfig(name, backend, NO_FILES, Selection.ALL, OnLag.BACKPRESSURE, OptionalLong.empty());
+        return new OutputConfig(name, backend, NO_FILES, OutputSelection.ALL, OnLag.BACKPRESSURE, OptionalLong.empty());
     }
 
     private static Config forward(String url, String... sets) throws ConfigException {
-        return ConfigRules.read(
+        return CrossKeyChecks.read(
                 Optional.empty(), new ConfigOverrides(List.of(sets), Optional.empty(), Optional.of(url)), _ -> null);
     }
 
@@ -480,7 +482,7 @@ class OutputConfigsTest {
 
     private Config read(String yaml, String... sets) throws ConfigException, IOException {
         Files.writeString(file(), inDirectory(yaml));
-        return ConfigRules.read(
+        return CrossKeyChecks.read(
                 Optional.of(file()), List.of(sets).stream().map(this::inDirectory).toList(), Optional.empty(),
                 _ -> null);
     }

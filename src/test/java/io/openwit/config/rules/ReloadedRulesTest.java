@@ -8,7 +8,7 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.reload.ReloadRequests;
-import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.rules.RowRuleSet;
 import io.openwit.wire.rules.RowRules;
@@ -38,7 +38,7 @@ class ReloadedRulesTest {
     private final ManualClocks clocks = new ManualClocks();
     private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
     private Path file;
-    private ReloadedFiles<RowRuleSet> rules;
+    private WatchedConfigFiles<RowRuleSet> rules;
 
     private static final class ManualClocks implements Clocks {
         private long nanos;
@@ -58,7 +58,7 @@ class ReloadedRulesTest {
     void start() throws Exception {
         file = directory.resolve("openwit.yaml");
         Files.writeString(file, "normalisation.drop: [a]\nadmin.port: 1\n");
-        Config config = ConfigRules.read(
+        Config config = CrossKeyChecks.read(
                 Optional.of(file), List.of("normalisation.hash=h"), Optional.empty(), _ -> null);
         rules = new ReloadedRules(config).open(file, clocks, telemetry);
     }
@@ -75,7 +75,7 @@ class ReloadedRulesTest {
 
     private void checkTwice() {
         for (int look = 0; look < 2; look++) {
-            clocks.nanos += ReloadedFiles.CHECK_NANOS;
+            clocks.nanos += WatchedConfigFiles.CHECK_NANOS;
             rules.step();
         }
     }
@@ -207,7 +207,7 @@ class ReloadedRulesTest {
         RowRules before = current();
 
         Files.delete(file);
-        clocks.nanos += ReloadedFiles.CHECK_NANOS;
+        clocks.nanos += WatchedConfigFiles.CHECK_NANOS;
         rules.step();
 
         assertThat(current()).isSameAs(before);
@@ -229,7 +229,7 @@ class ReloadedRulesTest {
         String yaml = "outputs: [{name: a, otlp: {endpoint: 'http://a.example', headers: {Key: one}}}]\n";
         Files.writeString(file, yaml);
         rules = new ReloadedRules(
-                ConfigRules.read(Optional.of(file), List.of(), Optional.empty(), _ -> null))
+                CrossKeyChecks.read(Optional.of(file), List.of(), Optional.empty(), _ -> null))
                 .open(file, clocks, telemetry);
 
         assertThat(logOfChange("# moved\n" + yaml)).isEmpty();

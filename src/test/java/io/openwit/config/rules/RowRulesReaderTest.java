@@ -172,7 +172,7 @@ class RowRulesReaderTest {
 
     @Test
     void theCommandLineSetsSimpleRules() throws Exception {
-        Config config = ConfigRules.read(
+        Config config = CrossKeyChecks.read(
                 Optional.empty(),
                 List.of(
                         "normalisation.drop=password,internal.*",
@@ -238,11 +238,11 @@ class RowRulesReaderTest {
 
     @Test
     void theOperatorIsToldWhatStaysInUnlessNestedIsSet() throws Exception {
-        assertThat(ConfigRules.warnings(read("normalisation: {hash: [pin]}"), Instant.now()))
+        assertThat(CrossKeyChecks.warnings(read("normalisation: {hash: [pin]}"), Instant.now()))
                 .anyMatch(line -> line.startsWith(file + ":1: normalisation.nested is not set"));
         for (String decided : List.of("{drop: [pin], nested: false}", "{drop: [pin], nested: true}",
                 "{keys: lowercase}")) {
-            assertThat(ConfigRules.warnings(read("normalisation: " + decided), Instant.now()))
+            assertThat(CrossKeyChecks.warnings(read("normalisation: " + decided), Instant.now()))
                     .noneMatch(line -> line.contains("nested"));
         }
     }
@@ -257,7 +257,7 @@ class RowRulesReaderTest {
 
     private Config read(String yaml) throws IOException, ConfigException {
         file = Files.writeString(directory.resolve("openwit.yaml"), yaml);
-        return ConfigRules.read(Optional.of(file), List.of(), Optional.empty(), _ -> null);
+        return CrossKeyChecks.read(Optional.of(file), List.of(), Optional.empty(), _ -> null);
     }
 
     private List<String> mistakes(String yaml) throws IOException {

@@ -14,7 +14,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.gateway.Encoding;
 import io.openwit.gateway.FakeRejects;
-import io.openwit.gateway.RedactedRecord;
+import io.openwit.gateway.RedactedKafkaRecord;
 import io.openwit.gateway.RejectedRowSink;
 import io.openwit.source.SourceFixture;
 import io.openwit.wire.columnar.OpenedRows;
@@ -245,7 +245,7 @@ class SecretsTest {
                     .doesNotContain(SECRET);
         }
         assertThat(server.gateway.redact("no secret".getBytes(UTF_8))).isEmpty();
-        RedactedRecord letter = server.gateway.redact(lines.getBytes(UTF_8)).orElseThrow();
+        RedactedKafkaRecord letter = server.gateway.redact(lines.getBytes(UTF_8)).orElseThrow();
         export(Signal.LOGS, letter.encoding(), letter.value());
         assertThat(rows(Signal.LOGS).getFirst().get("attributes")).isEqualTo(Map.of("mail", hash(SECRET)));
     }
@@ -354,7 +354,7 @@ class SecretsTest {
     private void rules(String normalisation, String... others) throws Exception {
         List<String> sets = new ArrayList<>(List.of(others));
         Arrays.stream(normalisation.split(" ", -1)).forEach(set -> sets.add("normalisation." + set));
-        server.rules = RowRulesReader.book(ConfigRules.read(Optional.empty(), sets, Optional.empty(), _ -> null))
+        server.rules = RowRulesReader.book(CrossKeyChecks.read(Optional.empty(), sets, Optional.empty(), _ -> null))
                 .of(TenantId.DEFAULT, Signal.LOGS);
     }
 

@@ -55,6 +55,7 @@ class StoredNodeIdTest {
 
     private Config read(String yaml) throws IOException, ConfigException {
         Path file = Files.writeString(directory.resolve("openwit.yaml"), yaml);
-        return ConfigRules.read(Optional.of(file), List.of("node.data_dir=" + directory), Optional.empty(), _ -> null);
+        return CrossKeyChecks.read(Optional.of(file), List.of("node.data_dir=" + directory), Optional.empty(),
+                _ -> null);
     }
 }

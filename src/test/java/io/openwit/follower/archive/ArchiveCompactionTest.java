@@ -16,7 +16,7 @@ import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.wal.FaultDisk;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.InvocationHandler;
@@ -48,7 +48,7 @@ class ArchiveCompactionTest {
     private static final TenantId ACME = new TenantId("acme");
     private static final TenantId BETA = new TenantId("beta");
     private static final LocalDate DAY = LocalDate.parse("2026-11-24");
-    private static final long A_FILE_A_BATCH = Schemas.schemaMessage(Signal.LOGS).length + 1;
+    private static final long A_FILE_A_BATCH = ArrowSchemas.schemaMessage(Signal.LOGS).length + 1;
     private static final Set<String> CHANGES = Set.of(
             "create", "open", "rename", "delete", "syncDirectory", "createDirectories", "createUnsyncedDirectories",
             "write",
@@ -348,7 +348,7 @@ class ArchiveCompactionTest {
     private void endDay() throws IOException {
         archive.close();
         clocks.advanceMillis(3_600_000);
-        ArchiveDay day = ArchiveDay.open(
+        ArchiveDayWriter day = ArchiveDayWriter.open(
                 largeFiles(), new FileDisk(), new StreamAppender(), DAY,
                 Files.size(dir.resolve("day=" + DAY).resolve(CatalogueFormat.NAME)), null, true, what -> {});
         day.end();

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.BatchOrigin;
 import io.openwit.base.model.Clocks;
+import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
@@ -28,7 +28,7 @@ import io.openwit.follower.resend.Resend;
 import io.openwit.follower.resend.ResendProgress;
 import io.openwit.follower.resend.ResendTarget;
 import io.openwit.guards.Effort;
-import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.FlightBatchMetadata;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -185,7 +185,7 @@ class ArchiveFilesTest {
 
             assertThat(damages).as("byte %d of %d flipped, seed %d", at, whole.length, seed).hasSize(1);
             assertThat(damages.getFirst().file()).isEqualTo(stream);
-            boolean inABatch = at >= first && at < whole.length - ArchiveDay.END_MARK.length;
+            boolean inABatch = at >= first && at < whole.length - ArchiveDayWriter.END_MARK.length;
             assertThat(damages.getFirst().rows() > 0).as("rows lost, byte %d, seed %d", at, seed).isEqualTo(inABatch);
         }
     }
@@ -312,14 +312,14 @@ class ArchiveFilesTest {
 
             assertThat(storage.received()).extracting(Received::texts).containsExactly(
                     List.of("a", "b"), List.of("c"), List.of("of an earlier release"));
-            List<Optional<BatchOrigin>> origins = new ArrayList<>();
+            List<Optional<GatewayBatchName>> origins = new ArrayList<>();
             for (Received batch : storage.received()) {
-                origins.add(BatchMetadata.parse(batch.metadata().getBytes(UTF_8)).origin());
+                origins.add(FlightBatchMetadata.parse(batch.metadata().getBytes(UTF_8)).origin());
             }
             assertThat(origins)
                     .containsExactly(
-                            Optional.of(new BatchOrigin(TestBatches.origin(1), 0)),
-                            Optional.of(new BatchOrigin(TestBatches.origin(2), 1)),
+                            Optional.of(new GatewayBatchName(TestBatches.origin(1), 0)),
+                            Optional.of(new GatewayBatchName(TestBatches.origin(2), 1)),
                             Optional.empty());
         }
     }

@@ -19,7 +19,7 @@ import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.metastore.ArchiveTables;
 import io.openwit.guards.Effort;
 import io.openwit.wal.FaultDisk;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ArchiveIndexTest {
     private static final NodeId NODE = new NodeId("n1");
     private static final TenantId ACME = new TenantId("acme");
-    private static final long A_FILE_A_BATCH = Schemas.schemaMessage(Signal.LOGS).length + 1;
+    private static final long A_FILE_A_BATCH = ArrowSchemas.schemaMessage(Signal.LOGS).length + 1;
     private static final long DAY_MILLIS = 86_400_000;
 
     @TempDir

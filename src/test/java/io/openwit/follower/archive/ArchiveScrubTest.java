@@ -15,7 +15,7 @@ import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.guards.Effort;
 import io.openwit.wal.FollowerCursor;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -223,7 +223,7 @@ class ArchiveScrubTest {
         assertThat(stream.toString().contains(".merged-")).isEqualTo(day == 0);
         byte[] intact = Files.readAllBytes(stream);
         byte[] flipped = intact.clone();
-        flipped[Schemas.schemaMessage(Signal.LOGS).length + afterSchema] ^= 1;
+        flipped[ArrowSchemas.schemaMessage(Signal.LOGS).length + afterSchema] ^= 1;
         Files.write(stream, flipped);
         Path catalogue = files(".catalogue").get(day);
         Files.delete(catalogue);

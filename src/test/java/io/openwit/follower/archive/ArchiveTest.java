@@ -13,13 +13,13 @@ import io.openwit.base.disk.FileDisk;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.system.Volume;
+import io.openwit.base.system.FileSystemVolume;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.wal.FollowerCursor;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -108,7 +108,7 @@ class ArchiveTest {
 
         assertThat(streams()).hasSize(2);
         assertThat(read(streams().get(0))).containsExactly("before midnight");
-        assertThat(Files.readAllBytes(streams().get(0))).endsWith(ArchiveDay.END_MARK);
+        assertThat(Files.readAllBytes(streams().get(0))).endsWith(ArchiveDayWriter.END_MARK);
         assertThat(streams().get(1).toString()).contains("day=2026-11-25");
         assertThat(read(streams().get(1))).containsExactly("after midnight");
     }
@@ -116,7 +116,7 @@ class ArchiveTest {
     @Test
     void aStreamThatIsLongEnoughIsFollowedByAnother() throws Exception {
         archive.close();
-        long justAboveTheSchema = Schemas.schemaMessage(Signal.LOGS).length + 1;
+        long justAboveTheSchema = ArrowSchemas.schemaMessage(Signal.LOGS).length + 1;
         archive = archive(config().withFiles(justAboveTheSchema, 8, 8), new FileDisk());
         wal.append(TestBatches.logs(ACME, "a"));
         drain();
@@ -126,7 +126,7 @@ class ArchiveTest {
 
         assertThat(streams()).hasSize(2);
         assertThat(allTexts()).containsExactlyInAnyOrder("a", "b");
-        assertThat(Files.readAllBytes(streams().getFirst())).endsWith(ArchiveDay.END_MARK);
+        assertThat(Files.readAllBytes(streams().getFirst())).endsWith(ArchiveDayWriter.END_MARK);
     }
 
     @Test
@@ -575,8 +575,8 @@ class ArchiveTest {
         }
 
         @Override
-        public Optional<Volume> volume(Path directory) {
-            return Optional.of(new Volume() {
+        public Optional<FileSystemVolume> volume(Path directory) {
+            return Optional.of(new FileSystemVolume() {
                 @Override
                 public void force() throws IOException {
                     if (failVolume) {

@@ -15,7 +15,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.cluster.StartEpoch;
+import io.openwit.cluster.StartEpochFinder;
 import io.openwit.follower.copy.WalCopyRepair.Skipper;
 import io.openwit.follower.handoff.BacklogSkipper;
 import io.openwit.follower.handoff.Destination;
@@ -131,7 +131,8 @@ final class CopyWorld implements AutoCloseable {
         IngestConfig config = new IngestConfig(
                 ofWal, true, Map.of(), Duration.ofDays(30), 10_000, Duration.ofDays(30), 10_000, 64 << 20);
         node = new SteppedNode(
-                IngestNode.open(config, disk, clocks, random, telemetry, () -> StartEpoch.ofClock(clocks), () -> {}),
+                IngestNode.open(config, disk, clocks, random, telemetry, () -> StartEpochFinder.ofClock(clocks),
+                        () -> {}),
                 clocks);
         Wal wal = node.wal();
         toStorage = wal.follower("handoff", true);
@@ -141,14 +142,14 @@ final class CopyWorld implements AutoCloseable {
                 Map.of(OUTPUT, toOutput::doneBytes));
         WalCopyDirectory place = new WalCopyDirectory(NODE, wal.epoch(), wal.incarnation());
         FollowerCursor toCopy = wal.follower(WalCopyWriter.NAME, true);
-        SkippedRanges ofCopy = new SkippedRanges(disk, SKIPPED, toCopy, wal.start());
+        SkippedWalRanges ofCopy = new SkippedWalRanges(disk, SKIPPED, toCopy, wal.start());
         copy = new WalCopyWriter(
                 place, bucket, toCopy, recipients, ofCopy, node.node().awaitCopy()::copied, uploads::add, clocks,
                 random,
                 telemetry);
         copy.resumeBefore(wal.durable());
-        SkippedRanges ofStorage = new SkippedRanges(disk, SKIPPED, toStorage, wal.start());
-        SkippedRanges ofOutput = new SkippedRanges(disk, SKIPPED, toOutput, wal.start());
+        SkippedWalRanges ofStorage = new SkippedWalRanges(disk, SKIPPED, toStorage, wal.start());
+        SkippedWalRanges ofOutput = new SkippedWalRanges(disk, SKIPPED, toOutput, wal.start());
         listen(toStorage, ofStorage);
         listen(toOutput, ranges -> {
             ofOutput.record(ranges);

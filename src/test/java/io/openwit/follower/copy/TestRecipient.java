@@ -3,12 +3,12 @@ package io.openwit.follower.copy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.BatchOrigin;
+import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.Signal;
 import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.TestBatches;
-import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.handoff.select.OutputSelection;
 import io.openwit.follower.output.WalCopyReplayTarget;
 import io.openwit.follower.resend.ResendTarget;
 import io.openwit.wire.columnar.read.BatchOpener;
@@ -33,7 +33,7 @@ final class TestRecipient implements Resender {
     boolean isAway;
     Predicate<List<String>> refuses = _ -> false;
 
-    record Taken(BatchId id, Optional<BatchOrigin> origin, List<String> rows) {}
+    record Taken(BatchId id, Optional<GatewayBatchName> origin, List<String> rows) {}
 
     List<String> rows() {
         return taken.stream().flatMap(batch -> batch.rows.stream()).toList();
@@ -44,7 +44,7 @@ final class TestRecipient implements Resender {
     }
 
     ResendTarget way() {
-        return new ResendTarget(Selection.ALL, () -> this);
+        return new ResendTarget(OutputSelection.ALL, () -> this);
     }
 
     static List<String> texts(ByteBuffer sealed) throws IOException {

@@ -2,7 +2,7 @@ package io.openwit.follower.copy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.base.model.BatchOrigin;
+import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.TestBatches;
 import java.io.IOException;
@@ -54,7 +54,7 @@ class WalCopyRecoveryTest {
 
         assertThat(world.storage.taken).isEqualTo(staged);
         assertThat(world.storage.rows()).containsExactly("a", "b", "c");
-        assertThat(staged.getLast().origin()).contains(new BatchOrigin(TestBatches.origin(2), 1));
+        assertThat(staged.getLast().origin()).contains(new GatewayBatchName(TestBatches.origin(2), 1));
     }
 
     @Test

@@ -16,7 +16,7 @@ import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.handoff.UsualWays;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -74,9 +74,9 @@ class TimedRedriveTest {
                         id, Optional.empty(), ACME, Signal.LOGS, 1, START, stage, "grpc://store:9401", "no such column",
                         0,
                         0),
-                ByteBuffer.wrap(Schemas.schemaMessage(Signal.LOGS)),
+                ByteBuffer.wrap(ArrowSchemas.schemaMessage(Signal.LOGS)),
                 TestBatches.logs(ACME, "row " + number).rows(),
-                ByteBuffer.wrap(Schemas.endMark()));
+                ByteBuffer.wrap(ArrowSchemas.endMark()));
         redrive.step();
         return id;
     }

@@ -16,8 +16,8 @@ import io.openwit.follower.handoff.otlp.BackendReply;
 import io.openwit.follower.handoff.otlp.OtlpClient;
 import io.openwit.follower.handoff.otlp.OtlpDelivery;
 import io.openwit.follower.handoff.otlp.OtlpHandoff;
-import io.openwit.follower.handoff.otlp.ProgressFile;
-import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.handoff.otlp.OutputProgressFile;
+import io.openwit.follower.handoff.select.OutputSelection;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
 import io.openwit.wal.Wal;
@@ -169,15 +169,16 @@ class BacklogSkipperTest {
         DeliveryBacklog<OtlpDelivery> backlog = backlog(name);
         HandoffProtocol wire = new OtlpHandoff(
                 UsualWays.otlp(URI.create("http://127.0.0.1:1")), backend, backlog,
-                new ProgressFile(new FileDisk(), data.resolve(name + ".txt")));
+                new OutputProgressFile(new FileDisk(), data.resolve(name + ".txt")));
         start(backlog, wire, 1L << 40, backend.gaps);
         return backend;
     }
 
-    private <D extends Delivery> DeliveryBacklog<D> backlog(String name) throws IOException {
+    private <D extends BatchDelivery> DeliveryBacklog<D> backlog(String name) throws IOException {
         FollowerCursor follower = wal.follower("output:" + name, true);
         return new DeliveryBacklog<>(
-                follower, new Recipient.Output(name, "backend", Selection.ALL, telemetry.metrics()), Handoff.MAX_WINDOW,
+                follower, new Recipient.Output(name, "backend", OutputSelection.ALL, telemetry.metrics()),
+                Handoff.MAX_WINDOW,
                 new BatchDeadLetterStore(new FileDisk(), data.resolve(name), 1 << 20, follower.name(), telemetry),
                 Runnable::run, clocks, new Random(1), telemetry);
     }

@@ -18,7 +18,7 @@ import io.openwit.follower.archive.Archive;
 import io.openwit.follower.archive.ArchiveConfig;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.guards.Effort;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import io.openwit.wire.otlp.Reading;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.ByteBuffer;
@@ -115,9 +115,9 @@ class RepeatedResourceTest {
                     new BatchDeadLetter(
                             id, Optional.empty(), first.header().tenant(), Signal.LOGS, ROWS, Instant.EPOCH,
                             "transfer", endpoint, "refused", 0, 0),
-                    ByteBuffer.wrap(Schemas.schemaMessage(Signal.LOGS)),
+                    ByteBuffer.wrap(ArrowSchemas.schemaMessage(Signal.LOGS)),
                     first.rows(),
-                    ByteBuffer.wrap(Schemas.endMark()));
+                    ByteBuffer.wrap(ArrowSchemas.endMark()));
             HandoffConfig config = new HandoffConfig(
                     new FlightEndpoint("127.0.0.1", port), Optional.empty(), Acknowledge.PER_BATCH, 2, 1 << 20,
                     Duration.ofMinutes(5),

@@ -5,12 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.BatchOrigin;
+import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.Column;
-import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.DictColumn;
 import io.openwit.wire.columnar.FixedColumn;
 import io.openwit.wire.columnar.LogColumns;
@@ -47,7 +47,7 @@ public final class TestBatches {
 
     /// The name in the origin of a [#named] batch.
     public static BatchId origin(long number) {
-        return new BatchId(BatchOrigin.GATEWAY, 0x12ab34cd, 77, number);
+        return new BatchId(GatewayBatchName.GATEWAY, 0x12ab34cd, 77, number);
     }
 
     /// Rows with equal texts are duplicates.
@@ -66,7 +66,7 @@ public final class TestBatches {
 
     private static Batch of(
             Signal signal, List<SourceRange> sources, TenantId tenant, Optional<String> service, String... texts) {
-        Columns columns = Columns.of(signal);
+        BatchColumns columns = BatchColumns.of(signal);
         columns.reset(tenant);
         columns.beginPart();
         for (String text : texts) {

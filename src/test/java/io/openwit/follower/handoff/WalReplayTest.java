@@ -11,9 +11,9 @@ import io.openwit.base.model.TenantId;
 import io.openwit.follower.handoff.FakeStorage.Received;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.follower.output.WalReplay;
-import io.openwit.follower.resend.AnsweredBatches;
 import io.openwit.follower.resend.HeardLines;
 import io.openwit.follower.resend.Resend;
+import io.openwit.follower.resend.ResendCheckpoint;
 import io.openwit.follower.resend.ResendProgress;
 import io.openwit.follower.resend.ResendTarget;
 import io.openwit.pipeline.Ended;
@@ -196,13 +196,13 @@ class WalReplayTest {
             answers.answer(id);
         });
         Path state = dir.resolve("state");
-        try (AnsweredBatches before = AnsweredBatches.open(new FileDisk(), state, "x")) {
+        try (ResendCheckpoint before = ResendCheckpoint.open(new FileDisk(), state, "x")) {
             assertThat(replay(copy, Map.of("any", storage), Optional.of(before)).answered()).isEqualTo(2);
         }
         assertThat(undelivered).singleElement().asString().contains("going away", "the same command sends the rest");
 
         storage.react((id, answers) -> answers.answer(id));
-        try (AnsweredBatches before = AnsweredBatches.open(new FileDisk(), state, "x")) {
+        try (ResendCheckpoint before = ResendCheckpoint.open(new FileDisk(), state, "x")) {
             ResendProgress counts = replay(copy, Map.of("any", storage), Optional.of(before));
             assertThat(counts.answeredBefore()).isEqualTo(2);
             assertThat(counts.answered()).isEqualTo(4);
@@ -358,7 +358,7 @@ class WalReplayTest {
         return replay(wal, Map.of("any", to), Optional.empty());
     }
 
-    private ResendProgress replay(Path wal, Map<String, FakeStorage> endpoints, Optional<AnsweredBatches> before)
+    private ResendProgress replay(Path wal, Map<String, FakeStorage> endpoints, Optional<ResendCheckpoint> before)
             throws Exception {
         damages.clear();
         undelivered.clear();

@@ -13,8 +13,8 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.handoff.Destination;
 import io.openwit.follower.handoff.EndpointHistory;
-import io.openwit.follower.metastore.BatchHistory;
-import io.openwit.follower.metastore.BatchHistory.Listed;
+import io.openwit.follower.metastore.PostgresBatchHistory;
+import io.openwit.follower.metastore.PostgresBatchHistory.Listed;
 import io.openwit.wal.ManualClocks;
 import io.openwit.wire.flight.BatchLookup.Answer;
 import io.openwit.wire.flight.BatchLookup.Wanted;
@@ -62,7 +62,7 @@ class LossWatchTest {
     private Telemetry telemetry;
     private LossWatch watch;
 
-    private final class FakePostgres implements BatchHistory {
+    private final class FakePostgres implements PostgresBatchHistory {
         final List<Listed> batches = new ArrayList<>();
         final TreeMap<Long, Map<String, Long>> positions = new TreeMap<>();
         boolean isDown;
@@ -436,13 +436,13 @@ class LossWatchTest {
 
     private void restart() throws IOException {
         telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-        List<WatchedEndpoint> endpoints = List.of(
-                new WatchedEndpoint(a.to, () -> a.acknowledged, a::ask),
-                new WatchedEndpoint(b.to, () -> b.acknowledged, b::ask));
+        List<LossWatchEndpoint> endpoints = List.of(
+                new LossWatchEndpoint(a.to, () -> a.acknowledged, a::ask),
+                new LossWatchEndpoint(b.to, () -> b.acknowledged, b::ask));
         LocalArchive archive =
                 new LocalArchive(new ArchiveReader(new FileDisk(), disk.resolve("archive")), true, shipped);
-        WatchedNode node = new WatchedNode(
-                disk, WatchedNode.Start.withWal(++epoch, walEnd), endpoints, history, List.of(), () -> walEnd,
+        LossWatchNode node = new LossWatchNode(
+                disk, LossWatchNode.Start.withWal(++epoch, walEnd), endpoints, history, List.of(), () -> walEnd,
                 () -> walEnd, () -> letters, archive, ErasedTenants.NOTHING);
         watch = new LossWatch(node, postgres, new FileDisk(), clocks, telemetry.alarms());
     }

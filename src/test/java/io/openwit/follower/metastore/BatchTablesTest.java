@@ -54,7 +54,7 @@ class BatchTablesTest {
 
     private MetadataDatabase database;
     private BatchTables tables;
-    private BatchFinder finder;
+    private PostgresBatchLookup finder;
     private Known known;
 
     @BeforeAll
@@ -76,7 +76,7 @@ class BatchTablesTest {
                 .untilAsserted(() -> sql("drop schema public cascade; create schema public"));
         database.prepare();
         tables = new BatchTables(database, 3, Long.MAX_VALUE);
-        finder = new BatchFinder(database);
+        finder = new PostgresBatchLookup(database);
         known = tables.recordStart(FIRST, HANDOFFS, 0);
     }
 
@@ -101,7 +101,7 @@ class BatchTablesTest {
         assertThatThrownBy(() -> tables.write(known, 1, List.of(), List.of())).isInstanceOf(StaleNodeException.class);
     }
 
-    private void write(List<BatchRow> batches, PositionSample... samples) throws IOException {
+    private void write(List<BatchTableRow> batches, PositionSample... samples) throws IOException {
         known = tables.write(known, known.position(), batches, List.of(samples));
     }
 
@@ -265,7 +265,7 @@ class BatchTablesTest {
 
     @Test
     void thousandsOfBatchesGoInOneTransaction() throws IOException {
-        List<BatchRow> rows = new ArrayList<>();
+        List<BatchTableRow> rows = new ArrayList<>();
         for (int i = 1; i <= Metastore.BATCHES_PER_TRANSACTION; i++) {
             rows.add(row(i, i * 10L, i * 10L + 10));
         }
@@ -363,36 +363,38 @@ class BatchTablesTest {
 
     @Test
     void thePagesOfANodeHaveEachOfItsBatchesOnceExceptDeadLetters() throws Exception {
-        int batches = BatchHistory.PAGE_BATCHES + 2;
-        List<BatchRow> rows = LongStream.rangeClosed(1, batches).mapToObj(n -> row(n, n, n + 1)).toList();
+        int batches = PostgresBatchHistory.PAGE_BATCHES + 2;
+        List<BatchTableRow> rows = LongStream.rangeClosed(1, batches).mapToObj(n -> row(n, n, n + 1)).toList();
         known = tables.write(known, batches + 1, rows, List.of(new PositionSample("handoff", 3, 0)));
         tables.writeFailed(
                 known, null, List.of(new FailedBatch(id(7), Optional.empty(), "storage", "refused", ARRIVAL)));
-        BatchHistory history = new NodeBatches(database, NODE, 1);
+        PostgresBatchHistory history = new NodeBatchQuery(database, NODE, 1);
 
-        BatchHistory.Page first = history.before(BatchHistory.Cursor.END);
-        BatchHistory.Page last = history.before(first.next().orElseThrow());
+        PostgresBatchHistory.Page first = history.before(PostgresBatchHistory.Cursor.END);
+        PostgresBatchHistory.Page last = history.before(first.next().orElseThrow());
 
-        List<BatchHistory.Listed> all = Stream.concat(first.batches().stream(), last.batches().stream()).toList();
-        assertThat(all.stream().map(BatchHistory.Listed::id).distinct()).hasSize(batches - 1).doesNotContain(id(7));
+        List<PostgresBatchHistory.Listed> all =
+                Stream.concat(first.batches().stream(), last.batches().stream()).toList();
+        assertThat(all.stream().map(PostgresBatchHistory.Listed::id).distinct()).hasSize(batches - 1)
+                .doesNotContain(id(7));
         assertThat(all).hasSize(batches - 1).allMatch(batch -> batch.rows() == 1997);
         assertThat(last.next()).isEmpty();
         assertThat(all).filteredOn(history.logs().orElseThrow()::isStored).hasSize(2);
-        assertThat(new NodeBatches(database, NODE, 2).logs()).isEmpty();
+        assertThat(new NodeBatchQuery(database, NODE, 2).logs()).isEmpty();
 
-        BatchHistory.Page ofOther =
-                new NodeBatches(database, new NodeId("n2"), 1).before(BatchHistory.Cursor.after(ARRIVAL));
+        PostgresBatchHistory.Page ofOther =
+                new NodeBatchQuery(database, new NodeId("n2"), 1).before(PostgresBatchHistory.Cursor.after(ARRIVAL));
         assertThat(ofOther.batches()).isEmpty();
         assertThat(ofOther.next()).isEqualTo(first.next());
     }
 
-    private static BatchRow row(long sequence, long position, long end) {
+    private static BatchTableRow row(long sequence, long position, long end) {
         return row(sequence, false, "handoff", position, end, ARRIVAL);
     }
 
-    private static BatchRow row(long sequence, boolean copy, String follower, long position, long end,
+    private static BatchTableRow row(long sequence, boolean copy, String follower, long position, long end,
             Instant arrival) {
-        return new BatchRow(
+        return new BatchTableRow(
                 id(sequence),
                 copy,
                 new TenantId("acme"),

@@ -63,7 +63,7 @@ class MetastoreTest {
     private FollowedWal wal;
     private FollowerCursor follower;
     private MetadataDatabase database;
-    private BatchFinder finder;
+    private PostgresBatchLookup finder;
     private Metastore metastore;
 
     @BeforeAll
@@ -91,7 +91,7 @@ class MetastoreTest {
 
     private void connect(String connectionString, boolean newLog) throws Exception {
         database = new MetadataDatabase(connectionString, 4);
-        finder = new BatchFinder(database);
+        finder = new PostgresBatchLookup(database);
         BatchTables tables = new BatchTables(database, 30, Long.MAX_VALUE);
         metastore = new Metastore(
                 (MetadataTables) Proxy.newProxyInstance(

@@ -69,10 +69,10 @@ class OutputRangesTest {
     @Test
     void aBatchIsStoredOnlyAtTheOutputsThatHaveTakenIt() throws Exception {
         start(output("all", 0),
-                new StartedOutput("spans", "b", Set.of(TRACES), Set.of(), 0),
-                new StartedOutput("shop", "c", ALL, Set.of(new TenantId("shop")), 0));
+                new OutputStateAtStart("spans", "b", Set.of(TRACES), Set.of(), 0),
+                new OutputStateAtStart("shop", "c", ALL, Set.of(new TenantId("shop")), 0));
         append(LOGS, LOGS, LOGS, LOGS, LOGS, LOGS, TRACES);
-        known = tables.writeGap(known, new SkippedBatches.Gap("all", 10, 40, () -> new long[] {10, 20, 30, 40}));
+        known = tables.writeGap(known, new OutputGapSource.Gap("all", 10, 40, () -> new long[] {10, 20, 30, 40}));
         pass("output:all", 50);
         pass("output:all:sent", 60);
         pass("outputs", 50);
@@ -83,23 +83,23 @@ class OutputRangesTest {
         assertThat(statesAt("spans")).isEqualTo("LEFT_OUT ".repeat(6) + "WAL_WRITTEN");
         assertThat(statesAt("shop")).isEqualTo("LEFT_OUT ".repeat(7).strip());
         assertThat(find(batches.get(4)).state()).isEqualTo(BatchInfo.State.STORED);
-        assertThat(new NodeBatches(database, NODE, epoch).before(BatchHistory.Cursor.END).batches())
+        assertThat(new NodeBatchQuery(database, NODE, epoch).before(PostgresBatchHistory.Cursor.END).batches())
                 .as("batches that storage is owed").isEmpty();
     }
 
     @Test
     void changesOfTheOutputsLeaveTheStatesOfEarlierBatchesTrue() throws Exception {
-        start(output("old", 0), output("gone", 0), new StartedOutput("wider", "w", Set.of(TRACES), Set.of(), 0));
+        start(output("old", 0), output("gone", 0), new OutputStateAtStart("wider", "w", Set.of(TRACES), Set.of(), 0));
         append(LOGS, LOGS);
         pass("output:gone", 10);
         pass("output:wider", 10);
-        known = tables.writeGap(known, new SkippedBatches.Gap("old", 0, 10, () -> new long[] {0, 10}));
+        known = tables.writeGap(known, new OutputGapSource.Gap("old", 0, 10, () -> new long[] {0, 10}));
         // A crash keeps the position from passing this gap.
-        known = tables.writeGap(known, new SkippedBatches.Gap("old", 10, 20, () -> new long[] {10, 20}));
+        known = tables.writeGap(known, new OutputGapSource.Gap("old", 10, 20, () -> new long[] {10, 20}));
 
-        StartedOutput[] changed = {
-            new StartedOutput("renamed", "old", ALL, Set.of(), 10), output("added", 20),
-            new StartedOutput("wider", "w", ALL, Set.of(), 10)
+        OutputStateAtStart[] changed = {
+            new OutputStateAtStart("renamed", "old", ALL, Set.of(), 10), output("added", 20),
+            new OutputStateAtStart("wider", "w", ALL, Set.of(), 10)
         };
         start(changed);
         start(changed);
@@ -138,7 +138,7 @@ class OutputRangesTest {
 
     @Test
     void aStartWithoutTheWalCountsTheRowsThatEachOutputLacksUntilTheOperatorAccepts() throws Exception {
-        StartedOutput spans = new StartedOutput("spans", "b", Set.of(TRACES), Set.of(), 0);
+        OutputStateAtStart spans = new OutputStateAtStart("spans", "b", Set.of(TRACES), Set.of(), 0);
         start(output("slow", 0), output("fast", 0), spans);
         append(LOGS, LOGS, LOGS);
         pass("output:slow", 10);
@@ -161,17 +161,17 @@ class OutputRangesTest {
     private Map<String, String> alarmsOfAStart() throws IOException {
         ManualClocks clocks = new ManualClocks();
         Alarms alarms = new Telemetry(clocks, OpenTelemetry.noop()).alarms();
-        new OutputLossWatch(data, epoch, 0, new NodeBatches(database, NODE, epoch), new FileDisk(), clocks, alarms)
+        new OutputLossWatch(data, epoch, 0, new NodeBatchQuery(database, NODE, epoch), new FileDisk(), clocks, alarms)
                 .step();
         return alarms.standing();
     }
 
     /// An output of all rows, whose address is its name.
-    private static StartedOutput output(String name, long position) {
-        return new StartedOutput(name, name, ALL, Set.of(), position);
+    private static OutputStateAtStart output(String name, long position) {
+        return new OutputStateAtStart(name, name, ALL, Set.of(), position);
     }
 
-    private void start(StartedOutput... outputs) throws IOException {
+    private void start(OutputStateAtStart... outputs) throws IOException {
         known = tables.recordStart(
                 new NodeStart(NODE, ++epoch, 1, walEnd == 0, walEnd, List.of(outputs)), List.of(), 0);
     }
@@ -180,7 +180,7 @@ class OutputRangesTest {
     private void append(Signal... signals) throws IOException {
         for (Signal signal : signals) {
             batches.add(new BatchId(NODE, 1, epoch, batches.size() + 1));
-            BatchRow row = new BatchRow(
+            BatchTableRow row = new BatchTableRow(
                     batches.getLast(), false, ACME, signal, ReportedPosition.ALL_OUTPUTS, 0, 0, walEnd, walEnd + 10,
                     5, 0, 100, 1, 1, "[]", (ARRIVAL.getEpochSecond() + batches.size()) * 1_000_000_000L);
             walEnd += 10;
@@ -193,7 +193,7 @@ class OutputRangesTest {
     }
 
     private BatchInfo find(BatchId batch) throws IOException {
-        return new BatchFinder(database).find(batch).orElseThrow();
+        return new PostgresBatchLookup(database).find(batch).orElseThrow();
     }
 
     /// The state of each batch; a dash if the batch does not show the output.

@@ -25,7 +25,7 @@ public final class SimulatedPostgres implements MetadataTables {
 
     private static final class Tables {
         private @Nullable Known known;
-        private final Map<BatchId, BatchRow> batches = new HashMap<>();
+        private final Map<BatchId, BatchTableRow> batches = new HashMap<>();
         private final Map<String, Long> positions = new HashMap<>();
         private final Set<BatchId> failed = new HashSet<>();
 
@@ -52,7 +52,7 @@ public final class SimulatedPostgres implements MetadataTables {
         return tables.batches.values().stream()
                 .filter(batch -> batch.endPosition() <= tables.positions.getOrDefault(batch.follower(), 0L)
                         && batch.duplicates() < batch.rows())
-                .map(BatchRow::id)
+                .map(BatchTableRow::id)
                 .toList();
     }
 
@@ -139,11 +139,11 @@ public final class SimulatedPostgres implements MetadataTables {
     }
 
     @Override
-    public Known write(Known before, long position, List<BatchRow> batches, List<PositionSample> samples)
+    public Known write(Known before, long position, List<BatchTableRow> batches, List<PositionSample> samples)
             throws IOException {
         Known after = next(before, position);
-        for (BatchRow batch : batches) {
-            BatchRow there = tables.batches.putIfAbsent(batch.id(), batch);
+        for (BatchTableRow batch : batches) {
+            BatchTableRow there = tables.batches.putIfAbsent(batch.id(), batch);
             // The arrival is part of the key. Copies have another arrival, and the product recognises them by their
             // ids.
             if (there != null && !batch.copy() && there.arrivalNanos() != batch.arrivalNanos()) {
@@ -155,7 +155,7 @@ public final class SimulatedPostgres implements MetadataTables {
     }
 
     @Override
-    public Known writeGap(Known before, SkippedBatches.Gap gap) {
+    public Known writeGap(Known before, OutputGapSource.Gap gap) {
         throw new AssertionError("the simulated nodes have no outputs");
     }
 

@@ -170,7 +170,7 @@ class OutputRestoreTest {
         archive();
         archive.close();
         openArchive();
-        new OutputChanges(disk, data, wal.wal()).apply(List.of(), true);
+        new OutputChangeDetector(disk, data, wal.wal()).apply(List.of(), true);
 
         assertThat(restore(0).out()).contains("1 gaps are recorded", "gaps: 1 of 1 filled");
 

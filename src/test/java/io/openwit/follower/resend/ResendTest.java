@@ -24,12 +24,12 @@ import io.openwit.follower.archive.ArchiveConfig;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveRestore;
 import io.openwit.follower.archive.ArchiveSelection;
+import io.openwit.follower.archive.bucket.ArchiveBucketReader;
+import io.openwit.follower.archive.bucket.ArchiveBucketRestore;
 import io.openwit.follower.archive.bucket.ArchiveUploadConfig;
 import io.openwit.follower.archive.bucket.ArchiveUploader;
-import io.openwit.follower.archive.bucket.BucketReader;
-import io.openwit.follower.archive.bucket.BucketRestore;
 import io.openwit.follower.copy.LostNodeWalCopy;
-import io.openwit.follower.copy.SkippedRanges;
+import io.openwit.follower.copy.SkippedWalRanges;
 import io.openwit.follower.copy.WalCopyDirectory;
 import io.openwit.follower.copy.WalCopyRecipients;
 import io.openwit.follower.copy.WalCopyWriter;
@@ -47,7 +47,7 @@ import io.openwit.follower.handoff.UsualWays;
 import io.openwit.follower.handoff.otlp.BackendReply;
 import io.openwit.follower.handoff.otlp.OtlpClient;
 import io.openwit.follower.handoff.otlp.OtlpResender;
-import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.handoff.select.OutputSelection;
 import io.openwit.follower.output.WalReplay;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
@@ -229,7 +229,7 @@ class ResendTest {
         };
         BatchSource wal = WalReplay.toStorage(disk, new WalVerifier(disk, dir), Map.of(ENDPOINT, otlp(_ -> TAKEN)));
 
-        try (AnsweredBatches state = AnsweredBatches.open(disk, dir.resolve("state"), "test")) {
+        try (ResendCheckpoint state = ResendCheckpoint.open(disk, dir.resolve("state"), "test")) {
             assertThat(new Resend(Optional.of(state), failing).run(wal).complete()).isFalse();
 
             assertThat(ids).allMatch(state::contains);
@@ -260,7 +260,7 @@ class ResendTest {
                 case WAL_COPY -> drain(new WalCopyWriter(
                         new WalCopyDirectory(bucket(), wal.epoch(), wal.incarnation()), store, follower,
                         new WalCopyRecipients(List.of(ENDPOINT), _ -> ENDPOINT.name(), List.of(), Map.of()),
-                        new SkippedRanges(disk, dir.resolve("skipped"), follower, wal.wal().start()), _ -> {},
+                        new SkippedWalRanges(disk, dir.resolve("skipped"), follower, wal.wal().start()), _ -> {},
                         Runnable::run, clocks, new Random(1), telemetry));
                 case LETTERS -> keepLetters(follower);
             }
@@ -314,7 +314,7 @@ class ResendTest {
     }
 
     private boolean isCompleteAfterRun(Kind kind, ResendTarget to) {
-        try (AnsweredBatches state = AnsweredBatches.open(disk, dir.resolve("state"), "test")) {
+        try (ResendCheckpoint state = ResendCheckpoint.open(disk, dir.resolve("state"), "test")) {
             Resend resend = new Resend(Optional.of(state), new HeardLines(lines, lines));
             ArchiveSelection all = ArchiveSelection.ALL;
             Map<Destination, ResendTarget> endpoints = Map.of(ENDPOINT, to);
@@ -323,7 +323,8 @@ class ResendTest {
                 case ARCHIVE ->
                     resend.run(new ArchiveRestore(new ArchiveReader(disk, dir), all, (_, _) -> true, to)).complete();
                 case ARCHIVE_IN_BUCKET ->
-                    resend.run(new BucketRestore(new BucketReader(store, bucket()), all, _ -> (_, _) -> true, to))
+                    resend.run(new ArchiveBucketRestore(new ArchiveBucketReader(store, bucket()), all,
+                            _ -> (_, _) -> true, to))
                             .complete();
                 case WAL_COPY ->
                     resend.run(new LostNodeWalCopy(store, bucket(), Runnable::run).toStorage(endpoints)).complete();
@@ -368,7 +369,7 @@ class ResendTest {
     }
 
     private ResendTarget otlp(Function<List<String>, BackendReply> backend) {
-        return new ResendTarget(Selection.ALL, () -> new OtlpResender(
+        return new ResendTarget(OutputSelection.ALL, () -> new OtlpResender(
                 UsualWays.otlp(URI.create("http://127.0.0.1:1")), new Client(backend), OtlpResender.PATIENCE, clocks,
                 new Random(1)));
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.reload.InvalidFileException;
+import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.gateway.limits.Quota;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -20,7 +20,7 @@ class TokensFileParserTest {
     private static final Path FILE = Path.of("tokens.yaml");
 
     @Test
-    void aTokenHasTenantSignalsAndAnEnd() throws InvalidFileException {
+    void aTokenHasTenantSignalsAndAnEnd() throws InvalidConfigFileException {
         TokenSet tokens = TokensFileParser.parse(FILE, """
                 tokens:
                   - {id: web-1, sha256: %s, tenant: acme, signals: [logs, traces], expires: 2027-01-01T00:00:00Z}
@@ -47,7 +47,7 @@ class TokensFileParserTest {
     }
 
     @Test
-    void anEmptyFileKnowsNobody() throws InvalidFileException {
+    void anEmptyFileKnowsNobody() throws InvalidConfigFileException {
         assertThat(TokensFileParser.parse(FILE, "# nobody yet\n").tokens()).isEmpty();
         assertThat(TokensFileParser.parse(FILE, "tokens:\n").tokens()).isEmpty();
     }
@@ -75,7 +75,7 @@ class TokensFileParserTest {
             })
     void aMistakeIsNamedWithItsLine(String yaml, String expected) {
         assertThatThrownBy(() -> TokensFileParser.parse(FILE, yaml.replace("H", HASH).replace("O", OTHER)))
-                .isInstanceOf(InvalidFileException.class)
+                .isInstanceOf(InvalidConfigFileException.class)
                 .hasMessageStartingWith(expected)
                 .hasMessageNotContaining(HASH);
     }
@@ -91,7 +91,7 @@ class TokensFileParserTest {
                 """.formatted(HASH);
 
         assertThatThrownBy(() -> TokensFileParser.parse(FILE, yaml))
-                .isInstanceOfSatisfying(InvalidFileException.class, e -> assertThat(e.mistakes())
+                .isInstanceOfSatisfying(InvalidConfigFileException.class, e -> assertThat(e.mistakes())
                         .hasSize(4)
                         .anyMatch(mistake -> mistake.startsWith("tokens.yaml:2: no such signal: log"))
                         .anyMatch(mistake -> mistake.startsWith("tokens.yaml:3: a token needs sha256"))

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.base.keys.Settings;
+import io.openwit.base.keys.ConfigValues;
 import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.reload.InvalidFileException;
-import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.reload.InvalidConfigFileException;
+import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.FakeClocks;
@@ -37,10 +37,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests access: tokens, the tokens file, and the headers of requests.
 class TokensTest {
-    private static final Settings HEADERS = SourceKeys.of();
+    private static final ConfigValues HEADERS = SourceKeys.of();
 
     private static final TenantId ACME = new TenantId("acme");
-    private static final Duration CHECK = Duration.ofNanos(ReloadedFiles.CHECK_NANOS);
+    private static final Duration CHECK = Duration.ofNanos(WatchedConfigFiles.CHECK_NANOS);
 
     @TempDir
     private Path dir;
@@ -196,11 +196,11 @@ class TokensTest {
         Files.writeString(file, "this is broken");
 
         assertThatThrownBy(() -> TokenFile.open(file, clocks, telemetry))
-                .isInstanceOf(InvalidFileException.class)
+                .isInstanceOf(InvalidConfigFileException.class)
                 .hasMessageContaining(file.toString())
                 .hasMessageContaining(":1: ");
         assertThatThrownBy(() -> TokenFile.open(dir.resolve("none"), clocks, telemetry))
-                .isInstanceOf(InvalidFileException.class)
+                .isInstanceOf(InvalidConfigFileException.class)
                 .hasMessageContaining("none");
     }
 
@@ -292,7 +292,7 @@ class TokensTest {
 
     @Test
     void aFurtherHeaderNamesTheTenantByTheSameRules() throws Exception {
-        Settings headers = HEADERS.with(AccessSettings.TENANT_HEADER, Optional.of("X-Scope-OrgID"), "test");
+        ConfigValues headers = HEADERS.with(AccessSettings.TENANT_HEADER, Optional.of("X-Scope-OrgID"), "test");
         Authenticator open = new Authenticator(null, headers);
         Authenticator closed = new Authenticator(open("web-1 secret-1 acme"), headers);
 
@@ -381,7 +381,7 @@ class TokensTest {
         Limits limits = new Limits();
         limits.tokens = open("web-1 secret-1 acme");
         try (GatewayFixture at = new GatewayFixture(limits)) {
-            at.gateway.authenticate(new Peer("http", "127.0.0.1:1", Optional.empty(), _ -> null), Signal.LOGS);
+            at.gateway.authenticate(new ClientInfo("http", "127.0.0.1:1", Optional.empty(), _ -> null), Signal.LOGS);
 
             assertThat(at.telemetry.metrics().requestsRefused.labelValues("http", "unauthenticated").get())
                     .isEqualTo(1);
@@ -392,19 +392,19 @@ class TokensTest {
         return refusal(authenticator, peer(headers::get), signal);
     }
 
-    private static Refusal refusal(Authenticator authenticator, Peer peer, Signal signal) {
+    private static Refusal refusal(Authenticator authenticator, ClientInfo peer, Signal signal) {
         return ((Refused) authenticator.authenticate(peer, signal)).outcome().refusal();
     }
 
-    private static Peer peer(Function<String, String> header) {
-        return new Peer("http", "127.0.0.1:1", Optional.empty(), header);
+    private static ClientInfo peer(Function<String, String> header) {
+        return new ClientInfo("http", "127.0.0.1:1", Optional.empty(), header);
     }
 
-    private static Peer certified(String commonName, Map<String, String> headers) {
-        return new Peer("http", "127.0.0.1:1", Optional.of(commonName), headers::get);
+    private static ClientInfo certified(String commonName, Map<String, String> headers) {
+        return new ClientInfo("http", "127.0.0.1:1", Optional.of(commonName), headers::get);
     }
 
-    private TokenFile open(String... lines) throws IOException, InvalidFileException {
+    private TokenFile open(String... lines) throws IOException, InvalidConfigFileException {
         write(lines);
         return TokenFile.open(file, clocks, telemetry);
     }

@@ -22,8 +22,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/// The link from a gateway to one ingest node, in place of `BulkClient` and `BulkServer`. A cut link loses its messages
-/// without notice. A paused node gets them when it resumes, even if the gateway has given up by then.
+/// The link from a gateway to one ingest node, in place of `IngestClient` and `IngestServer`. A cut link loses its
+/// messages without notice. A paused node gets them when it resumes, even if the gateway has given up by then.
 final class BulkLink implements ClusterRoutes.Connection, BatchConsumer {
     /// The gateway gives up a stream after this time without an answer. Source: docs/reference/cluster.md, "What happens when".
     private static final Duration HANGS_AFTER = Duration.ofSeconds(3);

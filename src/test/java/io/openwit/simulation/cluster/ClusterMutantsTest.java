@@ -75,7 +75,7 @@ class ClusterMutantsTest {
     @Test
     void findsARefusedBatchThatGoesToNoOtherNode() throws ReflectiveOperationException {
         // Each refusal counts as late, and a late refusal is the last one.
-        assertFinds(ClusterRun.REFUSED, changing("gateway.DeliveryAttempts", "refused", (code, element) -> {
+        assertFinds(ClusterRun.REFUSED, changing("gateway.FailedDeliveryAttempts", "refused", (code, element) -> {
             if (element instanceof FieldInstruction field
                     && field.opcode() == Opcode.PUTFIELD
                     && field.name().equalsString("isLate")) {

@@ -10,7 +10,7 @@ import io.openwit.cluster.DrainState;
 import io.openwit.cluster.LocalMember;
 import io.openwit.cluster.LocalMemberState;
 import io.openwit.cluster.control.RoutingPlanner;
-import io.openwit.config.rules.ConfigRules;
+import io.openwit.config.rules.CrossKeyChecks;
 import io.openwit.simulation.SimulatedDisk;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -70,7 +70,7 @@ final class Machine {
                 "metastore.postgres.connection_string=postgresql://openwit@127.0.0.1/unused",
                 "handoff.flight.endpoint=grpc://127.0.0.1:9401");
         try {
-            return ConfigRules.read(Optional.empty(), sets, Optional.empty(), _ -> null);
+            return CrossKeyChecks.read(Optional.empty(), sets, Optional.empty(), _ -> null);
         } catch (ConfigException e) {
             throw new AssertionError("the configuration of " + name + " is wrong", e);
         }

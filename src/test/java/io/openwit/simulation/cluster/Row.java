@@ -6,9 +6,9 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import io.openwit.wire.columnar.bytes.Bytes;
-import io.openwit.wire.columnar.read.SealedColumns;
+import io.openwit.wire.columnar.read.SealedColumnReader;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
@@ -31,13 +31,13 @@ record Row(TenantId tenant, String label) {
     /// Reads only the column with the labels, which is much cheaper than opening the batch.
     static List<Row> of(Batch batch) {
         Signal signal = batch.header().signal();
-        Field field = Schemas.of(signal).findField(column(signal));
+        Field field = ArrowSchemas.of(signal).findField(column(signal));
         boolean hasDictionary = field.getDictionary() != null;
         Bytes indexes = new Bytes(0);
         Bytes offsets = new Bytes(0);
         Bytes texts = new Bytes(0);
         try {
-            SealedColumns columns = SealedColumns.of(signal, batch.rows().duplicate());
+            SealedColumnReader columns = SealedColumnReader.of(signal, batch.rows().duplicate());
             if (hasDictionary) {
                 columns.read(field, 1, indexes);
                 columns.readDictionary(field, 1, offsets);

@@ -14,7 +14,7 @@ import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QuerySnapshot;
 import io.openwit.storage.sql.QueryTimeRange;
 import io.openwit.storage.sql.VisibleTenants;
-import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.FlightBatchMetadata;
 import io.openwit.wire.flight.FlightMessage;
 import io.openwit.wire.flight.PutMessage;
 import java.io.IOException;
@@ -77,7 +77,7 @@ final class StorageMachine {
             return; // A schema or a dictionary.
         }
         try {
-            BatchMetadata batch = BatchMetadata.parse(message.appMetadata());
+            FlightBatchMetadata batch = FlightBatchMetadata.parse(message.appMetadata());
             origins.put(batch.id(), batch.origin().orElseThrow().name());
         } catch (MalformedBatchException e) {
             throw new AssertionError("a handoff has sent malformed metadata", e);

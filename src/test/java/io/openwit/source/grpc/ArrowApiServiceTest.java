@@ -27,7 +27,7 @@ import io.openwit.source.ArrowClient;
 import io.openwit.source.ArrowClient.Answer;
 import io.openwit.source.SourceFixture;
 import io.openwit.source.SourceKeys;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -134,7 +134,7 @@ class ArrowApiServiceTest {
     void aRequestWithoutRowsIsAccepted() throws Exception {
         ArrowClient exporter = exporter(SourceFixture.TOKEN);
 
-        exporter.send(request(Signal.LOGS, Schemas.schemaMessage(Signal.LOGS)));
+        exporter.send(request(Signal.LOGS, ArrowSchemas.schemaMessage(Signal.LOGS)));
 
         assertThat(exporter.answer()).isEqualTo(new Answer(ACCEPTED, 0, ""));
     }

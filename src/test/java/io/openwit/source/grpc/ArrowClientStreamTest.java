@@ -8,7 +8,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.openwit.base.model.Signal;
 import io.openwit.gateway.access.Authentication.Known;
-import io.openwit.gateway.access.Peer;
+import io.openwit.gateway.access.ClientInfo;
 import io.openwit.source.SourceFixture;
 import io.openwit.source.SourceRejections;
 import java.io.ByteArrayInputStream;
@@ -64,7 +64,7 @@ class ArrowClientStreamTest {
     }
 
     private ArrowClientStream open(StuckCall call) {
-        Peer peer = new Peer(
+        ClientInfo peer = new ClientInfo(
                 ArrowApiService.SOURCE,
                 "test",
                 Optional.empty(),

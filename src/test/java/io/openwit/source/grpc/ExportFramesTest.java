@@ -215,7 +215,7 @@ class ExportFramesTest {
     @Test
     void answersWaitForTheWindowOfTheirConnection() throws Exception {
         int stream = 0;
-        for (int i = 1; i <= Http2CodecUtil.DEFAULT_WINDOW_SIZE / SuccessFrames.DATA_BYTES; i++) {
+        for (int i = 1; i <= Http2CodecUtil.DEFAULT_WINDOW_SIZE / EncodedSuccessFrames.DATA_BYTES; i++) {
             stream = client.call(headers());
             client.data(stream, message(0, new byte[0]), true);
             if (i % 100 == 0) {
@@ -230,7 +230,7 @@ class ExportFramesTest {
         client.ping();
 
         assertThat(client.dataBytes()).isEqualTo(Http2CodecUtil.DEFAULT_WINDOW_SIZE);
-        client.widenWindow(0, SuccessFrames.DATA_BYTES);
+        client.widenWindow(0, EncodedSuccessFrames.DATA_BYTES);
         assertThat(client.end(waiting)).isEqualTo(OK);
     }
 

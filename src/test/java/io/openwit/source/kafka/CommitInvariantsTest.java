@@ -23,8 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 /// Makes the mistakes that [PartitionReader#checkCommit] exists for, and checks that none of them reaches the brokers.
 class CommitInvariantsTest {
     private static final Partition PARTITION = new Partition("otlp_logs", 0);
-    private static final TopicRule RULE =
-            new TopicRule("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false);
+    private static final TopicMapping RULE =
+            new TopicMapping("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false);
     private static final String COVERS_FIRST = "a Kafka commit at 1 covers offset 0, which is in flight";
 
     @TempDir
@@ -126,7 +126,7 @@ class CommitInvariantsTest {
                 client,
                 fixture.gateway,
                 new InputDeadLetterStore(new FileDisk(), directory, Kind.RECORDS, 1 << 20, fixture.telemetry),
-                new KnownTopics(new FileDisk(), directory),
+                new TopicIdFile(new FileDisk(), directory),
                 fixture.clocks,
                 fixture.telemetry,
                 fixture.virtualThreads);

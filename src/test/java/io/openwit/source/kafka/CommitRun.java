@@ -70,12 +70,12 @@ public final class CommitRun extends PlayedClient {
             };
             run.read(new KafkaSource(
                     KafkaKeys.of(true, 1 << 20, Duration.ofMillis(1)),
-                    List.of(new TopicRule("otlp_{signal}_{tenant}", PayloadFormat.OTLP_PROTO, null, null, false,
+                    List.of(new TopicMapping("otlp_{signal}_{tenant}", PayloadFormat.OTLP_PROTO, null, null, false,
                             false)),
                     run,
                     server.gateway,
                     new InputDeadLetterStore(new FileDisk(), directory, Kind.RECORDS, 1 << 20, server.telemetry),
-                    new KnownTopics(new FileDisk(), directory),
+                    new TopicIdFile(new FileDisk(), directory),
                     server.clocks,
                     server.telemetry,
                     server.virtualThreads));

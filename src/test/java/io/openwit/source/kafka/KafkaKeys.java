@@ -1,7 +1,7 @@
 package io.openwit.source.kafka;
 
 import io.openwit.base.keys.Config;
-import io.openwit.base.keys.Settings;
+import io.openwit.base.keys.ConfigValues;
 import io.openwit.gateway.GatewaySettings;
 import io.openwit.source.SourceKeys;
 import java.time.Duration;
@@ -10,7 +10,7 @@ import java.time.Duration;
 final class KafkaKeys {
     private KafkaKeys() {}
 
-    static Settings of(boolean fromEarliest, long maxBytesInFlight, Duration commitInterval) {
+    static ConfigValues of(boolean fromEarliest, long maxBytesInFlight, Duration commitInterval) {
         Config read = SourceKeys.of(
                 "ingestion.kafka.auto_offset_reset=" + (fromEarliest ? "earliest" : "latest"),
                 "ingestion.kafka.properties.auto.commit.interval.ms=" + commitInterval.toMillis());

@@ -304,13 +304,13 @@ abstract class KafkaSourceTest {
         }
     }
 
-    private List<TopicRule> rules() {
+    private List<TopicMapping> rules() {
         String name =
                 format.isLogLines() ? topic : "otlp_{signal}_" + topic.substring("otlp_logs_".length());
-        List<TopicRule> rules =
-                new ArrayList<>(List.of(new TopicRule(name, format, null, null, fromHeader, stopsOnError)));
+        List<TopicMapping> rules =
+                new ArrayList<>(List.of(new TopicMapping(name, format, null, null, fromHeader, stopsOnError)));
         if (alsoWanted != null) {
-            rules.add(new TopicRule(alsoWanted, PayloadFormat.OTLP_PROTO, Signal.LOGS, null, false, false));
+            rules.add(new TopicMapping(alsoWanted, PayloadFormat.OTLP_PROTO, Signal.LOGS, null, false, false));
         }
         return rules;
     }
@@ -338,7 +338,7 @@ abstract class KafkaSourceTest {
                 kafka,
                 server.gateway,
                 letters,
-                new KnownTopics(new FileDisk(), directory),
+                new TopicIdFile(new FileDisk(), directory),
                 time,
                 server.telemetry,
                 server.virtualThreads));
@@ -1230,7 +1230,8 @@ abstract class KafkaSourceTest {
         broker.send(topic, 0, List.of(SourceFixture.request(Signal.LOGS, 1)));
         Running member = run();
         await().atMost(LIMIT).until(() -> committed(0) == 1);
-        try (var queries = new BrokerQueries(Map.of("bootstrap.servers", broker.address(), "group.id", "g-" + topic))) {
+        try (var queries =
+                new KafkaAdminQueries(Map.of("bootstrap.servers", broker.address(), "group.id", "g-" + topic))) {
             Supplier<BrokerSurvey> survey = () -> queries.survey(Pattern.compile(topic), Set.of(first)).join();
 
             await().atMost(LIMIT).untilAsserted(() -> assertThat(survey.get()).satisfies(

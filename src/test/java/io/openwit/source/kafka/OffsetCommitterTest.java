@@ -10,8 +10,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class OffsetCommitterTest {
-    private static final TopicRule RULE =
-            new TopicRule("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false);
+    private static final TopicMapping RULE =
+            new TopicMapping("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false);
 
     private final SourceFixture source = new SourceFixture();
     private final PlayedClient client = new PlayedClient();

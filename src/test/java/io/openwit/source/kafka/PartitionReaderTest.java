@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class PartitionReaderTest {
     private final PartitionReader reader = new PartitionReader(
             new Partition("otlp_logs", 0),
-            new TopicRule("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, true), 0,
+            new TopicMapping("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, true), 0,
             new CommittedProgress(0, ""),
             true);
 

@@ -3,7 +3,7 @@ package io.openwit.source.kafka;
 import io.openwit.base.deadletter.InputDeadLetterStore;
 import io.openwit.base.deadletter.InputDeadLetterStore.Kind;
 import io.openwit.base.disk.FileDisk;
-import io.openwit.base.keys.Settings;
+import io.openwit.base.keys.ConfigValues;
 import io.openwit.base.model.Signal;
 import io.openwit.source.SourceFixture;
 import java.io.IOException;
@@ -52,10 +52,11 @@ public final class PlayedTopic extends PlayedClient {
         PlayedTopic topic = new PlayedTopic(signal, value);
         InputDeadLetterStore letters =
                 new InputDeadLetterStore(new FileDisk(), directory, Kind.RECORDS, 64 << 20, server.telemetry);
-        Settings keys = KafkaKeys.of(true, SourceFixture.MAX_REQUEST_BYTES, Duration.ofMillis(1));
-        List<TopicRule> rules = List.of(new TopicRule("otlp_{signal}_{tenant}", format, null, null, false, false));
+        ConfigValues keys = KafkaKeys.of(true, SourceFixture.MAX_REQUEST_BYTES, Duration.ofMillis(1));
+        List<TopicMapping> rules =
+                List.of(new TopicMapping("otlp_{signal}_{tenant}", format, null, null, false, false));
         try (KafkaSource source = new KafkaSource(
-                keys, rules, topic, server.gateway, letters, new KnownTopics(new FileDisk(), directory), server.clocks,
+                keys, rules, topic, server.gateway, letters, new TopicIdFile(new FileDisk(), directory), server.clocks,
                 server.telemetry, server.virtualThreads)) {
             long began = System.nanoTime();
             while (!topic.committed) {

@@ -19,9 +19,9 @@ class StartOffsetChooserTest {
     private final PlayedClient client = new PlayedClient();
     private final StartOffsetChooser startOffsets = new StartOffsetChooser(
             KafkaKeys.of(true, 1, Duration.ofSeconds(1)),
-            List.of(new TopicRule("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false)),
+            List.of(new TopicMapping("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false)),
             client,
-            new LostRecords(source.telemetry),
+            new LostRecordAlarm(source.telemetry),
             source.clocks,
             source.telemetry);
 

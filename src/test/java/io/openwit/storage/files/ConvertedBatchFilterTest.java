@@ -36,7 +36,7 @@ class ConvertedBatchFilterTest {
         return new ConvertedBatchFilter(layout, telemetry);
     }
 
-    private static void add(ConvertedBatchFilter filter, BatchRanges ids, LocalDate day) throws IOException {
+    private static void add(ConvertedBatchFilter filter, BatchIdRanges ids, LocalDate day) throws IOException {
         ConvertedBatchFilter.Additions bits = filter.additions();
         bits.add(ids, day);
         bits.save();
@@ -46,8 +46,8 @@ class ConvertedBatchFilterTest {
         return new BatchId(new NodeId("n-1"), incarnation, 3, sequence);
     }
 
-    private static BatchRanges ranges(BatchId... ids) {
-        BatchRanges ranges = new BatchRanges();
+    private static BatchIdRanges ranges(BatchId... ids) {
+        BatchIdRanges ranges = new BatchIdRanges();
         for (BatchId id : ids) {
             ranges.add(id);
         }
@@ -61,7 +61,7 @@ class ConvertedBatchFilterTest {
         int files = 200;
         int batches = 5000;
         for (int file = 0; file < files; file++) {
-            BatchRanges ids = new BatchRanges();
+            BatchIdRanges ids = new BatchIdRanges();
             for (int i = 0; i < batches; i++) {
                 ids.add(id(file % 2, 32L * (file * batches + i)));
             }
@@ -87,7 +87,7 @@ class ConvertedBatchFilterTest {
             BatchId id = id(random.nextInt(2),
                     random.nextLong(100_000) + (random.nextBoolean() ? 0 : Long.MAX_VALUE - 99_999));
             assertThat(known.mayContain(id)).as("seed %s, %s", seed, id).isEqualTo(model.contains(id));
-            BatchRanges ids = ranges(id, id(0, random.nextInt(100_000)));
+            BatchIdRanges ids = ranges(id, id(0, random.nextInt(100_000)));
             add(known, ids, DAY);
             ids.ranges().forEach(range -> model.add(id(range.run().incarnation(), range.first())));
             ids.ranges().forEach(range -> model.add(id(range.run().incarnation(), range.last())));
@@ -100,7 +100,7 @@ class ConvertedBatchFilterTest {
     @Test
     void aRangeOverSeveralPagesIsKnownAsAWhole() throws Exception {
         ConvertedBatchFilter known = open();
-        add(known, BatchRanges.decode("n-1-00000000-3:262140-786440,9223372036854775800-9223372036854775807"), DAY);
+        add(known, BatchIdRanges.decode("n-1-00000000-3:262140-786440,9223372036854775800-9223372036854775807"), DAY);
 
         for (long sequence : new long[] {262_140, PAGE - 1, PAGE, 2 * PAGE - 1, 2 * PAGE, 786_440, Long.MAX_VALUE}) {
             assertThat(known.mayContain(id(0, sequence))).as("%s", sequence).isTrue();

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.openwit.base.disk.DelegatingDisk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.FileDisk;
-import io.openwit.base.system.Volume;
+import io.openwit.base.system.FileSystemVolume;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,8 +70,8 @@ class DraftFilesTest {
         }
 
         @Override
-        public Optional<Volume> volume(Path directory) {
-            Volume noting = new Volume() {
+        public Optional<FileSystemVolume> volume(Path directory) {
+            FileSystemVolume noting = new FileSystemVolume() {
                 @Override
                 public void force() throws IOException {
                     note("volume");

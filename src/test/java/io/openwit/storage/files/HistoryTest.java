@@ -22,7 +22,7 @@ import io.openwit.storage.receive.StagingWriter;
 import io.openwit.storage.sql.QuerySnapshot;
 import io.openwit.storage.sql.QueryTimeRange;
 import io.openwit.storage.sql.VisibleTenants;
-import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.FlightBatchMetadata;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -129,15 +129,15 @@ class HistoryTest {
     @Test
     void theCacheOfMetadataHasALimit() {
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-        FileCache cache = new FileCache(telemetry.metrics());
+        ParquetMetadataCache cache = new ParquetMetadataCache(telemetry.metrics());
         FileTimes times = new FileTimes(true, Map.of());
 
-        for (int day = 0; day < 2 * FileCache.MAX_FILES; day++) {
+        for (int day = 0; day < 2 * ParquetMetadataCache.MAX_FILES; day++) {
             DayPartition partition = new DayPartition(new TenantId("acme"), Signal.LOGS, LocalDate.ofEpochDay(day));
             cache.put(new ParquetFile(Path.of("/" + day), partition, 1, 1, 0, List.of(), times, true, true));
         }
 
-        assertThat(telemetry.metrics().storageCachedFiles.get()).isEqualTo(FileCache.MAX_FILES);
+        assertThat(telemetry.metrics().storageCachedFiles.get()).isEqualTo(ParquetMetadataCache.MAX_FILES);
     }
 
     /// The whole copy has a row of the next day, which the other node has removed as a duplicate.
@@ -149,7 +149,8 @@ class HistoryTest {
         List<StagingWriter.Verdict> verdicts = new ArrayList<>();
 
         process.stagingWriter.offer(
-                new Arrival(BatchMetadata.parse(json), json, shorter.sealed(), shorter.newestNanos()), verdicts::add);
+                new Arrival(FlightBatchMetadata.parse(json), json, shorter.sealed(), shorter.newestNanos()),
+                verdicts::add);
         process.stagingWriter.step();
 
         assertThat(verdicts).containsExactly(new StagingWriter.Stored(StoredBatchIndex.Copy.OTHER_NODE));

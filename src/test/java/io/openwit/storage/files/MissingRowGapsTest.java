@@ -13,7 +13,7 @@ import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.maintenance.ParquetCompaction;
-import io.openwit.storage.parquet.MergeChoice;
+import io.openwit.storage.parquet.MergeFileSelector;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -85,18 +85,18 @@ class MissingRowGapsTest {
 
     @Test
     void theSourcesOfAKilledMergeStayIfTheMergedFileIsDamaged() throws Exception {
-        for (int batch = 0; batch < MergeChoice.ENOUGH; batch++) {
+        for (int batch = 0; batch < MergeFileSelector.ENOUGH; batch++) {
             store(new Rows(batch, "acme", SealedLogs.MIDNIGHT, 1));
         }
         new ParquetCompaction(process.store).mergeSome(DayPartition.parse("tenant=acme/signal=logs/day=2026-01-01"),
                 false);
         restart();
-        assertThat(parquetFiles()).hasSize(MergeChoice.ENOUGH + 1);
+        assertThat(parquetFiles()).hasSize(MergeFileSelector.ENOUGH + 1);
         disk.flip(parquetFiles().getLast(), 40, 1);
 
         assertThatThrownBy(process::bodies).hasMessageContaining(Alarm.STORAGE_PARQUET_DAMAGED.label());
 
-        assertThat(process.bodies()).hasSize(MergeChoice.ENOUGH).doesNotHaveDuplicates();
+        assertThat(process.bodies()).hasSize(MergeFileSelector.ENOUGH).doesNotHaveDuplicates();
         assertThat(process.alarms()).isEmpty();
     }
 

@@ -40,7 +40,7 @@ class ReleasedFilesTest {
         long seed = Long.getLong("simulation.seed", Effort.SEED);
         Random random = new Random(seed);
         SteppedStore process = start(release);
-        try (DiskStore store = process.store) {
+        try (StorageState store = process.store) {
             SteppedStore.drain(process.converter);
             process.scrubAll(clocks);
             assertThat(process.alarms()).isEmpty();
@@ -65,7 +65,7 @@ class ReleasedFilesTest {
     @Test
     void aFlipInAPageBeforeTheFirstCheckIsFoundByTheChecksumOfThePage() throws Exception {
         SteppedStore process = start("50c5db9");
-        try (DiskStore store = process.store) {
+        try (StorageState store = process.store) {
             Path file = RunningStorage.files(store.layout.parquet(), ".parquet").getFirst();
             // The tenant's name, in the first page.
             StoredFiles.flip(file, new String(Files.readAllBytes(file), ISO_8859_1).indexOf("default"), 1);

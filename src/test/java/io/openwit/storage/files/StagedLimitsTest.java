@@ -13,7 +13,7 @@ import io.openwit.follower.handoff.TestClocks;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.files.StagingFile.Arrival;
-import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.FlightBatchMetadata;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,7 +40,7 @@ class StagedLimitsTest {
         List<Arrival> arrivals = new ArrayList<>();
         for (int i = 0; i < batches; i++) {
             byte[] json = metadata("acme", id(i), rows).getBytes(UTF_8);
-            arrivals.add(new Arrival(BatchMetadata.parse(json), json, sealed, SealedLogs.MIDNIGHT));
+            arrivals.add(new Arrival(FlightBatchMetadata.parse(json), json, sealed, SealedLogs.MIDNIGHT));
         }
         Path path = dir.resolve(StagingFileSnapshot.fileName(1));
         try (StagingFile file = StagingFile.create(new FileDisk(), path, 1)) {

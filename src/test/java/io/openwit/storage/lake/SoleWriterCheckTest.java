@@ -15,7 +15,7 @@ import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.lake.ledger.PostgresLedger;
 import io.openwit.storage.lake.repair.LakeRepair;
-import io.openwit.storage.sql.ForeignBatches;
+import io.openwit.storage.sql.ForeignFileBatchReader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -144,7 +144,7 @@ class SoleWriterCheckTest {
                 SteppedStore.drain(running.get(++pauses % running.size()));
             }
         };
-        new LakeRepair(second.lake, new ForeignBatches(dir), Runnable::run, waiting).run();
+        new LakeRepair(second.lake, new ForeignFileBatchReader(dir), Runnable::run, waiting).run();
     }
 
     private static void publish(TestLake installation, int batch) throws IOException {

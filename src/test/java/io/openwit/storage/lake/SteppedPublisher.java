@@ -9,7 +9,7 @@ import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.files.StagingFile.Arrival;
 import io.openwit.storage.maintenance.ParquetConverter;
-import io.openwit.storage.publish.LakeConversion;
+import io.openwit.storage.publish.StagedBatchPublisher;
 import io.openwit.storage.receive.StagingWriter;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -24,7 +24,8 @@ public final class SteppedPublisher {
     public SteppedPublisher(Lake lake) throws IOException {
         process = new SteppedStore(new SimulatedDisk(0), RunningStorage.eager(SteppedStore.ROOT), clocks, 0);
         converter = new ParquetConverter(
-                process.store, new LakeConversion(process.store, lake, new SecureRandom(), Runnable::run), _ -> {});
+                process.store, new StagedBatchPublisher(process.store, lake, new SecureRandom(), Runnable::run),
+                _ -> {});
     }
 
     /// Stages a batch and publishes it in a file of its own.

@@ -8,11 +8,11 @@ import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
-import io.openwit.storage.lake.ledger.NodeTable;
-import io.openwit.storage.lake.ledger.PeerTable;
+import io.openwit.storage.lake.ledger.LedgerNodeTable;
 import io.openwit.storage.lake.ledger.PostgresLedger;
+import io.openwit.storage.lake.ledger.StoragePeerTable;
 import io.openwit.storage.lake.repair.LakeRepair;
-import io.openwit.storage.sql.ForeignBatches;
+import io.openwit.storage.sql.ForeignFileBatchReader;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -68,11 +68,11 @@ class WrongClockTest {
     @Test
     void futureTimesInTheLedgerHoldNothingUp() throws IOException {
         PostgresLedger ledger = lake.lake.postgres();
-        PeerTable peers = lake.lake.ledger().peers();
-        NodeTable own = new NodeTable(ledger, new NodeId("own"));
+        StoragePeerTable peers = lake.lake.ledger().peers();
+        LedgerNodeTable own = new LedgerNodeTable(ledger, new NodeId("own"));
         ledger.lease("killed", LakeCommitter.LEASE);
-        peers.announce(new PeerTable.Peer(new NodeId("killed"), "127.0.0.1", 1, false, "secret"));
-        new NodeTable(ledger, new NodeId("killed")).report(0, () -> Duration.ZERO);
+        peers.announce(new StoragePeerTable.Peer(new NodeId("killed"), "127.0.0.1", 1, false, "secret"));
+        new LedgerNodeTable(ledger, new NodeId("killed")).report(0, () -> Duration.ZERO);
         own.report(0, () -> Duration.ZERO);
         execute("""
                 update openwit_lake_lease set ends_at = ends_at + interval '40 days';
@@ -96,7 +96,7 @@ class WrongClockTest {
     void aRepairGoesAboveTheMarkOfAnEarlierOne() throws IOException {
         new TableRepair(lake.lake, Signal.TRACES).fence(System.currentTimeMillis() + Duration.ofDays(40).toMillis());
 
-        new LakeRepair(lake.lake, new ForeignBatches(dir), Runnable::run, RunningStorage.CLOCKS).run();
+        new LakeRepair(lake.lake, new ForeignFileBatchReader(dir), Runnable::run, RunningStorage.CLOCKS).run();
 
         commit(2);
         assertThat(lake.rows(Signal.LOGS)).isEqualTo(2);

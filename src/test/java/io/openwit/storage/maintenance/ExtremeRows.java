@@ -12,12 +12,12 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.StorageNodeTest;
 import io.openwit.storage.StorageSetup;
-import io.openwit.storage.parquet.MergeChoice;
+import io.openwit.storage.parquet.MergeFileSelector;
 import io.openwit.storage.sql.QueryFailedException;
-import io.openwit.storage.sql.RowSink;
+import io.openwit.storage.sql.QueryResultSink;
 import io.openwit.storage.sql.VisibleTenants;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.GivenRows;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /// A program that draws rows with extreme repetition and sizes, and takes them through a storage: the copies for
 /// queries, conversion, merge and queries. [ExtremeRowsTest] runs it with a small heap.
 final class ExtremeRows {
-    private static final int FILES = MergeChoice.ENOUGH;
+    private static final int FILES = MergeFileSelector.ENOUGH;
 
     /// Limits the expanded size of one batch, and so the time that a query needs to read all values.
     private static final long MAX_EXPANDED_BYTES = 320L << 20;
@@ -116,7 +116,7 @@ final class ExtremeRows {
     }
 
     private Batch different(int count) {
-        Columns columns = begin();
+        BatchColumns columns = begin();
         for (int i = 0; i < count; i++) {
             add(columns, List.of(text(8)));
         }
@@ -132,9 +132,9 @@ final class ExtremeRows {
         for (int i = 0; i < entries; i++) {
             texts.add(random.nextBoolean() ? text(rowBytes / entries) : text(8).repeat(rowBytes / entries / 8));
         }
-        Columns columns = begin();
+        BatchColumns columns = begin();
         // Bodies have no dictionary in a batch.
-        long bytes = place == Place.BODY ? Columns.MAX_MESSAGE_BYTES : expandedBytes;
+        long bytes = place == Place.BODY ? BatchColumns.MAX_MESSAGE_BYTES : expandedBytes;
         for (long row = 0; row < Math.min(bytes / rowBytes, 12_000); row++) {
             add(columns, texts);
         }
@@ -147,14 +147,14 @@ final class ExtremeRows {
         return HexFormat.of().formatHex(bytes);
     }
 
-    private static Columns begin() {
-        Columns columns = Columns.of(Signal.LOGS);
+    private static BatchColumns begin() {
+        BatchColumns columns = BatchColumns.of(Signal.LOGS);
         columns.reset(new TenantId("acme"));
         columns.beginPart();
         return columns;
     }
 
-    private void add(Columns columns, List<String> texts) {
+    private void add(BatchColumns columns, List<String> texts) {
         Map<String, String> map = new HashMap<>();
         texts.forEach(text -> map.put("key." + map.size(), text));
         Map<String, Object> value =
@@ -170,7 +170,7 @@ final class ExtremeRows {
         textBytes += texts.stream().mapToLong(String::length).sum();
     }
 
-    private static Batch seal(Columns columns) {
+    private static Batch seal(BatchColumns columns) {
         columns.endPart();
         return columns.seal(new BatchSealer());
     }
@@ -192,7 +192,7 @@ final class ExtremeRows {
     /// The result has all rows, or the query fails because of its size.
     private void selectAll(RunningStorage storage) throws Exception {
         long[] count = new long[1];
-        RowSink counting = new RowSink() {
+        QueryResultSink counting = new QueryResultSink() {
             @Override
             public void columns(List<Column> columns) {}
 

@@ -20,9 +20,9 @@ import io.openwit.storage.files.ExpectedFileMarkers;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.files.StagingFileSnapshot;
 import io.openwit.storage.parquet.FileTimes;
-import io.openwit.storage.parquet.MergeChoice;
+import io.openwit.storage.parquet.MergeFileSelector;
 import io.openwit.storage.parquet.ParquetFooter;
-import io.openwit.storage.sql.RowSink;
+import io.openwit.storage.sql.QueryResultSink;
 import io.openwit.storage.sql.VisibleTenants;
 import io.openwit.wire.columnar.Column;
 import java.io.IOException;
@@ -115,7 +115,7 @@ class ParquetCompactionTest {
 
     @Test
     void aCrashAtAnyStepOfAMergeLeavesEachRowOnce() throws Exception {
-        int batches = MergeChoice.ENOUGH;
+        int batches = MergeFileSelector.ENOUGH;
         Path small = dir.resolve("small");
         String rows;
         try (RunningStorage storage = start(small)) {
@@ -160,12 +160,12 @@ class ParquetCompactionTest {
     @Test
     void filesStayUntilTheQueryThatReadsThemHasEnded() throws Exception {
         try (RunningStorage storage = start(dir)) {
-            put(storage, 1, MergeChoice.ENOUGH);
+            put(storage, 1, MergeFileSelector.ENOUGH);
             storage.convertAll();
             List<Path> sources = parquet(dir);
             int[] seen = new int[1];
 
-            storage.node.sql().query("select body from logs", VisibleTenants.ALL, new RowSink() {
+            storage.node.sql().query("select body from logs", VisibleTenants.ALL, new QueryResultSink() {
                 @Override
                 public void columns(List<Column> columns) {
                     compact(storage);
@@ -178,8 +178,8 @@ class ParquetCompactionTest {
                 }
             });
 
-            assertThat(seen[0]).isEqualTo(MergeChoice.ENOUGH * ROWS);
-            assertThat(parquet(dir)).hasSize(MergeChoice.ENOUGH + 1);
+            assertThat(seen[0]).isEqualTo(MergeFileSelector.ENOUGH * ROWS);
+            assertThat(parquet(dir)).hasSize(MergeFileSelector.ENOUGH + 1);
             compact(storage);
             assertThat(parquet(dir)).hasSize(1).doesNotContainAnyElementsOf(sources);
         }
@@ -188,8 +188,8 @@ class ParquetCompactionTest {
     @Test
     void aMergeThatFailsIsAnAlarmAndOtherDaysGoOn() throws Exception {
         try (RunningStorage storage = start(dir)) {
-            put(storage, 1, MergeChoice.ENOUGH);
-            put(storage, "other", 101, 100 + MergeChoice.ENOUGH);
+            put(storage, 1, MergeFileSelector.ENOUGH);
+            put(storage, "other", 101, 100 + MergeFileSelector.ENOUGH);
             storage.convertAll();
             Path unreadable = parquet(dir).getFirst();
             assertThat(unreadable.toString()).contains("tenant=acme");
@@ -205,7 +205,7 @@ class ParquetCompactionTest {
                     detail -> assertThat(detail).contains(unreadable.getParent().toString()));
             Files.delete(unreadable);
             Files.move(away, unreadable);
-            assertThat(parquet(dir.resolve("parquet/tenant=acme"))).hasSize(MergeChoice.ENOUGH);
+            assertThat(parquet(dir.resolve("parquet/tenant=acme"))).hasSize(MergeFileSelector.ENOUGH);
             assertThat(parquet(dir.resolve("parquet/tenant=other"))).hasSize(1);
 
             clocks.advanceMillis(60_000);
@@ -219,7 +219,7 @@ class ParquetCompactionTest {
     @Test
     void filesOfEarlierReleasesStayAsTheyAre() throws Exception {
         try (RunningStorage storage = start(dir)) {
-            put(storage, 1, MergeChoice.ENOUGH);
+            put(storage, 1, MergeFileSelector.ENOUGH);
             storage.convertAll();
         }
         List<Path> old = parquet(dir);
@@ -228,16 +228,16 @@ class ParquetCompactionTest {
         }
         List<Long> sizes = sizes(old);
         try (RunningStorage storage = start(dir)) {
-            put(storage, 101, 100 + MergeChoice.ENOUGH);
+            put(storage, 101, 100 + MergeFileSelector.ENOUGH);
             storage.convertAll();
 
             compact(storage);
             clocks.advanceMillis(Duration.ofHours(1).toMillis());
             compact(storage);
 
-            assertThat(parquet(dir)).hasSize(MergeChoice.ENOUGH + 1).containsAll(old);
+            assertThat(parquet(dir)).hasSize(MergeFileSelector.ENOUGH + 1).containsAll(old);
             assertThat(sizes(old)).isEqualTo(sizes);
-            assertThat(storage.number("select count(*) from logs")).isEqualTo(2L * MergeChoice.ENOUGH * ROWS);
+            assertThat(storage.number("select count(*) from logs")).isEqualTo(2L * MergeFileSelector.ENOUGH * ROWS);
         }
     }
 
@@ -287,35 +287,36 @@ class ParquetCompactionTest {
     void aQueryHoldsUpNeitherMergesNorTheDeletionOfFilesThatItDoesNotRead() throws Exception {
         StorageSetup patient = RunningStorage.eager(dir).withSql(256L << 20, 2, Duration.ofDays(1), 10_000);
         try (RunningStorage storage = new RunningStorage(patient, Optional.empty(), clocks)) {
-            put(storage, "acme", 1, MergeChoice.ENOUGH);
-            put(storage, "other", 101, 100 + MergeChoice.ENOUGH);
+            put(storage, "acme", 1, MergeFileSelector.ENOUGH);
+            put(storage, "other", 101, 100 + MergeFileSelector.ENOUGH);
             storage.convertAll();
             List<Path> read = parquet(dir.resolve("parquet/tenant=acme"));
             int[] seen = new int[1];
 
-            storage.node.sql().query("select body from logs", VisibleTenants.only(new TenantId("acme")), new RowSink() {
-                @Override
-                public void columns(List<Column> columns) throws IOException {
-                    for (int round = 1; round <= 3; round++) {
-                        put(storage, "acme", round * 1000, round * 1000 + MergeChoice.ENOUGH);
-                        storage.convertAll();
-                        clocks.advanceMillis(Duration.ofHours(1).toMillis());
-                        compact(storage);
-                        clocks.advanceMillis(Duration.ofHours(1).toMillis());
-                        compact(storage);
-                        assertThat(parquet(dir.resolve("parquet/tenant=other"))).hasSize(1);
-                        assertThat(parquet(dir.resolve("parquet/tenant=acme"))).containsAll(read)
-                                .hasSize(read.size() + 1);
-                    }
-                }
+            storage.node.sql().query("select body from logs", VisibleTenants.only(new TenantId("acme")),
+                    new QueryResultSink() {
+                        @Override
+                        public void columns(List<Column> columns) throws IOException {
+                            for (int round = 1; round <= 3; round++) {
+                                put(storage, "acme", round * 1000, round * 1000 + MergeFileSelector.ENOUGH);
+                                storage.convertAll();
+                                clocks.advanceMillis(Duration.ofHours(1).toMillis());
+                                compact(storage);
+                                clocks.advanceMillis(Duration.ofHours(1).toMillis());
+                                compact(storage);
+                                assertThat(parquet(dir.resolve("parquet/tenant=other"))).hasSize(1);
+                                assertThat(parquet(dir.resolve("parquet/tenant=acme"))).containsAll(read)
+                                        .hasSize(read.size() + 1);
+                            }
+                        }
 
-                @Override
-                public void row(List<@Nullable Object> values) {
-                    seen[0]++;
-                }
-            });
+                        @Override
+                        public void row(List<@Nullable Object> values) {
+                            seen[0]++;
+                        }
+                    });
 
-            assertThat(seen[0]).isEqualTo(MergeChoice.ENOUGH * ROWS);
+            assertThat(seen[0]).isEqualTo(MergeFileSelector.ENOUGH * ROWS);
             compact(storage);
             assertThat(parquet(dir)).hasSize(2);
             assertThat(storage.telemetry.metrics().storageParquetFiles.get()).isEqualTo(2);

@@ -17,7 +17,7 @@ import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.files.StagingFile.Arrival;
 import io.openwit.storage.files.StoredBatchIndex;
-import io.openwit.storage.parquet.MergeChoice;
+import io.openwit.storage.parquet.MergeFileSelector;
 import io.openwit.storage.receive.StagingWriter;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QuerySnapshot;
@@ -154,7 +154,7 @@ class SetAsideTest {
 
     @Test
     void aMergeThatEndsEachProcessIsLeftOutAndItsRowsStay() throws Exception {
-        for (int batch = 0; batch < MergeChoice.ENOUGH; batch++) {
+        for (int batch = 0; batch < MergeFileSelector.ENOUGH; batch++) {
             process.stage(new Rows(batch, "acme", SealedLogs.MIDNIGHT, 1));
         }
         SteppedStore.drain(process.converter);
@@ -168,8 +168,8 @@ class SetAsideTest {
 
         assertThat(process.alarms().get(Alarm.STORAGE_WORK_SET_ASIDE.label())).contains("a merge in", "tenant=acme",
                 "attempts");
-        assertThat(SteppedStore.files(disk, process.store.layout.parquet())).hasSize(MergeChoice.ENOUGH);
-        assertThat(process.bodies()).hasSize(MergeChoice.ENOUGH);
+        assertThat(SteppedStore.files(disk, process.store.layout.parquet())).hasSize(MergeFileSelector.ENOUGH);
+        assertThat(process.bodies()).hasSize(MergeFileSelector.ENOUGH);
     }
 
     @Test

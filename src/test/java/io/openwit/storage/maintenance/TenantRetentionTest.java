@@ -19,7 +19,7 @@ import io.openwit.storage.files.DropReason;
 import io.openwit.storage.files.SizeLimitCutoff;
 import io.openwit.storage.files.StagedBatch;
 import io.openwit.storage.files.StoredBatchIndex;
-import io.openwit.storage.files.StoredTenant;
+import io.openwit.storage.files.TenantStorageFiles;
 import io.openwit.storage.receive.StagingWriter;
 import io.openwit.storage.sql.QuerySnapshot;
 import io.openwit.storage.sql.QueryTimeRange;
@@ -381,7 +381,7 @@ class TenantRetentionTest {
         RetentionConfig limit = size(0, files(2), Map.of());
         restart(limit);
         keepFor(20);
-        StoredTenant erased = new StoredTenant(process.store, ACME);
+        TenantStorageFiles erased = new TenantStorageFiles(process.store, ACME);
 
         erased.remove();
         keepFor(5);

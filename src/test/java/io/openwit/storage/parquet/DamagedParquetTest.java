@@ -109,7 +109,7 @@ class DamagedParquetTest {
         Path file = dir.resolve("1.parquet");
         ParquetSchema schema = ParquetSchema.of(Signal.LOGS);
         try (ParquetWriter out = new ParquetWriter(new FileDisk(), file, schema, new ParquetWriter.Memory())) {
-            out.writeGroup(new RowSource(-1, RowGroupExpansion.NONE, _ -> false, (_, _) -> {}));
+            out.writeGroup(new RowGroupSource(-1, RowGroupExpansion.NONE, _ -> false, (_, _) -> {}));
             var _ = out.finish(METADATA);
         }
 

@@ -9,8 +9,8 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.storage.ParquetBounds;
 import io.openwit.storage.ParquetJava;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.GivenRows;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -144,7 +144,7 @@ class LakeLayoutTest {
         Path file = dir.resolve(files++ + ".parquet");
         try (ParquetWriter out = new ParquetWriter(new FileDisk(), file, schema(signal), new ParquetWriter.Memory())) {
             for (List<Map<String, Object>> rows : groups) {
-                Columns columns = Columns.of(signal);
+                BatchColumns columns = BatchColumns.of(signal);
                 columns.reset(new TenantId("acme"));
                 columns.beginPart();
                 for (Map<String, Object> row : rows) {

@@ -87,7 +87,7 @@ class LargePageChecksumsTest {
         }
         Path copy = dir.resolve("copy");
         try (DiskFile in = disk.openForReading(source);
-                ChunkPages pages = new ChunkPages();
+                ColumnPageReader pages = new ColumnPageReader();
                 PageWriter out = begin(copy)) {
             pages.open(in, source, chunk);
             pages.copyTo(out);

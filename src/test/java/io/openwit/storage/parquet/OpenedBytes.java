@@ -16,7 +16,7 @@ public final class OpenedBytes {
 
     public static String of(Path file) throws IOException {
         StringBuilder all = new StringBuilder(Files.readString(file, StandardCharsets.ISO_8859_1));
-        try (DiskFile in = new FileDisk().openForReading(file); ChunkPages pages = new ChunkPages()) {
+        try (DiskFile in = new FileDisk().openForReading(file); ColumnPageReader pages = new ColumnPageReader()) {
             for (RowGroup group : WrittenRows.groups(file)) {
                 for (ColumnChunk column : group.getColumns()) {
                     pages.open(in, file, column.getMeta_data());

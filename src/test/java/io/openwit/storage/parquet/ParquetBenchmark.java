@@ -5,7 +5,7 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.cli.load.OtlpGenerator;
 import io.openwit.wire.columnar.read.IpcCheck;
-import io.openwit.wire.columnar.read.SealedColumns;
+import io.openwit.wire.columnar.read.SealedColumnReader;
 import io.openwit.wire.otlp.Reading;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -86,7 +86,7 @@ public class ParquetBenchmark {
             RowGroupPlanner groups = new RowGroupPlanner(out, () -> {});
             for (int i = 0; i < sealed.size(); i++) {
                 ByteBuffer rows = sealed.get(i);
-                SealedColumns columns = SealedColumns.of(signal, rows);
+                SealedColumnReader columns = SealedColumnReader.of(signal, rows);
                 ExpandedSize size = meter.measure(signal, columns, IpcCheck.openedBytes(rows));
                 ParquetWriter.Batch batch =
                         new ParquetWriter.Batch(BatchId.parse("n1-5e0f93aa-3-" + i), LocalDate.EPOCH, columns, size);

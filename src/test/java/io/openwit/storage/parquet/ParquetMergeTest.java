@@ -121,7 +121,7 @@ class ParquetMergeTest {
         byte[] all = Files.readAllBytes(file);
         List<ByteBuffer> chunks = new ArrayList<>();
         for (ColumnChunk column : groups(file).get(group).getColumns()) {
-            int from = (int) ChunkPages.start(column.getMeta_data());
+            int from = (int) ColumnPageReader.start(column.getMeta_data());
             int length = (int) column.getMeta_data().getTotal_compressed_size();
             chunks.add(ByteBuffer.wrap(all, from, length));
         }

@@ -9,8 +9,8 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.GivenRows;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +36,7 @@ class RowGroupPlannerTest {
     Path dir;
 
     private static Batch rows(Signal signal, int rows, IntFunction<Map<String, ?>> row) {
-        Columns columns = Columns.of(signal);
+        BatchColumns columns = BatchColumns.of(signal);
         columns.reset(new TenantId("acme"));
         columns.beginPart();
         for (int i = 0; i < rows; i++) {
@@ -81,7 +81,7 @@ class RowGroupPlannerTest {
     private static int largestPage(Path file) throws Exception {
         int largest = 0;
         try (DiskFile in = new FileDisk().openForReading(file);
-                ChunkPages pages = new ChunkPages()) {
+                ColumnPageReader pages = new ColumnPageReader()) {
             for (RowGroup group : groups(file)) {
                 for (ColumnChunk chunk : group.getColumns()) {
                     ColumnMetaData column = chunk.getMeta_data();

@@ -28,9 +28,9 @@ public final class StoredBodies {
         List<String> bodies = new ArrayList<>();
         LeafValues values = new LeafValues();
         try (DiskFile in = disk.openForReading(file);
-                ChunkPages pages = new ChunkPages()) {
+                ColumnPageReader pages = new ColumnPageReader()) {
             for (RowGroup group : ParquetFooter.read(in, file).content().getRow_groups()) {
-                new ChunkReader(pages).read(in, file, group, body, values);
+                new ColumnChunkReader(pages).read(in, file, group, body, values);
                 for (int row = 0; row < values.slots; row++) {
                     int text = values.eachOnce ? row : values.ids[row];
                     int from = values.textOffsets[text];

@@ -6,11 +6,11 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.GivenRows;
 import io.openwit.wire.columnar.read.IpcCheck;
-import io.openwit.wire.columnar.read.SealedColumns;
+import io.openwit.wire.columnar.read.SealedColumnReader;
 import io.openwit.wire.otlp.DrawnOtlp;
 import io.openwit.wire.otlp.Reading;
 import java.io.IOException;
@@ -50,7 +50,7 @@ public final class WrittenRows {
             all.put("key." + i, "value");
         }
         long time = 1_767_225_600_000_000_000L;
-        Columns columns = Columns.of(Signal.LOGS);
+        BatchColumns columns = BatchColumns.of(Signal.LOGS);
         columns.reset(new TenantId("acme"));
         columns.beginPart();
         for (int i = 0; i < rows; i++) {
@@ -84,7 +84,7 @@ public final class WrittenRows {
     }
 
     static ParquetWriter.Batch measured(Signal signal, BatchId id, Batch batch) throws Exception {
-        SealedColumns columns = SealedColumns.of(signal, batch.rows());
+        SealedColumnReader columns = SealedColumnReader.of(signal, batch.rows());
         return new ParquetWriter.Batch(
                 id, LocalDate.EPOCH, columns,
                 new ExpandedSize.Meter().measure(signal, columns, IpcCheck.openedBytes(batch.rows())));
@@ -99,7 +99,7 @@ public final class WrittenRows {
         return ParquetFooter.read(new FileDisk(), file).content().getRow_groups();
     }
 
-    /// Reads a file with [ChunkReader].
+    /// Reads a file with [ColumnChunkReader].
     ///
     /// @return for each column one line for each slot, in all row groups: its levels and its value
     static List<List<String>> read(Path file, Signal signal) throws IOException {
@@ -110,9 +110,9 @@ public final class WrittenRows {
         List<List<String>> columns = new ArrayList<>();
         LeafValues values = new LeafValues();
         try (DiskFile in = new FileDisk().openForReading(file);
-                ChunkPages pages = new ChunkPages()) {
+                ColumnPageReader pages = new ColumnPageReader()) {
             ParquetFooter footer = ParquetFooter.read(in, file);
-            ChunkReader reader = new ChunkReader(pages);
+            ColumnChunkReader reader = new ColumnChunkReader(pages);
             for (LeafColumn leaf : schema.leaves()) {
                 List<String> column = new ArrayList<>();
                 for (RowGroup group : footer.content().getRow_groups()) {
@@ -135,7 +135,7 @@ public final class WrittenRows {
                 List<String> column = new ArrayList<>();
                 for (Batch batch : batches) {
                     leaves.read(
-                            SealedColumns.of(signal, batch.rows()), leaf, 0, batch.header().rows(), values);
+                            SealedColumnReader.of(signal, batch.rows()), leaf, 0, batch.header().rows(), values);
                     addSlots(leaf, values, column);
                 }
                 columns.add(column);

@@ -8,10 +8,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
-import io.openwit.base.postgres.Sql;
+import io.openwit.base.postgres.SqlWithParameters;
 import io.openwit.base.tls.Authority;
-import io.openwit.base.tls.Certificates;
 import io.openwit.base.tls.ClientTls;
+import io.openwit.base.tls.NodeCertificates;
 import io.openwit.base.tls.ServerTls;
 import io.openwit.base.tls.ServerTls.ClientCertificates;
 import io.openwit.base.tls.TlsFiles;
@@ -23,14 +23,14 @@ import io.openwit.storage.SteppedStore;
 import io.openwit.storage.StorageNodeTest;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.config.PeerConfig;
-import io.openwit.storage.files.DiskStore;
-import io.openwit.storage.lake.ledger.PeerTable;
-import io.openwit.storage.lake.ledger.PeerTable.Peer;
+import io.openwit.storage.files.StorageState;
+import io.openwit.storage.lake.ledger.StoragePeerTable;
+import io.openwit.storage.lake.ledger.StoragePeerTable.Peer;
 import io.openwit.storage.sql.QueriedLake;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryScope;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.RandomRows;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -54,7 +54,7 @@ class PeersTest {
     Path dir;
 
     private QueriedLake nodes;
-    private PeerTable table;
+    private StoragePeerTable table;
 
     @BeforeEach
     void start() throws Exception {
@@ -103,11 +103,12 @@ class PeersTest {
     @Test
     void goneNodeIsForgottenOnlyAfterAMinuteWithoutAStandstill() throws Exception {
         TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
-        DiskStore store =
+        StorageState store =
                 new SteppedStore(new SimulatedDisk(1), RunningStorage.config(SteppedStore.ROOT), clocks, 1).store;
         table.announce(new Peer(new NodeId("s9"), "127.0.0.1", 0, false, "secret"));
         nodes.lake.database.change(
-                connection -> Sql.execute(connection, "update openwit_lake_peers set seen_at = '2000-01-01'"));
+                connection -> SqlWithParameters.execute(connection,
+                        "update openwit_lake_peers set seen_at = '2000-01-01'"));
         PeerAnnouncer announcer = new PeerAnnouncer(store, nodes.lake.lake, new Random(1), Runnable::run);
         announcer.open(0);
 
@@ -123,11 +124,11 @@ class PeersTest {
     @Test
     void interruptedWaitForOtherNodesDoesNotBlameTheLake() throws Exception {
         TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
-        DiskStore store =
+        StorageState store =
                 new SteppedStore(new SimulatedDisk(1), RunningStorage.config(SteppedStore.ROOT), clocks, 1).store;
-        QueryScope scope = PeerMessages.parseTicket("copies", clocks.monotonicNanos() + 10_000_000_000L);
+        QueryScope scope = PeerQueryMessages.parseTicket("copies", clocks.monotonicNanos() + 10_000_000_000L);
         // The answers stay open, because closing waits for the reader, which never runs.
-        PeerAnswers answers = new PeerAnswers(store, new Random(1), scope);
+        PeerQueryAnswers answers = new PeerQueryAnswers(store, new Random(1), scope);
         try {
             answers.ask(new Peer(new NodeId("s9"), "127.0.0.1", 0, false, "secret"), _ -> {});
 
@@ -146,18 +147,18 @@ class PeersTest {
         nodes.start("s1", config, Optional.of("token-of-a-sender"::equals));
         Peer announced = table.all().getFirst();
 
-        try (PeerCall call = new PeerCall(announced, config.peers(), "copies")) {
+        try (PeerQueryCall call = new PeerQueryCall(announced, config.peers(), "copies")) {
             for (var piece = call.next(); piece.isPresent(); piece = call.next()) {
-                assertThat(piece.get().text()).isEqualTo(PeerMessages.ALIVE);
+                assertThat(piece.get().text()).isEqualTo(PeerQueryMessages.ALIVE);
             }
         }
         for (String wrong : List.of("token-of-a-sender", "")) {
             Peer peer = new Peer(announced.node(), announced.host(), announced.port(), false, wrong);
-            try (PeerCall call = new PeerCall(peer, config.peers(), "copies")) {
+            try (PeerQueryCall call = new PeerQueryCall(peer, config.peers(), "copies")) {
                 assertThatThrownBy(call::next).hasMessageStartingWith("UNAUTHENTICATED");
             }
         }
-        try (PeerCall call = new PeerCall(announced, config.peers(), "copies\nlogs time 1")) {
+        try (PeerQueryCall call = new PeerQueryCall(announced, config.peers(), "copies\nlogs time 1")) {
             assertThatThrownBy(call::next).hasMessageStartingWith("INVALID_ARGUMENT");
         }
     }
@@ -165,14 +166,14 @@ class PeersTest {
     @Test
     void largeCopyArrivesOverTlsFromANodeWhoseCertificateIsTrusted() throws Exception {
         RunningStorage plain = nodes.start("s2");
-        Columns rows = RandomRows.of(Signal.LOGS, 20_000, 1);
+        BatchColumns rows = RandomRows.of(Signal.LOGS, 20_000, 1);
         put(plain, Signal.LOGS, StorageNodeTest.metadata("t1", "n1-5e0f93aa-3-1", rows.rows()),
                 rows.seal(new BatchSealer()).rows());
         nodes.stop(plain);
         Authority authority = new Authority(Files.createDirectory(dir.resolve("tls")), "ca");
         TlsFiles files = authority.sign("s2").trusting(authority);
         ServerTls listener =
-                new Certificates(RunningStorage.CLOCKS, plain.telemetry).server(files, ClientCertificates.ASKED);
+                new NodeCertificates(RunningStorage.CLOCKS, plain.telemetry).server(files, ClientCertificates.ASKED);
         RunningStorage distrusting =
                 nodes.start("s2", nodes.config("s2").withTls(Optional.of(listener)), Optional.empty());
         PeerConfig trust = new PeerConfig("127.0.0.1", 0, Optional.of(ClientTls.of(files)), Duration.ofMinutes(1));
@@ -181,7 +182,7 @@ class PeersTest {
                 "s1", nodes.config("s1").withTls(Optional.of(listener)).withPeers(trust), Optional.empty());
 
         assertThat(countAndWarning(s1)).isEqualTo("20000");
-        assertThat(s1.telemetry.metrics().lake.peerBytes.get()).isGreaterThan(PeerMessages.MAX_MESSAGE_BYTES);
+        assertThat(s1.telemetry.metrics().lake.peerBytes.get()).isGreaterThan(PeerQueryMessages.MAX_MESSAGE_BYTES);
         assertThat(countAndWarning(distrusting)).isEqualTo(20000 + SILENT + "s1");
     }
 

@@ -13,7 +13,7 @@ import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.wire.columnar.read.SealedMessages;
-import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.FlightBatchMetadata;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Random;
@@ -84,10 +84,10 @@ class DamagedBatchTest {
             many.put(dictionary.duplicate());
         }
         many.put(sealed.duplicate()).flip();
-        BatchMetadata metadata = BatchMetadata.parse(metadata("acme", id(1), 2).getBytes(UTF_8));
+        FlightBatchMetadata metadata = FlightBatchMetadata.parse(metadata("acme", id(1), 2).getBytes(UTF_8));
 
         try (RootAllocator allocator = new RootAllocator()) {
-            BatchCheck check = new BatchCheck(allocator, 64 << 20);
+            IncomingBatchValidator check = new IncomingBatchValidator(allocator, 64 << 20);
             assertThatThrownBy(() -> check.newestNanos(metadata, many)).isInstanceOf(MalformedBatchException.class);
             assertThat(check.newestNanos(metadata, sealed)).isPositive();
         }

@@ -13,9 +13,9 @@ import io.openwit.storage.SealedLogs;
 import io.openwit.storage.StorageNodeTest;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.read.BatchOpener;
-import io.openwit.wire.columnar.read.RowCopy;
+import io.openwit.wire.columnar.read.RowCopier;
 import io.openwit.wire.columnar.read.SealedRows;
-import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.FlightBatchMetadata;
 import io.openwit.wire.otlp.DrawnOtlp;
 import io.openwit.wire.otlp.Reading;
 import java.nio.ByteBuffer;
@@ -47,7 +47,7 @@ class NewestRowTimeTest {
                 BitSet kept = new BitSet();
                 random.ints(rows, 0, rows).limit(1 + random.nextInt(rows)).forEach(kept::set);
                 BatchSealer sealer = new BatchSealer(BatchSealer.Codec.values()[i % BatchSealer.Codec.values().length]);
-                ByteBuffer left = RowCopy.keep(SealedRows.open(batch, 64 << 20), kept, sealer);
+                ByteBuffer left = RowCopier.keep(SealedRows.open(batch, 64 << 20), kept, sealer);
                 assertSame(signal, kept.cardinality(), left, allocator, seed);
             }
         }
@@ -74,10 +74,10 @@ class NewestRowTimeTest {
         return reading.seal();
     }
 
-    private static BatchMetadata metadata(Signal signal, int rows) {
-        return new BatchMetadata(
+    private static FlightBatchMetadata metadata(Signal signal, int rows) {
+        return new FlightBatchMetadata(
                 BatchId.parse(StorageNodeTest.id(1)), new TenantId("acme"), signal, rows, Optional.empty(),
-                BatchMetadata.REPLAY, Optional.empty(), Optional.empty(), Optional.empty());
+                FlightBatchMetadata.REPLAY, Optional.empty(), Optional.empty(), Optional.empty());
     }
 
     private static void assertSame(Signal signal, int rows, ByteBuffer sealed, RootAllocator allocator, long seed)

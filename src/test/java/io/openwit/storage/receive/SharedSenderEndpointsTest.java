@@ -8,7 +8,7 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.storage.StorageSetup;
-import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.StorageState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,12 +23,12 @@ class SharedSenderEndpointsTest {
     private static final NodeId N2 = new NodeId("n2");
 
     private final TestClocks clocks = new TestClocks(1_700_000_000_000_000_000L);
-    private DiskStore store;
+    private StorageState store;
 
     @BeforeEach
     void open(@TempDir Path directory) throws IOException {
         Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
-        store = DiskStore.open(new FileDisk(), StorageSetup.of(directory, "127.0.0.1", 0).read(), clocks, telemetry);
+        store = StorageState.open(new FileDisk(), StorageSetup.of(directory, "127.0.0.1", 0).read(), clocks, telemetry);
     }
 
     @AfterEach

@@ -13,10 +13,10 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.guards.Effort;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
-import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.StagingFile.Arrival;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.files.StoredBatchIndex;
-import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.FlightBatchMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -39,10 +39,10 @@ class StagingWriterTest {
 
     private final Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
 
-    private DiskStore store;
+    private StorageState store;
 
     private StagingWriter stagingWriter() throws IOException {
-        store = DiskStore.open(new FileDisk(), RunningStorage.config(dir).read(), RunningStorage.CLOCKS, telemetry);
+        store = StorageState.open(new FileDisk(), RunningStorage.config(dir).read(), RunningStorage.CLOCKS, telemetry);
         return new StagingWriter(store, new Random(3));
     }
 
@@ -69,7 +69,7 @@ class StagingWriterTest {
                 Set<Integer> stored = new TreeSet<>();
                 for (Copy copy : copies) {
                     byte[] json = copy.metadata.getBytes(UTF_8);
-                    stagingWriter.offer(new Arrival(BatchMetadata.parse(json), json, sealed, SealedLogs.MIDNIGHT),
+                    stagingWriter.offer(new Arrival(FlightBatchMetadata.parse(json), json, sealed, SealedLogs.MIDNIGHT),
                             verdict -> {
                                 if (verdict.equals(new StagingWriter.Stored(StoredBatchIndex.Copy.FIRST))) {
                                     stored.addAll(copy.rows);
@@ -163,7 +163,7 @@ class StagingWriterTest {
             for (int batches : new int[] {1, 10, 1000}) {
                 for (int i = 0; i < batches; i++) {
                     byte[] json = metadata("acme", id(next++), 1).getBytes(UTF_8);
-                    stagingWriter.offer(new Arrival(BatchMetadata.parse(json), json, sealed, SealedLogs.MIDNIGHT),
+                    stagingWriter.offer(new Arrival(FlightBatchMetadata.parse(json), json, sealed, SealedLogs.MIDNIGHT),
                             verdicts::add);
                 }
                 double before = telemetry.metrics().storageForces.get();

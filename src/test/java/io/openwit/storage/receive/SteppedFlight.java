@@ -2,7 +2,7 @@ package io.openwit.storage.receive;
 
 import io.grpc.ServerCallHandler;
 import io.openwit.storage.SteppedStore;
-import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.StorageState;
 import io.openwit.wire.flight.PutMessage;
 import java.io.IOException;
 import java.util.Optional;
@@ -13,8 +13,9 @@ public final class SteppedFlight {
     private SteppedFlight() {}
 
     public static ServerCallHandler<PutMessage, byte[]> of(SteppedStore process) throws IOException {
-        DiskStore store = process.store;
-        BatchCheck check = new BatchCheck(new RootAllocator(), store.config.limits().batchBytes());
+        StorageState store = process.store;
+        IncomingBatchValidator check =
+                new IncomingBatchValidator(new RootAllocator(), store.config.limits().batchBytes());
         SharedSenderEndpoints shared = new SharedSenderEndpoints(store);
         return new FlightService(store.config, Optional.empty(), 1, check, process.stagingWriter, shared,
                 store.telemetry);

@@ -9,7 +9,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.StorageNodeTest;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -69,7 +69,8 @@ class StockFlightClientTest {
 
     /// An empty root with the signal's schema. Its tenant dictionary contains `acme` and `other`.
     private ArrowReader columns(Signal signal) throws Exception {
-        ArrowReader reader = new ArrowStreamReader(new ByteArrayInputStream(Schemas.schemaMessage(signal)), allocator);
+        ArrowReader reader =
+                new ArrowStreamReader(new ByteArrayInputStream(ArrowSchemas.schemaMessage(signal)), allocator);
         VectorSchemaRoot root = reader.getVectorSchemaRoot();
         long tenants = root.getVector("tenant").getField().getDictionary().getId();
         for (Map.Entry<Long, Dictionary> each : reader.getDictionaryVectors().entrySet()) {
@@ -182,9 +183,9 @@ class StockFlightClientTest {
 
     @Test
     void anUnknownSchemaIsRefusedByName() throws Exception {
-        Schema logs = Schemas.of(Signal.LOGS);
+        Schema logs = ArrowSchemas.of(Signal.LOGS);
         Schema without = new Schema(logs.getFields().subList(1, 3), logs.getCustomMetadata());
-        Schema newer = new Schema(logs.getFields().subList(1, 3), Map.of(Schemas.VERSION_KEY, "logs.v9"));
+        Schema newer = new Schema(logs.getFields().subList(1, 3), Map.of(ArrowSchemas.VERSION_KEY, "logs.v9"));
         Schema foreign = new Schema(logs.getFields().subList(1, 3));
         assertThat(refusal(without, 0, 3, id(1)).description()).contains("the schema is not logs.v1");
         assertThat(refusal(newer, 0, 3, id(1)).description()).contains("logs.v9");

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.base.postgres.Sql;
+import io.openwit.base.postgres.SqlWithParameters;
 import io.openwit.guards.Effort;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
@@ -83,7 +83,7 @@ class DamagedAnswersTest {
         String sql = "select sum(hash(body)) from " + StoredFiles.rows(file);
         byte[] whole = Files.readAllBytes(file);
         try (Connection connection = DriverManager.getConnection("jdbc:duckdb:")) {
-            Sql.execute(connection, "set enable_external_file_cache = false");
+            SqlWithParameters.execute(connection, "set enable_external_file_cache = false");
             String right = text(connection, sql);
             String column = " from parquet_metadata('" + file + "') where path_in_schema = 'body'";
             long start = Long.parseLong(text(connection, "select data_page_offset" + column));
@@ -134,18 +134,19 @@ class DamagedAnswersTest {
             put(storage, "acme", 1, 2);
             List<String> warnings = new ArrayList<>();
 
-            storage.node.sql().query("select body from logs except select 200", VisibleTenants.ALL, new RowSink() {
-                @Override
-                public void warning(String text) {
-                    warnings.add(text);
-                }
+            storage.node.sql().query("select body from logs except select 200", VisibleTenants.ALL,
+                    new QueryResultSink() {
+                        @Override
+                        public void warning(String text) {
+                            warnings.add(text);
+                        }
 
-                @Override
-                public void columns(List<Column> columns) {}
+                        @Override
+                        public void columns(List<Column> columns) {}
 
-                @Override
-                public void row(List<Object> values) {}
-            });
+                        @Override
+                        public void row(List<Object> values) {}
+                    });
 
             assertThat(warnings).singleElement().asString().contains(QuerySnapshot.SET_ASIDE, SqlRewriter.MIXED_SETS);
         }

@@ -3,7 +3,7 @@ package io.openwit.storage.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.Signal;
-import io.openwit.base.postgres.Sql;
+import io.openwit.base.postgres.SqlWithParameters;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.StoredFiles;
 import io.openwit.storage.StoredIncident;
@@ -62,7 +62,7 @@ class DuckDbEngineTest {
                         .toList();
                 String view = engine.viewStatement(
                         signal, engine.rows(signal).queries(StoredFiles.times(files), QueryTimeRange.ALL));
-                Sql.execute(connection, view.replace(" secure ", " "));
+                SqlWithParameters.execute(connection, view.replace(" secure ", " "));
                 String time = signal == Signal.TRACES ? "start_time" : "time";
 
                 String plan = text(connection, "explain select * from " + signal.label() + " where " + time

@@ -7,7 +7,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.disk.FileDisk;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.RunningStorage;
-import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.StorageState;
 import io.openwit.wal.FaultDisk;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,7 +21,7 @@ class FailedEngineTest {
     @Test
     void anEngineThatCannotBeOpenedRaisesAnAlarmUntilItOpens(@TempDir Path dir) throws Exception {
         Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
-        try (DiskStore store = DiskStore.open(
+        try (StorageState store = StorageState.open(
                 new FileDisk(), RunningStorage.config(dir).read(), RunningStorage.CLOCKS, telemetry);
                 StagedRowCopies copies = new StagedRowCopies(store);
                 RootAllocator allocator = new RootAllocator();
@@ -41,8 +41,8 @@ class FailedEngineTest {
     void theEngineIsOpenedWithoutAQueryOnlyWhenTheDiskFills(@TempDir Path dir) throws Exception {
         Telemetry telemetry = new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop());
         FaultDisk disk = new FaultDisk();
-        try (DiskStore store =
-                DiskStore.open(disk, RunningStorage.config(dir).read(), RunningStorage.CLOCKS, telemetry);
+        try (StorageState store =
+                StorageState.open(disk, RunningStorage.config(dir).read(), RunningStorage.CLOCKS, telemetry);
                 StagedRowCopies copies = new StagedRowCopies(store);
                 RootAllocator allocator = new RootAllocator();
                 SqlStore sql = new SqlStore(store, copies, Optional.empty(), allocator, Thread.ofPlatform())) {

@@ -14,13 +14,13 @@ import io.openwit.base.telemetry.Metrics;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
-import io.openwit.storage.files.BatchEncoder;
+import io.openwit.storage.files.StagedBatchParquetEncoder;
 import io.openwit.storage.files.StagedRowReader;
 import io.openwit.storage.files.StagingFile;
 import io.openwit.storage.files.StagingFile.Arrival;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.parquet.ParquetSchema;
-import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.FlightBatchMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -67,10 +67,10 @@ class InMemoryStagedCopiesTest {
         // The second batch has fewer rows than its metadata says.
         for (int rows : List.of(4, 5)) {
             byte[] json = metadata("acme", id(rows), rows).getBytes(UTF_8);
-            arrivals.add(new Arrival(BatchMetadata.parse(json), json, SealedLogs.of("acme", 4, "b"), 0));
+            arrivals.add(new Arrival(FlightBatchMetadata.parse(json), json, SealedLogs.of("acme", 4, "b"), 0));
         }
         Path copy = dir.resolve("copy.parquet");
-        BatchEncoder encoder = new BatchEncoder(new FileDisk(), copies::checkLimit);
+        StagedBatchParquetEncoder encoder = new StagedBatchParquetEncoder(new FileDisk(), copies::checkLimit);
 
         try (StagingFile file = StagingFile.create(new FileDisk(), dir.resolve("1.land"), 1);
                 DiskFile in = new FileDisk().openForReading(file.path())) {

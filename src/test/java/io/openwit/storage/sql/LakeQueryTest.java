@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.BatchOrigin;
+import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.ObjectUrl;
@@ -19,14 +19,14 @@ import io.openwit.storage.SteppedStore;
 import io.openwit.storage.StorageNodeTest;
 import io.openwit.storage.lake.TableSchema;
 import io.openwit.storage.parquet.FileTimes;
-import io.openwit.storage.parquet.RowTime;
+import io.openwit.storage.parquet.RowTimeColumns;
 import io.openwit.storage.peers.LakeSnapshot;
 import io.openwit.storage.sql.QueriedLake.Point;
+import io.openwit.wire.columnar.ArrowSchemas;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.GivenRows;
 import io.openwit.wire.columnar.RandomRows;
-import io.openwit.wire.columnar.Schemas;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -82,7 +82,7 @@ class LakeQueryTest {
         RunningStorage s2 = nodes.start("s2");
         try (RunningStorage local = RunningStorage.start(RunningStorage.eager(dir.resolve("local")))) {
             for (Signal signal : Signal.values()) {
-                for (Columns rows : List.of(extremeRows(signal), RandomRows.of(signal, 60, 1))) {
+                for (BatchColumns rows : List.of(extremeRows(signal), RandomRows.of(signal, 60, 1))) {
                     String metadata = StorageNodeTest.metadata("t1", signal.label() + "-5e0f93aa-3-" + rows.rows(),
                             rows.rows()).replace("\"logs\"", '"' + signal.label() + '"');
                     ByteBuffer sealed = rows.seal(new BatchSealer()).rows();
@@ -106,7 +106,7 @@ class LakeQueryTest {
         List<String> answers = new ArrayList<>();
         for (Signal signal : Signal.values()) {
             String view = signal.label();
-            String time = signal == Signal.LOGS ? "event_time" : RowTime.of(signal).own();
+            String time = signal == Signal.LOGS ? "event_time" : RowTimeColumns.of(signal).own();
             answers.add(storage.json("describe from " + view));
             answers.add(storage.json("select * from " + view + " order by all"));
             for (String condition : List.of("> '2000-01-01'", "< '1970-01-01'", "= '1970-01-01 00:00:00.000000001'")) {
@@ -118,13 +118,13 @@ class LakeQueryTest {
     }
 
     /// A row for each number, with that number in all columns and members of numbers and times.
-    private static Columns extremeRows(Signal signal) {
-        Columns columns = Columns.of(signal);
+    private static BatchColumns extremeRows(Signal signal) {
+        BatchColumns columns = BatchColumns.of(signal);
         columns.reset(new TenantId("t1"));
         columns.beginPart();
         for (long number : new long[] {0, 1, -1, Integer.MIN_VALUE, Long.MAX_VALUE - 1, Long.MAX_VALUE, -Long.MAX_VALUE,
             Long.MIN_VALUE}) {
-            GivenRows.append(columns, valuesOf(Schemas.of(signal).getFields(), number), 1);
+            GivenRows.append(columns, valuesOf(ArrowSchemas.of(signal).getFields(), number), 1);
         }
         columns.endPart();
         return columns;
@@ -199,13 +199,13 @@ class LakeQueryTest {
     @Test
     void wholeCopyGoesBeforeOneWithoutItsDuplicates() {
         BatchId origin = BatchId.parse("gateway-5e0f93aa-3-1");
-        StagedPart reduced = partOf("n1", new BatchOrigin(origin, 3));
-        StagedPart whole = partOf("n2", new BatchOrigin(origin, 0));
+        StagedPart reduced = partOf("n1", new GatewayBatchName(origin, 3));
+        StagedPart whole = partOf("n2", new GatewayBatchName(origin, 0));
 
         assertThat(StagedPart.choose(List.of(reduced, whole), Set.of())).containsOnlyKeys(whole.file());
     }
 
-    private static StagedPart partOf(String node, BatchOrigin origin) {
+    private static StagedPart partOf(String node, GatewayBatchName origin) {
         return new StagedPart(Signal.LOGS, Path.of(node), new FileTimes(true, Map.of()),
                 List.of(new StagedPart.Named(BatchId.parse(node + "-5e0f93aa-3-1"), Optional.of(origin))));
     }

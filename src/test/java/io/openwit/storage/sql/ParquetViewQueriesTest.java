@@ -3,7 +3,7 @@ package io.openwit.storage.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.Signal;
-import io.openwit.base.postgres.Sql;
+import io.openwit.base.postgres.SqlWithParameters;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.StoredFiles;
 import io.openwit.storage.StoredIncident;
@@ -125,7 +125,7 @@ class ParquetViewQueriesTest {
             String view = engine.viewStatement(
                     Signal.LOGS, engine.rows(Signal.LOGS).queries(StoredFiles.times(files), needed));
             // The plan of a secure view hides how the view reads its files, so this test makes it an ordinary view.
-            Sql.execute(connection, view.replace(" secure ", " "));
+            SqlWithParameters.execute(connection, view.replace(" secure ", " "));
             try (Statement explain = connection.createStatement();
                     ResultSet rows = explain.executeQuery("explain analyze " + statement.text())) {
                 rows.next();

@@ -168,7 +168,7 @@ public final class QueriedLake implements AutoCloseable {
     /// The count of all logs, and after it the warning if there is one.
     public static String countAndWarning(RunningStorage storage) throws Exception {
         List<String> words = new ArrayList<>();
-        storage.node.sql().query(COUNT, VisibleTenants.ALL, new RowSink() {
+        storage.node.sql().query(COUNT, VisibleTenants.ALL, new QueryResultSink() {
             @Override
             public void warning(String text) {
                 words.add(text);

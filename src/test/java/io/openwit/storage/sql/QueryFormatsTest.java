@@ -118,7 +118,7 @@ class QueryFormatsTest {
     void aHugeValueIsNotHeldBackAndPadsNoOtherRow() throws Exception {
         StringBuilder out = new StringBuilder();
         QueryTable table = new QueryTable(out, false);
-        table.columns(List.of(new RowSink.Column("a", "VARCHAR"), new RowSink.Column("b", "VARCHAR")));
+        table.columns(List.of(new QueryResultSink.Column("a", "VARCHAR"), new QueryResultSink.Column("b", "VARCHAR")));
 
         table.row(List.of("x".repeat(QueryTable.SAMPLE_CHARS), "1"));
         table.row(List.of("", "2"));
@@ -143,9 +143,9 @@ class QueryFormatsTest {
                 """);
     }
 
-    private String written(String sql, Function<Appendable, RowSink> format) throws Exception {
+    private String written(String sql, Function<Appendable, QueryResultSink> format) throws Exception {
         StringBuilder out = new StringBuilder();
-        RowSink rows = format.apply(out);
+        QueryResultSink rows = format.apply(out);
         storage.node.sql().query(sql, VisibleTenants.ALL, rows);
         rows.finish();
         return out.toString();
@@ -154,7 +154,7 @@ class QueryFormatsTest {
     @Test
     void aReaderThatHasGoneStopsTheQuery() {
         assertThatThrownBy(() -> storage.node.sql().query(
-                "select * from range(5000)", VisibleTenants.ALL, new RowSink() {
+                "select * from range(5000)", VisibleTenants.ALL, new QueryResultSink() {
                     @Override
                     public void columns(List<Column> columns) {}
 

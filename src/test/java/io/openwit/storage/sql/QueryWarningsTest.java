@@ -61,7 +61,7 @@ class QueryWarningsTest {
     @Test
     void aComparisonOfColumnsOfSeveralTypesComesWithAWarning() throws Exception {
         assertThat(answer("select 1 from logs where columns('trace_id|body') = 'abc'").warnings)
-                .containsExactly(SqlComparisons.MIXED_COLUMNS);
+                .containsExactly(SqlComparisonRewriter.MIXED_COLUMNS);
         assertThat(answer("select 1 from logs where columns(['trace_id']) = 'abc'").warnings).isEmpty();
     }
 
@@ -84,7 +84,7 @@ class QueryWarningsTest {
         return answer;
     }
 
-    private static final class Answer implements RowSink {
+    private static final class Answer implements QueryResultSink {
         final List<String> warnings = new ArrayList<>();
 
         @Override

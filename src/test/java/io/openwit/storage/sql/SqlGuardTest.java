@@ -456,7 +456,7 @@ class SqlGuardTest {
         }
     }
 
-    private static RowSink nothing() {
+    private static QueryResultSink nothing() {
         return new QueryJson(new Nowhere());
     }
 

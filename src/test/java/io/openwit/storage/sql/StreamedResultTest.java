@@ -18,7 +18,7 @@ class StreamedResultTest {
     /// More rows than any machine can hold.
     private static final String ENDLESS = "range(1000000000000000)";
 
-    private static final RowSink DISCARDING = new RowSink() {
+    private static final QueryResultSink DISCARDING = new QueryResultSink() {
         @Override
         public void columns(List<Column> columns) {}
 

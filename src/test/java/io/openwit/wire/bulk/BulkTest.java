@@ -92,11 +92,11 @@ class BulkTest {
             new Throttled(true, Duration.ofMillis(1234), "full"),
             new Unavailable("stopping")
         };
-        BulkServer server = serve(batch -> {
+        IngestServer server = serve(batch -> {
             arrived.add(batch);
             return outcomes[arrived.size() - 1];
         });
-        BulkClient client = connect(server.port(), TOKEN);
+        IngestClient client = connect(server.port(), TOKEN);
 
         for (Outcome expected : outcomes) {
             assertThat(client.consume(batch(3, 5000))).isEqualTo(expected);
@@ -111,13 +111,13 @@ class BulkTest {
 
     @Test
     void theHandshakeTellsNameAndKeyBeforeAnyBatchIsSent() throws Exception {
-        BulkServer server = serve(batch -> new Accepted(0, 0, 0, ""));
-        BulkClient client = client(server.port(), TOKEN);
+        IngestServer server = serve(batch -> new Accepted(0, 0, 0, ""));
+        IngestClient client = client(server.port(), TOKEN);
 
         await().until(() -> client.step() || client.connected());
 
-        BulkClient expectingNode = started(
-                BulkClientConfig.of("127.0.0.1", server.port(), () -> TOKEN, Optional.empty(), Optional.of(NODE)));
+        IngestClient expectingNode = started(
+                IngestClientConfig.of("127.0.0.1", server.port(), () -> TOKEN, Optional.empty(), Optional.of(NODE)));
         assertThat(expectingNode.connected()).isTrue();
         assertThat(client.fingerprintKey()).contains(KEY);
         assertThat(client.connected()).isTrue();
@@ -126,13 +126,13 @@ class BulkTest {
     @Test
     void batchesAreConsumedTogetherAndAnsweredInOrder() throws Exception {
         CountDownLatch allThere = new CountDownLatch(20);
-        BulkServer server = serve(batch -> {
+        IngestServer server = serve(batch -> {
             allThere.countDown();
             // No batch is answered before all have arrived, so a server that took one at a time would hang here.
             awaitLatch(allThere);
             return new Accepted(batch.header().rows(), 0, 0, "");
         });
-        BulkClient client = connect(server.port(), TOKEN);
+        IngestClient client = connect(server.port(), TOKEN);
 
         List<Future<Outcome>> answers = new ArrayList<>();
         for (int rows = 1; rows <= 20; rows++) {
@@ -149,14 +149,14 @@ class BulkTest {
     void bytesInFlightStayBelowTheLimit() throws Exception {
         AtomicLong under = new AtomicLong();
         AtomicLong most = new AtomicLong();
-        BulkServer server = serve(batch -> {
+        IngestServer server = serve(batch -> {
             most.accumulateAndGet(under.addAndGet(batch.bytes()), Math::max);
             Thread.yield();
             under.addAndGet(-batch.bytes());
             return new Accepted(batch.header().rows(), 0, 0, "");
         });
         long limit = 100_000;
-        BulkClient client = started(config(server, limit, Duration.ofSeconds(10)));
+        IngestClient client = started(config(server, limit, Duration.ofSeconds(10)));
 
         List<Future<Outcome>> answers = new ArrayList<>();
         for (int i = 0; i < 200; i++) {
@@ -177,13 +177,13 @@ class BulkTest {
     @Test
     void aBatchThatWaitsTooLongForCapacityIsThrottled() throws Exception {
         CountDownLatch never = new CountDownLatch(1);
-        BulkServer server = serve(batch -> {
+        IngestServer server = serve(batch -> {
             awaitLatch(never);
             return new Accepted(1, 0, 0, "");
         });
-        BulkClientConfig config = config(server, 1000, Duration.ofMillis(300));
-        BulkClient client = started(config);
-        ClientStream stream = streamOf(client);
+        IngestClientConfig config = config(server, 1000, Duration.ofMillis(300));
+        IngestClient client = started(config);
+        IngestClientStream stream = streamOf(client);
         Future<Outcome> first = threads.submit(() -> stream.send(batch(1, 900), Duration.ofSeconds(30)));
         await().until(() -> telemetry.metrics().bulkBytesInFlight.labelValues(config.address()).get() > 0);
 
@@ -197,12 +197,12 @@ class BulkTest {
     void aTenantDoesNotWaitBehindTheFloodOfAnother() throws Exception {
         CountDownLatch first = new CountDownLatch(1);
         List<TenantId> taken = Collections.synchronizedList(new ArrayList<>());
-        BulkServer server = serve(batch -> {
+        IngestServer server = serve(batch -> {
             taken.add(batch.header().tenant());
             awaitLatch(first);
             return new Accepted(1, 0, 0, "");
         });
-        ClientStream stream = streamOf(started(config(server, 1000, Duration.ofSeconds(20))));
+        IngestClientStream stream = streamOf(started(config(server, 1000, Duration.ofSeconds(20))));
         List<Thread> senders = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
             String tenant = i < 19 ? "flood" : "other";
@@ -224,11 +224,11 @@ class BulkTest {
     @Test
     void anAnswerThatDoesNotComeEndsTheStreamForAllThatWait() throws Exception {
         CountDownLatch never = new CountDownLatch(1);
-        BulkServer server = serve(batch -> {
+        IngestServer server = serve(batch -> {
             awaitLatch(never);
             return new Accepted(1, 0, 0, "");
         });
-        BulkClient client = started(config(server, 1 << 20, Duration.ofMillis(300)));
+        IngestClient client = started(config(server, 1 << 20, Duration.ofMillis(300)));
 
         List<Future<Outcome>> answers = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
@@ -245,11 +245,11 @@ class BulkTest {
     @Test
     void aNodeThatHangsIsTriedWithOneBatchAtATime() throws Exception {
         CountDownLatch well = new CountDownLatch(1);
-        BulkServer server = serve(batch -> {
+        IngestServer server = serve(batch -> {
             awaitLatch(well);
             return new Accepted(1, 0, 0, "");
         });
-        BulkClient client = started(config(server, 1 << 20, Duration.ofSeconds(1)));
+        IngestClient client = started(config(server, 1 << 20, Duration.ofSeconds(1)));
         assertThat(client.consume(batch(1, 100))).isInstanceOf(Unavailable.class);
         await().until(() -> client.step() || client.connected());
 
@@ -274,13 +274,13 @@ class BulkTest {
     void aServerKilledInMidFlightLeavesNobodyWaitingAndIsFoundAgain() throws Exception {
         CountDownLatch arrived = new CountDownLatch(10);
         CountDownLatch never = new CountDownLatch(1);
-        BulkServer first = serve(batch -> {
+        IngestServer first = serve(batch -> {
             arrived.countDown();
             awaitLatch(never);
             return new Accepted(1, 0, 0, "");
         });
         int port = first.port();
-        BulkClient client = connect(port, TOKEN);
+        IngestClient client = connect(port, TOKEN);
         List<Future<Outcome>> answers = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
             answers.add(threads.submit(() -> client.consume(batch(1, 10_000))));
@@ -312,12 +312,12 @@ class BulkTest {
     void aServerThatDrainsAnswersWhatHasComeAndThenEndsTheStream() throws Exception {
         CountDownLatch arrived = new CountDownLatch(3);
         CountDownLatch release = new CountDownLatch(1);
-        BulkServer server = serve(batch -> {
+        IngestServer server = serve(batch -> {
             arrived.countDown();
             awaitLatch(release);
             return new Accepted(1, 0, 0, "");
         });
-        BulkClient client = connect(server.port(), TOKEN);
+        IngestClient client = connect(server.port(), TOKEN);
         List<Future<Outcome>> answers = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             answers.add(threads.submit(() -> client.consume(batch(1, 1000))));
@@ -338,13 +338,13 @@ class BulkTest {
     @Test
     void aStrangerIsRefusedBeforeAnyMessageIsRead() throws Exception {
         List<Batch> arrived = new ArrayList<>();
-        BulkServer server = serve(batch -> {
+        IngestServer server = serve(batch -> {
             arrived.add(batch);
             return new Accepted(1, 0, 0, "");
         });
 
         for (String token : List.of("", "wrong")) {
-            BulkClient client = client(server.port(), token);
+            IngestClient client = client(server.port(), token);
             assertThat(client.consume(batch(1, 100))).isInstanceOf(Unavailable.class);
             assertThat(client.connected()).isFalse();
             assertThat(telemetry.alarms().standing().values())
@@ -364,14 +364,14 @@ class BulkTest {
         AtomicReference<String> file = new AtomicReference<>("old");
         CountDownLatch arrived = new CountDownLatch(1);
         CountDownLatch release = new CountDownLatch(1);
-        BulkServer server = serve(0, token -> token.equals(valid.get()), batch -> {
+        IngestServer server = serve(0, token -> token.equals(valid.get()), batch -> {
             arrived.countDown();
             awaitLatch(release);
             return new Accepted(1, 0, 0, "");
         });
-        BulkClient client = client(server.port(), file::get);
+        IngestClient client = client(server.port(), file::get);
         await().until(() -> client.step() || client.connected());
-        BulkClient idle = client(server.port(), file::get);
+        IngestClient idle = client(server.port(), file::get);
         await().until(() -> idle.step() || idle.connected());
         Future<Outcome> answer = threads.submit(() -> client.consume(batch(1, 1000)));
         arrived.await();
@@ -398,7 +398,7 @@ class BulkTest {
 
     @Test
     void aMessageThatIsNoBatchIsRejectedInItsPlaceAndTheStreamGoesOn() throws Exception {
-        BulkServer server = serve(batch -> new Accepted(batch.header().rows(), 0, 0, ""));
+        IngestServer server = serve(batch -> new Accepted(batch.header().rows(), 0, 0, ""));
         byte[] good = AppendRequest.encode(batch(7, 100)).readAllBytes();
         byte[] cut = java.util.Arrays.copyOf(good, good.length / 2);
         RawClient raw = new RawClient(server.port(), TOKEN);
@@ -422,7 +422,7 @@ class BulkTest {
     /// This happens during an upgrade. Rows from a client or from Kafka must not be dropped then.
     @Test
     void aBatchOfAnotherReleaseMayComeAgainAndRaisesAnAlarmWhileItsGatewayIsThere() throws Exception {
-        BulkServer server = serve(batch -> new Accepted(batch.header().rows(), 0, 0, ""));
+        IngestServer server = serve(batch -> new Accepted(batch.header().rows(), 0, 0, ""));
         Batch batch = batch(7, 100);
         byte[] message = AppendRequest.encode(batch).readAllBytes();
         message[message.length - 100 - 2 - batch.header().encodedBytes()] = 9;
@@ -444,10 +444,10 @@ class BulkTest {
 
     @Test
     void aConsumerThatThrowsIsAnsweredAsUnavailable() throws Exception {
-        BulkServer server = serve(batch -> {
+        IngestServer server = serve(batch -> {
             throw new IllegalStateException("a mistake");
         });
-        BulkClient client = connect(server.port(), TOKEN);
+        IngestClient client = connect(server.port(), TOKEN);
 
         assertThat(client.consume(batch(1, 100))).isInstanceOf(Unavailable.class);
         assertThat(client.connected()).isTrue();
@@ -457,7 +457,7 @@ class BulkTest {
     void theServerReadsNoFurtherWhileItsBudgetIsSpent() throws Exception {
         ConcurrentLinkedQueue<Batch> arrived = new ConcurrentLinkedQueue<>();
         CountDownLatch release = new CountDownLatch(1);
-        BulkServer server = new BulkServer(
+        IngestServer server = new IngestServer(
                 new HostPort("127.0.0.1", 0), Optional.empty(), 100_000,
                 NODE,
                 KEY,
@@ -472,12 +472,12 @@ class BulkTest {
                 threads);
         server.start();
         open.add(server);
-        BulkClient client = connect(server.port(), TOKEN);
-        BulkClient other = connect(server.port(), TOKEN);
+        IngestClient client = connect(server.port(), TOKEN);
+        IngestClient other = connect(server.port(), TOKEN);
 
         List<Future<Outcome>> answers = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
-            BulkClient sender = i % 2 == 0 ? client : other;
+            IngestClient sender = i % 2 == 0 ? client : other;
             answers.add(threads.submit(() -> sender.consume(batch(1, 40_000))));
         }
         await().until(() -> telemetry.metrics().bulkQueuedBytes.get() >= 100_000);
@@ -492,10 +492,10 @@ class BulkTest {
 
     @Test
     void batchesAreUnavailableAndReconnectsBackOffWhileTheServerIsDown() throws Exception {
-        BulkServer gone = serve(batch -> new Accepted(1, 0, 0, ""));
+        IngestServer gone = serve(batch -> new Accepted(1, 0, 0, ""));
         int port = gone.port();
         gone.close();
-        BulkClient client = client(port, TOKEN);
+        IngestClient client = client(port, TOKEN);
 
         for (int i = 0; i < 100; i++) {
             assertThat(client.consume(batch(1, 100))).isInstanceOf(Unavailable.class);
@@ -507,10 +507,10 @@ class BulkTest {
 
     @Test
     void aNodeThatCannotBeReachedIsFailingUntilItIsConnectedAgain() throws Exception {
-        BulkServer gone = serve(batch -> new Accepted(1, 0, 0, ""));
+        IngestServer gone = serve(batch -> new Accepted(1, 0, 0, ""));
         int port = gone.port();
         gone.close();
-        BulkClient client = client(port, TOKEN);
+        IngestClient client = client(port, TOKEN);
         assertThat(client.isFailing()).isFalse();
 
         await().until(() -> client.step() || client.isFailing());
@@ -526,11 +526,11 @@ class BulkTest {
     @Test
     void oneAnswerThatDoesNotComeIsNoFailingNode() throws Exception {
         CountDownLatch never = new CountDownLatch(1);
-        BulkServer server = serve(batch -> {
+        IngestServer server = serve(batch -> {
             awaitLatch(never);
             return new Accepted(1, 0, 0, "");
         });
-        BulkClient client = started(config(server, 1 << 20, Duration.ofSeconds(1)));
+        IngestClient client = started(config(server, 1 << 20, Duration.ofSeconds(1)));
         List<Future<Outcome>> answers = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
             answers.add(threads.submit(() -> client.consume(batch(1, 100))));
@@ -547,12 +547,12 @@ class BulkTest {
     void batchesDoNotWaitForANodeThatIsGivenUp() throws Exception {
         CountDownLatch arrived = new CountDownLatch(1);
         CountDownLatch never = new CountDownLatch(1);
-        BulkServer server = serve(batch -> {
+        IngestServer server = serve(batch -> {
             arrived.countDown();
             awaitLatch(never);
             return new Accepted(1, 0, 0, "");
         });
-        BulkClient client = started(config(server, 1 << 20, Duration.ofMinutes(5)));
+        IngestClient client = started(config(server, 1 << 20, Duration.ofMinutes(5)));
         Future<Outcome> answer = threads.submit(() -> client.consume(batch(1, 100)));
         arrived.await();
 
@@ -564,8 +564,8 @@ class BulkTest {
 
     @Test
     void anotherNodeAtTheAddressGetsNoBatch() throws Exception {
-        BulkServer server = serve(batch -> new Accepted(1, 0, 0, ""));
-        BulkClient client = open(BulkClientConfig.of(
+        IngestServer server = serve(batch -> new Accepted(1, 0, 0, ""));
+        IngestClient client = open(IngestClientConfig.of(
                 "127.0.0.1", server.port(), () -> TOKEN, Optional.empty(), Optional.of(new NodeId("n2"))));
 
         assertThat(client.consume(batch(1, 100)))
@@ -573,28 +573,28 @@ class BulkTest {
                         .contains("127.0.0.1:" + server.port() + " is ingest node n1 and not n2"));
     }
 
-    private BulkServer serve(BatchConsumer consumer) throws Exception {
+    private IngestServer serve(BatchConsumer consumer) throws Exception {
         return serve(0, TOKEN::equals, consumer);
     }
 
-    private BulkServer serve(int port, java.util.function.Predicate<String> token, BatchConsumer consumer)
+    private IngestServer serve(int port, java.util.function.Predicate<String> token, BatchConsumer consumer)
             throws Exception {
-        BulkServer server = new BulkServer(
-                new HostPort("127.0.0.1", port), Optional.empty(), BulkServer.MAX_QUEUED_BYTES,
+        IngestServer server = new IngestServer(
+                new HostPort("127.0.0.1", port), Optional.empty(), IngestServer.MAX_QUEUED_BYTES,
                 NODE, KEY, consumer, _ -> DuplicateLookup.NO_ANSWER, token,
                 telemetry, threads);
         open.add(server);
         return server.start();
     }
 
-    private BulkClient connect(int port, String token) throws InterruptedException {
-        BulkClient client = client(port, token);
+    private IngestClient connect(int port, String token) throws InterruptedException {
+        IngestClient client = client(port, token);
         await().until(() -> client.step() || client.connected());
         return client;
     }
 
-    private static BulkClientConfig config(BulkServer server, long maxBytesInFlight, Duration answerTimeout) {
-        return new BulkClientConfig(
+    private static IngestClientConfig config(IngestServer server, long maxBytesInFlight, Duration answerTimeout) {
+        return new IngestClientConfig(
                 "127.0.0.1",
                 server.port(),
                 () -> TOKEN,
@@ -605,35 +605,35 @@ class BulkTest {
                 new Backoff(Duration.ofMillis(10), Duration.ofMillis(50)), Optional.empty(), Optional.empty());
     }
 
-    private BulkClient client(int port, String token) {
+    private IngestClient client(int port, String token) {
         return client(port, () -> token);
     }
 
-    private BulkClient client(int port, Supplier<String> token) {
-        return open(new BulkClientConfig(
+    private IngestClient client(int port, Supplier<String> token) {
+        return open(new IngestClientConfig(
                 "127.0.0.1",
                 port,
                 token,
-                BulkClientConfig.DEFAULT_MAX_BYTES_IN_FLIGHT,
-                BulkClientConfig.DEFAULT_ANSWER_TIMEOUT,
-                BulkClientConfig.DEFAULT_CONNECT_TIMEOUT,
+                IngestClientConfig.DEFAULT_MAX_BYTES_IN_FLIGHT,
+                IngestClientConfig.DEFAULT_ANSWER_TIMEOUT,
+                IngestClientConfig.DEFAULT_CONNECT_TIMEOUT,
                 HungNodeDetector.HELLO_TIMEOUT,
                 new Backoff(Duration.ofMillis(20), Duration.ofMillis(100)), Optional.empty(), Optional.empty()));
     }
 
-    private BulkClient started(BulkClientConfig config) throws InterruptedException {
-        BulkClient client = open(config);
+    private IngestClient started(IngestClientConfig config) throws InterruptedException {
+        IngestClient client = open(config);
         await().until(() -> client.step() || client.connected());
         return client;
     }
 
-    private BulkClient open(BulkClientConfig config) {
-        BulkClient client = new BulkClient(config, CLOCKS, telemetry, threads, new Random(1));
+    private IngestClient open(IngestClientConfig config) {
+        IngestClient client = new IngestClient(config, CLOCKS, telemetry, threads, new Random(1));
         open.add(client);
         return client;
     }
 
-    private static ClientStream streamOf(BulkClient client) {
+    private static IngestClientStream streamOf(IngestClient client) {
         return java.util.Objects.requireNonNull(client.liveStream());
     }
 
@@ -671,9 +671,9 @@ class BulkTest {
                     .executor(threads)
                     .build();
             open.add(channel::shutdownNow);
-            call = channel.newCall(BulkMethod.SERVER, CallOptions.DEFAULT);
+            call = channel.newCall(IngestGrpcMethods.SERVER, CallOptions.DEFAULT);
             Metadata headers = new Metadata();
-            headers.put(BulkMethod.AUTHORIZATION, BulkMethod.BEARER + token);
+            headers.put(IngestGrpcMethods.AUTHORIZATION, IngestGrpcMethods.BEARER + token);
             call.start(this, headers);
             call.request(100);
         }

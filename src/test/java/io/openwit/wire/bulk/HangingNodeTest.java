@@ -62,13 +62,13 @@ class HangingNodeTest {
     private final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
     private final CountDownLatch arrived = new CountDownLatch(1);
     private final CountDownLatch written = new CountDownLatch(1);
-    private BulkServer server;
+    private IngestServer server;
     private CutProxy network;
-    private BulkClient client;
+    private IngestClient client;
 
     @BeforeEach
     void serve() throws Exception {
-        server = new BulkServer(new HostPort("127.0.0.1", 0), Optional.empty(), BulkServer.MAX_QUEUED_BYTES,
+        server = new IngestServer(new HostPort("127.0.0.1", 0), Optional.empty(), IngestServer.MAX_QUEUED_BYTES,
                 NODE, new FingerprintKey(1, 2), _ -> {
                     arrived.countDown();
                     try {
@@ -82,14 +82,14 @@ class HangingNodeTest {
     }
 
     private void connect(Duration helloTimeout) {
-        BulkClientConfig config = new BulkClientConfig(
+        IngestClientConfig config = new IngestClientConfig(
                 "127.0.0.1", network.port(), () -> "", 1 << 20, LIMIT, Duration.ofSeconds(2),
                 helloTimeout,
-                new Backoff(BulkClientConfig.DEFAULT_MIN_BACKOFF, BulkClientConfig.DEFAULT_MAX_BACKOFF),
+                new Backoff(IngestClientConfig.DEFAULT_MIN_BACKOFF, IngestClientConfig.DEFAULT_MAX_BACKOFF),
                 Optional.empty(), Optional.of(NODE));
-        client = new BulkClient(config, clocks, telemetry, threads, new Random(1));
+        client = new IngestClient(config, clocks, telemetry, threads, new Random(1));
         await().atMost(LIMIT).until(() -> {
-            passedNanos.addAndGet(BulkClientConfig.DEFAULT_MAX_BACKOFF.toNanos());
+            passedNanos.addAndGet(IngestClientConfig.DEFAULT_MAX_BACKOFF.toNanos());
             return client.step();
         });
     }
@@ -122,7 +122,7 @@ class HangingNodeTest {
         timeUntilFailing();
         assertThat(telemetry.alarms().standing()).isEmpty();
 
-        passedNanos.addAndGet(BulkClient.GOODBYE.toNanos());
+        passedNanos.addAndGet(IngestClient.GOODBYE.toNanos());
         client.step();
         assertThat(telemetry.alarms().standing())
                 .containsOnlyKeys("ingest-node-unreachable:127.0.0.1:" + network.port());
@@ -134,8 +134,9 @@ class HangingNodeTest {
             client.close();
             return "";
         };
-        client = new BulkClient(
-                BulkClientConfig.of("127.0.0.1", network.port(), closesMeanwhile, Optional.empty(), Optional.of(NODE)),
+        client = new IngestClient(
+                IngestClientConfig.of("127.0.0.1", network.port(), closesMeanwhile, Optional.empty(),
+                        Optional.of(NODE)),
                 clocks, telemetry, threads, new Random(1));
 
         assertThat(client.step()).isFalse();
@@ -155,7 +156,7 @@ class HangingNodeTest {
 
         network.endConnections();
         await().atMost(LIMIT).until(() -> {
-            passedNanos.addAndGet(NodeHealth.FIRST_PAUSE.toNanos());
+            passedNanos.addAndGet(IngestNodeHealth.FIRST_PAUSE.toNanos());
             client.step();
             return !client.isFailing();
         });

@@ -2,12 +2,12 @@ package io.openwit.wire.bulk;
 
 import io.openwit.base.model.Clocks;
 
-/// The real [NodeHealth], for a simulated connection in another package.
+/// The real [IngestNodeHealth], for a simulated connection in another package.
 public final class ObservedHealth {
-    private final NodeHealth health;
+    private final IngestNodeHealth health;
 
     public ObservedHealth(Clocks clocks) {
-        health = new NodeHealth(clocks);
+        health = new IngestNodeHealth(clocks);
     }
 
     public void failed() {

@@ -67,7 +67,7 @@ class QuestionsTest {
     @Test
     void eachQuestionGetsItsOwnAnswerAlsoIfALaterOneIsReadyFirst() throws Exception {
         CompletableFuture<Optional<RowMask>> first = new CompletableFuture<>();
-        BulkClient client = connect(serve(header -> switch (header.rows()) {
+        IngestClient client = connect(serve(header -> switch (header.rows()) {
             case 1 -> first;
             case 2 -> DuplicateLookup.NO_ANSWER;
             case 3 -> answer(RowMask.NONE);
@@ -86,7 +86,7 @@ class QuestionsTest {
 
     @Test
     void maskTravelsWithItsBatch() throws Exception {
-        BulkClient client = connect(serve(_ -> DuplicateLookup.NO_ANSWER).port());
+        IngestClient client = connect(serve(_ -> DuplicateLookup.NO_ANSWER).port());
         Batch batch = batch(70);
 
         client.consume(new Batch(batch.header(), batch.rows(), row(69)));
@@ -106,7 +106,7 @@ class QuestionsTest {
 
     @Test
     void answerThatReachesBeyondTheBatchIsNoneAndTheNextQuestionHasANewStream() throws Exception {
-        BulkClient client = connect(serve(_ -> answer(row(3))).port());
+        IngestClient client = connect(serve(_ -> answer(row(3))).port());
 
         assertThat(get(client.recognise(batch(3).header()))).isEmpty();
         assertThat(get(client.recognise(batch(4).header()))).contains(row(3));
@@ -115,7 +115,7 @@ class QuestionsTest {
     @Test
     void questionWithoutTheTokenIsNotRead() throws Exception {
         AtomicInteger read = new AtomicInteger();
-        BulkServer server = serve(_ -> {
+        IngestServer server = serve(_ -> {
             read.incrementAndGet();
             return answer(row(0));
         });
@@ -130,8 +130,8 @@ class QuestionsTest {
 
     @Test
     void openQuestionsAreLimitedHoldUpNoBatchAndEndWithTheNode() throws Exception {
-        BulkServer server = serve(_ -> new CompletableFuture<>());
-        BulkClient client = connect(server.port());
+        IngestServer server = serve(_ -> new CompletableFuture<>());
+        IngestClient client = connect(server.port());
         BatchHeader header = batch(20_000).header();
         List<Future<Optional<RowMask>>> open = new ArrayList<>();
         for (int i = 0; i < DuplicateLookupStream.MAX_OPEN_BYTES / header.encodedBytes(); i++) {
@@ -150,13 +150,13 @@ class QuestionsTest {
     void nodeOfAnEarlierReleaseIsAskedOnceForEachConnection() throws Exception {
         AtomicInteger streams = new AtomicInteger();
         Server earlier = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
-                .addService(ServerServiceDefinition.builder(BulkMethod.SERVICE)
-                        .addMethod(BulkMethod.SERVER, (call, _) -> {
+                .addService(ServerServiceDefinition.builder(IngestGrpcMethods.SERVICE)
+                        .addMethod(IngestGrpcMethods.SERVER, (call, _) -> {
                             call.sendHeaders(new Metadata());
                             call.sendMessage(new Hello(NODE, KEY));
                             return new ServerCall.Listener<byte[]>() {};
                         })
-                        .addMethod(BulkMethod.LOOKUPS_SERVER, (call, _) -> {
+                        .addMethod(IngestGrpcMethods.LOOKUPS_SERVER, (call, _) -> {
                             streams.incrementAndGet();
                             call.close(Status.UNIMPLEMENTED, new Metadata());
                             return new ServerCall.Listener<byte[]>() {};
@@ -165,7 +165,7 @@ class QuestionsTest {
                 .build()
                 .start();
         closing.add(earlier::shutdownNow);
-        BulkClient client = connect(earlier.getPort());
+        IngestClient client = connect(earlier.getPort());
 
         assertThat(get(client.recognise(batch(1).header()))).isEmpty();
         assertThat(get(client.recognise(batch(1).header()))).isEmpty();
@@ -180,22 +180,23 @@ class QuestionsTest {
         assertThat(streams).hasValue(2);
     }
 
-    private BulkServer serve(DuplicateLookup duplicateLookup) throws IOException {
-        BulkServer server = new BulkServer(new HostPort("127.0.0.1", 0), Optional.empty(), BulkServer.MAX_QUEUED_BYTES,
-                NODE, KEY, batch -> {
-                    lastMask = batch.storedElsewhere();
-                    return new Accepted(batch.header().rows(), 0, 0, "");
-                }, duplicateLookup, TOKEN::equals, telemetry, threads);
+    private IngestServer serve(DuplicateLookup duplicateLookup) throws IOException {
+        IngestServer server =
+                new IngestServer(new HostPort("127.0.0.1", 0), Optional.empty(), IngestServer.MAX_QUEUED_BYTES,
+                        NODE, KEY, batch -> {
+                            lastMask = batch.storedElsewhere();
+                            return new Accepted(batch.header().rows(), 0, 0, "");
+                        }, duplicateLookup, TOKEN::equals, telemetry, threads);
         closing.add(server::close);
         return server.start();
     }
 
-    private BulkClient connect(int port) {
-        BulkClientConfig config = new BulkClientConfig(
+    private IngestClient connect(int port) {
+        IngestClientConfig config = new IngestClientConfig(
                 "127.0.0.1", port, () -> TOKEN, 1 << 20, LIMIT, LIMIT, HungNodeDetector.HELLO_TIMEOUT,
                 new Backoff(Duration.ofMillis(10), Duration.ofMillis(50)),
                 Optional.empty(), Optional.of(NODE));
-        BulkClient client = new BulkClient(config, clocks, telemetry, threads, new Random(1));
+        IngestClient client = new IngestClient(config, clocks, telemetry, threads, new Random(1));
         closing.add(client::close);
         assertThat(client.step()).isTrue();
         return client;

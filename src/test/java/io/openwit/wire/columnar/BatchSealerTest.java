@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.wire.columnar.bytes.Ints;
-import io.openwit.wire.columnar.bytes.Longs;
+import io.openwit.wire.columnar.bytes.IntArrayList;
+import io.openwit.wire.columnar.bytes.LongArrayList;
 import io.openwit.wire.columnar.codec.Lz4Frame;
 import java.nio.ByteBuffer;
 import java.util.SplittableRandom;
@@ -56,8 +56,8 @@ class BatchSealerTest {
     void numbersComeBackWhetherOrNotTheyRepeat() {
         for (int i = 0; i < 2_000; i++) {
             int[] pattern = random.ints(1 + random.nextInt(random.nextBoolean() ? 3 : 150), 0, 1_000).toArray();
-            Ints ints = new Ints(16);
-            Longs longs = new Longs(16);
+            IntArrayList ints = new IntArrayList(16);
+            LongArrayList longs = new LongArrayList(16);
             int count = 1 + random.nextInt(random.nextBoolean() ? 40 : 800);
             int odd = random.nextBoolean() ? count - 1 : random.nextInt(2 * count);
             ByteBuffer intBytes = ByteBuffer.allocate(count * Integer.BYTES).order(LITTLE_ENDIAN);

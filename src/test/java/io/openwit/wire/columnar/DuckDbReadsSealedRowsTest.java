@@ -62,7 +62,7 @@ class DuckDbReadsSealedRowsTest {
 
     @Test
     void attributesAreFoundByTheirKeys() throws Exception {
-        LogColumns columns = (LogColumns) Columns.of(Signal.LOGS);
+        LogColumns columns = (LogColumns) BatchColumns.of(Signal.LOGS);
         columns.reset(new TenantId("acme"));
         columns.beginPart();
         for (int row = 0; row < 3; row++) {

@@ -17,7 +17,7 @@ public final class GivenRows {
     /// Appends a row. The columns append the tenant themselves.
     ///
     /// @param time time of the row, for the batch's header
-    public static void append(Columns columns, Map<?, ?> row, long time) {
+    public static void append(BatchColumns columns, Map<?, ?> row, long time) {
         for (StructColumn.Named named : columns.columns) {
             if (!named.name().equals("tenant")) {
                 append(named.column(), row.get(named.name()));

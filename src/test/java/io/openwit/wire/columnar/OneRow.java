@@ -5,7 +5,7 @@ public final class OneRow {
     private OneRow() {}
 
     public static void end(
-            Columns columns, long high, long low, boolean matchesAlone, long time, int bytes, int entries) {
+            BatchColumns columns, long high, long low, boolean matchesAlone, long time, int bytes, int entries) {
         RowBlock block = new RowBlock(1);
         block.add(high, low, matchesAlone, time, bytes, entries);
         columns.endRows(block);

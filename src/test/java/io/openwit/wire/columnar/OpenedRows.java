@@ -47,7 +47,7 @@ public final class OpenedRows {
     public static List<Map<String, @Nullable Object>> loaded(Signal signal, ArrowReader reader) throws IOException {
         List<Map<String, @Nullable Object>> opened = new ArrayList<>();
         List<FieldVector> vectors = reader.getVectorSchemaRoot().getFieldVectors();
-        List<Field> fields = Schemas.of(signal).getFields();
+        List<Field> fields = ArrowSchemas.of(signal).getFields();
         for (int row = 0; row < reader.getVectorSchemaRoot().getRowCount(); row++) {
             Map<String, @Nullable Object> values = new LinkedHashMap<>();
             for (int i = 0; i < vectors.size(); i++) {

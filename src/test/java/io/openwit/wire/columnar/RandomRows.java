@@ -17,21 +17,21 @@ public final class RandomRows {
         random = new Random(seed);
     }
 
-    public static Columns of(Signal signal, int rows, long seed) {
-        Columns columns = Columns.of(signal);
+    public static BatchColumns of(Signal signal, int rows, long seed) {
+        BatchColumns columns = BatchColumns.of(signal);
         columns.reset(new TenantId("t1"));
         append(columns, rows, seed);
         return columns;
     }
 
     /// Appends one part.
-    static void append(Columns columns, int rows, long seed) {
+    static void append(BatchColumns columns, int rows, long seed) {
         columns.beginPart();
         appendRows(columns, rows, seed);
         columns.endPart();
     }
 
-    static void appendRows(Columns columns, int rows, long seed) {
+    static void appendRows(BatchColumns columns, int rows, long seed) {
         RandomRows source = new RandomRows(seed);
         for (int row = 0; row < rows; row++) {
             source.fill(columns);
@@ -41,7 +41,7 @@ public final class RandomRows {
     }
 
     /// Adds a value to each column except the tenant, which the columns append themselves.
-    void fill(Columns columns) {
+    void fill(BatchColumns columns) {
         for (StructColumn.Named named : columns.columns) {
             if (!named.name().equals("tenant")) {
                 fill(named.column(), named.nullable());
@@ -49,7 +49,7 @@ public final class RandomRows {
         }
     }
 
-    static void fillOne(Columns columns, long seed) {
+    static void fillOne(BatchColumns columns, long seed) {
         new RandomRows(seed).fill(columns);
     }
 

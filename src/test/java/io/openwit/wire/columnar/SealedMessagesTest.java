@@ -46,7 +46,7 @@ class SealedMessagesTest {
         }
         assertThat(bytes).isEqualTo(rows.remaining());
         assertThat(records).isEqualTo(1);
-        assertThat(id).isEqualTo(Columns.of(signal).dictionaries.size());
+        assertThat(id).isEqualTo(BatchColumns.of(signal).dictionaries.size());
     }
 
     @Test
@@ -54,7 +54,7 @@ class SealedMessagesTest {
         byte[] rows = BatchCopy.bytes(RandomRows.of(Signal.LOGS, 20, 1).seal(new BatchSealer()).rows());
 
         assertThatThrownBy(() -> SealedMessages.of(ByteBuffer.allocate(0))).isInstanceOf(MalformedBatchException.class);
-        assertThatThrownBy(() -> SealedMessages.of(ByteBuffer.wrap(Schemas.schemaMessage(Signal.LOGS))))
+        assertThatThrownBy(() -> SealedMessages.of(ByteBuffer.wrap(ArrowSchemas.schemaMessage(Signal.LOGS))))
                 .isInstanceOf(MalformedBatchException.class);
         for (int length = 1; length < rows.length; length += 37) {
             ByteBuffer cut = ByteBuffer.wrap(Arrays.copyOf(rows, length));
@@ -70,7 +70,7 @@ class SealedMessagesTest {
     @Test
     void batchesBehindOneSchemaMessageAreAStreamWhoseDictionariesAreReplaced() throws Exception {
         ByteArrayOutputStream stream = new ByteArrayOutputStream();
-        stream.writeBytes(Schemas.schemaMessage(Signal.METRICS));
+        stream.writeBytes(ArrowSchemas.schemaMessage(Signal.METRICS));
         for (int batch = 0; batch < 5; batch++) {
             stream.writeBytes(
                     BatchCopy.bytes(RandomRows.of(Signal.METRICS, 10 + batch, batch).seal(new BatchSealer()).rows()));
@@ -80,7 +80,7 @@ class SealedMessagesTest {
         try (BufferAllocator allocator = new RootAllocator();
                 ArrowStreamReader reader =
                         new ArrowStreamReader(new ByteArrayInputStream(stream.toByteArray()), allocator)) {
-            assertThat(Schemas.signalOf(reader.getVectorSchemaRoot().getSchema())).isEqualTo(Signal.METRICS);
+            assertThat(ArrowSchemas.signalOf(reader.getVectorSchemaRoot().getSchema())).isEqualTo(Signal.METRICS);
             for (int batch = 0; batch < 5; batch++) {
                 assertThat(reader.loadNextBatch()).isTrue();
                 assertThat(reader.getVectorSchemaRoot().getRowCount()).isEqualTo(10 + batch);
@@ -96,12 +96,12 @@ class SealedMessagesTest {
 
     @Test
     void aSchemaOfAnotherVersionIsRefusedByName() {
-        Schema later = new Schema(List.of(), Map.of(Schemas.VERSION_KEY, "logs.v9"));
+        Schema later = new Schema(List.of(), Map.of(ArrowSchemas.VERSION_KEY, "logs.v9"));
 
-        assertThatThrownBy(() -> Schemas.signalOf(later))
+        assertThatThrownBy(() -> ArrowSchemas.signalOf(later))
                 .isInstanceOf(MalformedBatchException.class)
                 .hasMessageContaining("logs.v9");
-        assertThatThrownBy(() -> Schemas.signalOf(new Schema(List.of())))
+        assertThatThrownBy(() -> ArrowSchemas.signalOf(new Schema(List.of())))
                 .isInstanceOf(MalformedBatchException.class)
                 .hasMessageContaining("openwit.schema");
     }
@@ -109,7 +109,7 @@ class SealedMessagesTest {
     @ParameterizedTest
     @EnumSource
     void everySchemaBeginsWithTheTenant(Signal signal) {
-        assertThat(Schemas.of(signal).getFields().getFirst().getName()).isEqualTo("tenant");
-        assertThat(Schemas.of(signal).getCustomMetadata()).containsEntry("openwit.schema", signal.label() + ".v1");
+        assertThat(ArrowSchemas.of(signal).getFields().getFirst().getName()).isEqualTo("tenant");
+        assertThat(ArrowSchemas.of(signal).getCustomMetadata()).containsEntry("openwit.schema", signal.label() + ".v1");
     }
 }

@@ -30,7 +30,7 @@ class FlightMessageTest {
 
     private final List<byte[]> written = new ArrayList<>();
     private final SplitMessages split = new SplitMessages();
-    private final JoinedMessages joined = new JoinedMessages(piece -> written.addAll(split.add(piece)));
+    private final GrpcMessageCoalescer joined = new GrpcMessageCoalescer(piece -> written.addAll(split.add(piece)));
     private final FlightWriter writer = new FlightWriter(joined);
 
     @Test

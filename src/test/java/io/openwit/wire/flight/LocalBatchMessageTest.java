@@ -13,9 +13,9 @@ import org.junit.jupiter.api.Test;
 
 class LocalBatchMessageTest {
     private static final LocalBatchMessage BATCH = new LocalBatchMessage(
-            new BatchMetadata(
+            new FlightBatchMetadata(
                     BatchId.parse("n1-5e0f93aa-3-8192"), new TenantId("acme"), Signal.LOGS, 1, Optional.empty(),
-                    BatchMetadata.REPLAY, Optional.empty(), Optional.empty(), Optional.empty()),
+                    FlightBatchMetadata.REPLAY, Optional.empty(), Optional.empty(), Optional.empty()),
             ByteBuffer.allocate(100),
             true);
 

@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Finds the messages in the pieces of [JoinedMessages], as a connection and its server do.
+/// Finds the messages in the pieces of [GrpcMessageCoalescer], as a connection and its server do.
 public final class SplitMessages {
     private static final int PREFIX_BYTES = 5;
 
@@ -18,7 +18,7 @@ public final class SplitMessages {
     /// Takes the next piece, and returns the messages that end in it.
     public List<byte[]> add(InputStream piece) {
         try (piece) {
-            assertThat(piece.available()).isLessThanOrEqualTo(JoinedMessages.MAX_PIECE_BYTES);
+            assertThat(piece.available()).isLessThanOrEqualTo(GrpcMessageCoalescer.MAX_PIECE_BYTES);
             assertThat(piece.read()).as("the mark").isZero();
             unread = ByteBuffer.allocate(unread.remaining() + piece.available())
                     .put(unread)

@@ -7,8 +7,8 @@ import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.openwit.wire.encoding.ByteSink;
-import io.openwit.wire.otlp.answer.ReadResult;
-import io.openwit.wire.otlp.json.TextStart;
+import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.json.TextFormatDetector;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.HexFormat;
@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Tests lines as container runtimes, shippers and clouds wrap them. The JSON here has `'` for `"`.
 class WrappedLinesTest {
     private final NdjsonTranscoder transcoder = new NdjsonTranscoder();
-    private final ReadResult result = new ReadResult();
+    private final RequestReadResult result = new RequestReadResult();
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
@@ -139,7 +139,7 @@ class WrappedLinesTest {
                 "2026-03-01T10:00:02Z|17|inner|" + shared + " id=2",
                 "-|0|after|");
         byte[] single = envelope.replace('\'', '"').getBytes(UTF_8);
-        assertThat(TextStart.content(single, 0, single.length)).isEqualTo(TextStart.Content.ONE_LINE);
+        assertThat(TextFormatDetector.content(single, 0, single.length)).isEqualTo(TextFormatDetector.Content.ONE_LINE);
     }
 
     @Test

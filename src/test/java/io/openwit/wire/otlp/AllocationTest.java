@@ -7,11 +7,11 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.cli.load.OtlpGenerator;
 import io.openwit.guards.Effort;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.otlp.answer.RequestReadResult;
 import io.openwit.wire.rules.ReaderLimits;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -32,7 +32,7 @@ class AllocationTest {
     private static final int WARM_UP_BATCHES = 25;
 
     private final OtlpReader reader = new OtlpReader(ReaderLimits.DEFAULT, Reading.KEY);
-    private final ReadResult result = new ReadResult();
+    private final RequestReadResult result = new RequestReadResult();
     private final BatchSealer sealer = new BatchSealer();
 
     /// The reader relies on the escape analysis of C2, and the JVM of a build's tests has only C1. With `-Xbatch` a
@@ -80,8 +80,8 @@ class AllocationTest {
 
     private double bytesPerRow(Signal signal, int batches, boolean seal) throws MalformedRequestException {
         byte[][] requests = requests(signal);
-        Columns columns = Columns.of(signal);
-        PartTarget target = new OneBatch(columns);
+        BatchColumns columns = BatchColumns.of(signal);
+        ColumnsProvider target = new OneBatch(columns);
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         long allocated = 0;
         long sealed = 0;

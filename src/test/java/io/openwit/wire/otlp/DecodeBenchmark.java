@@ -8,11 +8,11 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.cli.load.OtlpGenerator;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.otlp.answer.RequestReadResult;
 import io.openwit.wire.rules.ReaderLimits;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -48,12 +48,12 @@ public class DecodeBenchmark {
 
     private final byte[][] requests = new byte[REQUESTS][];
     private final OtlpReader reader = new OtlpReader(ReaderLimits.DEFAULT, Reading.KEY);
-    private final ReadResult result = new ReadResult();
+    private final RequestReadResult result = new RequestReadResult();
     private final BatchSealer sealer = new BatchSealer();
     private final byte[] body = new byte[1 << 20];
-    private Columns columns = Columns.of(Signal.LOGS);
-    private Columns full = columns;
-    private PartTarget target = new OneBatch(columns);
+    private BatchColumns columns = BatchColumns.of(Signal.LOGS);
+    private BatchColumns full = columns;
+    private ColumnsProvider target = new OneBatch(columns);
     private int next;
 
     @Setup
@@ -79,7 +79,7 @@ public class DecodeBenchmark {
     }
 
     private void open() {
-        columns = Columns.of(signal);
+        columns = BatchColumns.of(signal);
         target = new OneBatch(columns);
         next = 0;
     }
@@ -87,7 +87,7 @@ public class DecodeBenchmark {
     /// Includes the copy of a request from network buffers into contiguous memory.
     @Benchmark
     @OperationsPerInvocation(ROWS)
-    public Columns decode() throws MalformedRequestException {
+    public BatchColumns decode() throws MalformedRequestException {
         if (next % REQUESTS == 0) {
             columns.reset(TenantId.DEFAULT);
         }

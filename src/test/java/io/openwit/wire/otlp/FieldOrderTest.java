@@ -137,7 +137,7 @@ class FieldOrderTest {
         byte[] body = new byte[Reading.OFFSET + request.length + Bytes.SLACK];
         System.arraycopy(request, 0, body, Reading.OFFSET, request.length);
 
-        byte[] letter = new RejectedRows(ReaderLimits.DEFAULT)
+        byte[] letter = new RejectedRowCopier(ReaderLimits.DEFAULT)
                 .request(Signal.METRICS, body, Reading.OFFSET, request.length, reading.result, 1 << 20);
 
         assertThat(ExportMetricsServiceRequest.parseFrom(letter).getResourceMetrics(0).getScopeMetrics(0).getMetrics(0))

@@ -38,13 +38,13 @@ import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.Columns;
-import io.openwit.wire.columnar.RowOrdinals;
+import io.openwit.wire.columnar.EqualRowNumbering;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.otlp.answer.ReadResult;
-import io.openwit.wire.otlp.answer.RequestTimes.Precision;
+import io.openwit.wire.otlp.answer.RequestReadResult;
+import io.openwit.wire.otlp.answer.RequestTimePrecision.Precision;
 import io.openwit.wire.rules.ReaderLimits;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -67,13 +67,14 @@ class FingerprintsTest {
 
     private static BatchHeader header(byte[] request, String tenant, FingerprintKey key, long nameLow)
             throws MalformedRequestException {
-        Columns columns = Columns.of(Signal.LOGS);
+        BatchColumns columns = BatchColumns.of(Signal.LOGS);
         columns.reset(new TenantId(tenant));
         columns.beginPart();
         byte[] body = Arrays.copyOf(request, request.length + Bytes.SLACK);
         new OtlpReader(ReaderLimits.DEFAULT, key)
-                .read(Signal.LOGS, body, 0, request.length, Reading.ARRIVAL, new OneBatch(columns), new ReadResult());
-        RowOrdinals ordinals = new RowOrdinals();
+                .read(Signal.LOGS, body, 0, request.length, Reading.ARRIVAL, new OneBatch(columns),
+                        new RequestReadResult());
+        EqualRowNumbering ordinals = new EqualRowNumbering();
         ordinals.open(columns.rows());
         columns.closePart(ordinals);
         columns.keepSection(columns.content(0, columns.rows()), 0, nameLow);

@@ -9,7 +9,7 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.read.SealedRows;
 import io.openwit.wire.encoding.ByteSink;
@@ -54,7 +54,7 @@ class GoldenBatchTest {
     @ParameterizedTest
     @EnumSource
     void theSchemaMessageIsWhatItWas(Signal signal) throws Exception {
-        assertThat(Schemas.schemaMessage(signal)).isEqualTo(golden(signal.schema(), ".schema"));
+        assertThat(ArrowSchemas.schemaMessage(signal)).isEqualTo(golden(signal.schema(), ".schema"));
     }
 
     @ParameterizedTest
@@ -79,11 +79,11 @@ class GoldenBatchTest {
     void theBatchMeansTheSameWhenAnExporterSendsIt(Signal signal) throws Exception {
         Batch batch = goldenBatch(signal);
         ByteBuffer rows = batch.rows();
-        byte[] schema = Schemas.schemaMessage(signal);
-        byte[] stream = ByteBuffer.allocate(schema.length + rows.remaining() + Schemas.endMark().length)
+        byte[] schema = ArrowSchemas.schemaMessage(signal);
+        byte[] stream = ByteBuffer.allocate(schema.length + rows.remaining() + ArrowSchemas.endMark().length)
                 .put(schema)
                 .put(rows)
-                .put(Schemas.endMark())
+                .put(ArrowSchemas.endMark())
                 .array();
         ByteSink otlp = new ByteSink(1 << 20);
         ByteSink json = new ByteSink(1 << 20);

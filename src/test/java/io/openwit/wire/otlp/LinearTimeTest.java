@@ -17,7 +17,7 @@ import io.openwit.guards.Effort;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loglines.NdjsonTranscoder;
-import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.otlp.answer.RequestReadResult;
 import io.openwit.wire.otlp.json.JsonTranscoder;
 import io.openwit.wire.rules.ReaderLimits;
 import java.io.ByteArrayOutputStream;
@@ -112,7 +112,7 @@ class LinearTimeTest {
         byte[] text = lines.getBytes(UTF_8);
         NdjsonTranscoder transcoder = new NdjsonTranscoder();
         ByteSink sink = new ByteSink(1 << 26);
-        ReadResult result = new ReadResult();
+        RequestReadResult result = new RequestReadResult();
         return () -> {
             sink.clear();
             result.clear();

@@ -1,16 +1,16 @@
 package io.openwit.wire.otlp;
 
-import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.columnar.BatchColumns;
 
 /// All rows of a small request go to the same columns, whatever their resource.
-public record OneBatch(Columns columns) implements PartTarget {
+public record OneBatch(BatchColumns columns) implements ColumnsProvider {
     @Override
-    public Columns columnsFor(long resourceHash) {
+    public BatchColumns columnsFor(long resourceHash) {
         return columns;
     }
 
     @Override
-    public Columns nextPiece(Columns full, long resourceHash) {
+    public BatchColumns nextPiece(BatchColumns full, long resourceHash) {
         throw new AssertionError("a small request is not cut");
     }
 

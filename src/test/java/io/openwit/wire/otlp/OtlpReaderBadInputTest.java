@@ -38,8 +38,8 @@ import io.opentelemetry.proto.trace.v1.Status;
 import io.openwit.base.model.BatchCopy;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.answer.CorrectionReason;
@@ -458,7 +458,7 @@ class OtlpReaderBadInputTest {
         Reading reading = new Reading(Signal.LOGS).read(request);
 
         assertThat(reading.result.corrected(CorrectionReason.TRUNCATED)).isEqualTo(1);
-        assertThat(reading.columns.messageBytes()).isLessThan(Columns.MAX_MESSAGE_BYTES);
+        assertThat(reading.columns.messageBytes()).isLessThan(BatchColumns.MAX_MESSAGE_BYTES);
     }
 
     @Test

@@ -46,11 +46,11 @@ import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.guards.Effort;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.OpenedRows;
 import io.openwit.wire.otlp.answer.CorrectionReason;
-import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.otlp.answer.RequestReadResult;
 import io.openwit.wire.rules.ReaderLimits;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -569,10 +569,10 @@ class OtlpReaderTest {
 
     @Test
     void aRequestWithoutRowsAsksForNoColumns() throws Exception {
-        ReadResult result = new ReadResult();
-        PartTarget none = new PartTarget() {
+        RequestReadResult result = new RequestReadResult();
+        ColumnsProvider none = new ColumnsProvider() {
             @Override
-            public Columns columnsFor(long resourceHash) {
+            public BatchColumns columnsFor(long resourceHash) {
                 throw new AssertionError("there is no row");
             }
 
@@ -582,7 +582,7 @@ class OtlpReaderTest {
             }
 
             @Override
-            public Columns nextPiece(Columns full, long resourceHash) {
+            public BatchColumns nextPiece(BatchColumns full, long resourceHash) {
                 throw new AssertionError("there is no row");
             }
         };
@@ -644,11 +644,11 @@ class OtlpReaderTest {
 
     private static List<Integer> pieces(byte[] request, String tenant) throws Exception {
         ReaderLimits limits = new ReaderLimits(64, 1024, true, Long.MAX_VALUE, Long.MAX_VALUE, 5000, 64);
-        List<Columns> used = new ArrayList<>();
-        PartTarget target = new PartTarget() {
+        List<BatchColumns> used = new ArrayList<>();
+        ColumnsProvider target = new ColumnsProvider() {
             @Override
-            public Columns columnsFor(long resourceHash) {
-                Columns columns = Columns.of(Signal.LOGS);
+            public BatchColumns columnsFor(long resourceHash) {
+                BatchColumns columns = BatchColumns.of(Signal.LOGS);
                 columns.reset(new TenantId(tenant));
                 columns.beginPart();
                 used.add(columns);
@@ -656,7 +656,7 @@ class OtlpReaderTest {
             }
 
             @Override
-            public Columns nextPiece(Columns full, long resourceHash) {
+            public BatchColumns nextPiece(BatchColumns full, long resourceHash) {
                 assertThat(full.partBytes()).isBetween(4000L, 5000L);
                 return columnsFor(resourceHash);
             }
@@ -674,10 +674,10 @@ class OtlpReaderTest {
                         request.length,
                         Reading.ARRIVAL,
                         target,
-                        new ReadResult());
+                        new RequestReadResult());
         List<Integer> rows = new ArrayList<>();
         int seen = 0;
-        for (Columns columns : used) {
+        for (BatchColumns columns : used) {
             columns.endPart();
             rows.add(columns.rows());
             List<Map<String, Object>> opened = OpenedRows.of(

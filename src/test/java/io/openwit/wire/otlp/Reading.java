@@ -5,12 +5,12 @@ import io.openwit.base.model.Batch;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.OpenedRows;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.otlp.answer.RequestReadResult;
 import io.openwit.wire.rules.ReaderLimits;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -28,8 +28,8 @@ public final class Reading {
     public static final FingerprintKey KEY = new FingerprintKey(0x1234567890abcdefL, 0x0fedcba987654321L);
 
     public final Signal signal;
-    public final ReadResult result = new ReadResult();
-    public final Columns columns;
+    public final RequestReadResult result = new RequestReadResult();
+    public final BatchColumns columns;
     public final OtlpReader reader;
 
     public Reading(Signal signal) {
@@ -39,7 +39,7 @@ public final class Reading {
     public Reading(Signal signal, ReaderLimits limits) {
         this.signal = signal;
         reader = new OtlpReader(limits, KEY);
-        columns = Columns.of(signal);
+        columns = BatchColumns.of(signal);
         columns.reset(new TenantId("acme"));
     }
 

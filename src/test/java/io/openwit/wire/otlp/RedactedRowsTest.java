@@ -18,7 +18,7 @@ import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loglines.NdjsonTranscoder;
-import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.otlp.answer.RequestReadResult;
 import io.openwit.wire.redact.SensitiveKind;
 import io.openwit.wire.rules.Normalisation;
 import io.openwit.wire.rules.ReaderLimits;
@@ -53,7 +53,7 @@ class RedactedRowsTest {
             if (masked.result.rows() == 0) {
                 continue;
             }
-            RejectedRows letters = new RejectedRows(ReaderLimits.DEFAULT);
+            RejectedRowCopier letters = new RejectedRowCopier(ReaderLimits.DEFAULT);
             letters.rules(rules(ALL), false);
             byte[] letter = letters.whole(signal, Arrays.copyOf(sent, sent.length + Bytes.SLACK), sent.length, 1 << 24);
 
@@ -125,7 +125,7 @@ class RedactedRowsTest {
         // The first line makes its keys known, so the others take another way through the decoder.
         byte[] sent = request(json.replaceAll("[«»]", "").repeat(3));
         Reading masked = new Reading(Signal.LOGS).read(request(json.replaceAll("«.*?»", "\"<secret>\"").repeat(3)));
-        RejectedRows letters = new RejectedRows(ReaderLimits.DEFAULT);
+        RejectedRowCopier letters = new RejectedRowCopier(ReaderLimits.DEFAULT);
         letters.rules(rules(ALL), false);
         byte[] letter =
                 letters.whole(Signal.LOGS, Arrays.copyOf(sent, sent.length + Bytes.SLACK), sent.length, 1 << 20);
@@ -175,7 +175,7 @@ class RedactedRowsTest {
                 new Normalisation(List.of(), List.of(), Map.of(sentAs, storedAs), Normalisation.KeyCase.KEEP);
         RowRules rules = new RowRules(Optional.empty(), false, renaming.with(Optional.empty(), ALL));
         String line = "{\"" + sentAs + "\":\"letmein\",\"a\":1";
-        RejectedRows letters = new RejectedRows(ReaderLimits.DEFAULT);
+        RejectedRowCopier letters = new RejectedRowCopier(ReaderLimits.DEFAULT);
         letters.rules(rules, false);
 
         assertThat(lines(rules, line + "}").row().toString()).contains("<secret>").doesNotContain("letmein");
@@ -236,7 +236,7 @@ class RedactedRowsTest {
 
     private static byte[] request(String text) throws MalformedRequestException {
         ByteSink request = new ByteSink(ByteSink.MAX_BYTES);
-        new NdjsonTranscoder().toProtobuf(text.getBytes(UTF_8), 0, text.length(), request, new ReadResult());
+        new NdjsonTranscoder().toProtobuf(text.getBytes(UTF_8), 0, text.length(), request, new RequestReadResult());
         return Arrays.copyOf(request.array(), request.length());
     }
 }

@@ -11,7 +11,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.guards.Effort;
 import io.openwit.guards.RandomCases;
-import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.read.SealedRows;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.otlp.write.OtlpWriter;
@@ -91,7 +91,7 @@ class RoundTripTest {
     /// if no row was accepted.
     private static Message thereAndBack(Signal signal, Message request) throws Exception {
         Reading reading = READINGS.computeIfAbsent(signal, Reading::new);
-        Columns columns = reading.columns;
+        BatchColumns columns = reading.columns;
         columns.reset(new TenantId("acme"));
         reading.result.clear();
         reading.read(request);

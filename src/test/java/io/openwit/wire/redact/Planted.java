@@ -27,7 +27,7 @@ public record Planted(SensitiveKind kind, String form, String value) {
             case 6 -> secret("Basic %s", Base64.getEncoder().encodeToString(("ann:" + word).getBytes(UTF_8)));
             case 7 -> secret(one(random, "Bearer %s", "postgres://ann:%s@db.example/a", "?token=%s&a=1"), word);
             case 8 -> secret(one(random, "password=%s", "'Api-Key': '%s'", "{\"secret\":\"%s\"}"), word + "!$;x");
-            case 9 -> secret("%s", one(random, SecretForms.PREFIXES) + word);
+            case 9 -> secret("%s", one(random, SecretFormatFinder.PREFIXES) + word);
             default -> secret("%s", "-----BEGIN %1$s-----\n%2$s+/=\n-----END %1$s-----".formatted("PRIVATE KEY", word));
         };
     }

@@ -24,7 +24,7 @@ import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.otlp.OneBatch;
 import io.openwit.wire.otlp.OtlpRequests;
 import io.openwit.wire.otlp.Reading;
-import io.openwit.wire.otlp.RejectedRows;
+import io.openwit.wire.otlp.RejectedRowCopier;
 import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.rules.Normalisation.KeyCase;
@@ -297,7 +297,7 @@ class RowRulesTest {
         reading.reader.read(
                 Signal.LOGS, body, 0, request.getSerializedSize(), Reading.ARRIVAL, new OneBatch(reading.columns),
                 reading.result);
-        byte[] copy = new RejectedRows(limits)
+        byte[] copy = new RejectedRowCopier(limits)
                 .request(Signal.LOGS, body, 0, request.getSerializedSize(), reading.result, 1 << 20);
         List<LogRecord> sent = new ArrayList<>(request.getResourceLogs(0).getScopeLogs(0).getLogRecordsList());
         sent.remove(2);
@@ -346,7 +346,7 @@ class RowRulesTest {
                 reading.reader.publish();
             }
 
-            assertThat(seen.keys()).extracting(SeenKey::name).containsExactly("k", "size");
+            assertThat(seen.keys()).extracting(AttributeTypeCounts::name).containsExactly("k", "size");
             assertThat(seen.keys().getLast().types()).isEqualTo(Map.of("int", 4L, "string", 2L));
             assertThat(seen.keys().getLast().firstType()).isEqualTo("int");
             assertThat(reading.result.rejected(RejectReason.TYPE_CONFLICT)).isEqualTo(rejects ? 2 : 0);
@@ -364,7 +364,7 @@ class RowRulesTest {
         reading.reader.count();
         reading.reader.publish();
 
-        assertThat(seen.keys()).extracting(SeenKey::name).containsExactly("a", "b");
+        assertThat(seen.keys()).extracting(AttributeTypeCounts::name).containsExactly("a", "b");
         assertThat(seen.isComplete()).isFalse();
     }
 
@@ -440,7 +440,7 @@ class RowRulesTest {
     @Test
     void longKeysAreNotRemembered() {
         RowRules source = normalisation(List.of("a*"), List.of(), Map.of(), KeyCase.KEEP);
-        KeyRules rules = new KeyRules(source, new SecretKeyRules(source), true);
+        AttributeKeyRules rules = new AttributeKeyRules(source, new SecretKeyRules(source), true);
         String longKey = "a".repeat(10_000);
 
         assertThat(rules.of("ab")).isSameAs(rules.of("ab"));

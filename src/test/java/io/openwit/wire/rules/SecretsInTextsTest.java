@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.Slice;
-import io.openwit.wire.redact.KeyHint;
 import io.openwit.wire.redact.NameValuePairs;
 import io.openwit.wire.redact.SearchedText;
+import io.openwit.wire.redact.SecretKeyHint;
 import io.openwit.wire.redact.SensitiveKind;
 import io.openwit.wire.redact.SensitiveValueFinder;
 import java.util.Map;
@@ -197,13 +197,13 @@ class SecretsInTextsTest {
     @Test
     void keysAndArraysOfAttributesFollowTheRulesOfTexts() {
         SensitiveValueFinder finder = new SensitiveValueFinder(Set.of(SensitiveKind.SECRET), new TreeMap<>());
-        KeyHint ofPair = NameValuePairs.hintOfElement(SearchedText.of("password"), true);
+        SecretKeyHint ofPair = NameValuePairs.hintOfElement(SearchedText.of("password"), true);
 
         assertAll(() -> assertThat(finder.isSecret(SearchedText.of("email"), ofPair)).isFalse(),
                 () -> assertThat(finder.isSecret(SearchedText.of("letmein"), ofPair)).isTrue(),
                 () -> assertThat(NameValuePairs.hintOfName(SearchedText.of("user[password]")))
-                        .isEqualTo(KeyHint.PASSWORD),
-                () -> assertThat(KeyHint.of("secret").ofMember("secretName")).isEqualTo(KeyHint.NONE));
+                        .isEqualTo(SecretKeyHint.PASSWORD),
+                () -> assertThat(SecretKeyHint.of("secret").ofMember("secretName")).isEqualTo(SecretKeyHint.NONE));
     }
 
     @Test
@@ -251,7 +251,7 @@ class SecretsInTextsTest {
     private String redacted(String text) {
         byte[] bytes = text.getBytes(UTF_8);
         redactor.clear();
-        Bytes copy = redactor.of(bytes, Slice.of(0, bytes.length), KeyHint.NONE, Redactor.MAX_TEXT_BYTES);
+        Bytes copy = redactor.of(bytes, Slice.of(0, bytes.length), SecretKeyHint.NONE, Redactor.MAX_TEXT_BYTES);
         return copy == null ? text : new String(copy.array(), 0, copy.size(), UTF_8);
     }
 }

@@ -29,7 +29,7 @@ public final class Proto {
             case Double real -> out.writeDouble(number, real);
             case Number whole -> out.writeInt64(number, whole.longValue());
             case long[] packed -> {
-                out.writeTag(number, ProtoFields.LEN);
+                out.writeTag(number, ProtobufFieldCursor.LEN);
                 out.writeInt32NoTag(Arrays.stream(packed).mapToInt(CodedOutputStream::computeInt64SizeNoTag).sum());
                 for (long each : packed) {
                     out.writeInt64NoTag(each);

@@ -1,6 +1,6 @@
 package io.openwit.admin.console.flow;
 
-import static io.openwit.admin.console.flow.CounterReading.NO_LABEL;
+import static io.openwit.admin.console.flow.CounterSnapshot.NO_LABEL;
 
 import io.openwit.admin.console.flow.FlowFigures.FollowerFlow;
 import io.openwit.admin.console.flow.FlowFigures.GatewayFlow;
@@ -36,7 +36,7 @@ final class FlowMeter {
     private final PipelineStages stages;
     private final Metrics metrics;
     private final Alarms alarms;
-    private final Deque<CounterReading> readings = new ArrayDeque<>();
+    private final Deque<CounterSnapshot> readings = new ArrayDeque<>();
     private final Map<String, BacklogTrend> trends = new HashMap<>();
 
     FlowMeter(PipelineStages stages, Telemetry telemetry) {
@@ -51,8 +51,8 @@ final class FlowMeter {
         if (readings.size() > WINDOW) {
             readings.removeFirst();
         }
-        readings.addLast(CounterReading.of(metrics, nanos));
-        CounterWindow window = new CounterWindow(readings.getFirst(), readings.getLast());
+        readings.addLast(CounterSnapshot.of(metrics, nanos));
+        CounterRates window = new CounterRates(readings.getFirst(), readings.getLast());
         List<FollowerFlow> followers =
                 stages.followers().stream().map(description -> follower(description, window)).toList();
         return new FlowFigures(
@@ -64,7 +64,7 @@ final class FlowMeter {
                 alarms.standing());
     }
 
-    private FollowerFlow follower(FollowerDescription description, CounterWindow window) {
+    private FollowerFlow follower(FollowerDescription description, CounterRates window) {
         String name = description.name();
         long lagBytes = (long) gauge(metrics.followerLagBytes, name);
         double age = gauge(metrics.followerOldestSeconds, name);
@@ -79,8 +79,8 @@ final class FlowMeter {
                 trends.computeIfAbsent(name, _ -> new BacklogTrend()).growth(window.last().nanos(), lagBytes, age));
     }
 
-    private GatewayFlow gateway(CounterWindow window) {
-        CounterReading last = window.last();
+    private GatewayFlow gateway(CounterRates window) {
+        CounterSnapshot last = window.last();
         Map<String, SourceFlow> sources = new HashMap<>();
         last.names(metrics.bytesReceived)
                 .forEach(source -> sources.put(source, sourceFlow(source, window, OptionalDouble.empty())));
@@ -95,7 +95,7 @@ final class FlowMeter {
         return new GatewayFlow(
                 window.load(metrics.loopSeconds, loop -> loop.startsWith("gateway-")),
                 gauge(metrics.memoryPermitsBytes, "used") / Math.max(1, gauge(metrics.memoryPermitsBytes, "limit")),
-                CounterWindow.total(last),
+                CounterRates.total(last),
                 readings.size() > WINDOW ? window.rowsInFlightThroughout() : 0,
                 window.ofAllTenants(),
                 sources,
@@ -103,7 +103,7 @@ final class FlowMeter {
                 tenants);
     }
 
-    private SourceFlow sourceFlow(String source, CounterWindow window, OptionalDouble lagRecords) {
+    private SourceFlow sourceFlow(String source, CounterRates window, OptionalDouble lagRecords) {
         return new SourceFlow(
                 window.rate(metrics.rowsReceived, source), window.rate(metrics.bytesReceived, source), lagRecords);
     }
@@ -116,8 +116,8 @@ final class FlowMeter {
         return lags.stream().filter(_ -> isWhole).mapToDouble(GaugeDataPointSnapshot::getValue).reduce(Double::sum);
     }
 
-    private TenantFlow tenant(String name, CounterWindow window) {
-        CounterReading last = window.last();
+    private TenantFlow tenant(String name, CounterRates window) {
+        CounterSnapshot last = window.last();
         return new TenantFlow(
                 name,
                 last.balances().getOrDefault(name, RowBalance.ZERO),
@@ -130,7 +130,7 @@ final class FlowMeter {
                 window.rates(metrics.quotaRefused, name));
     }
 
-    private WalFlow wal(Wal wal, List<FollowerFlow> followers, CounterWindow window) {
+    private WalFlow wal(Wal wal, List<FollowerFlow> followers, CounterRates window) {
         long used = (long) gauge(metrics.walBytes, "used");
         // The volume may have less room than the limit leaves.
         long free = Math.clamp(wal.maxBytes() - used, 0, wal.room().freeBytes());
@@ -151,7 +151,7 @@ final class FlowMeter {
                 untilFull);
     }
 
-    private StorageFlow storage(CounterWindow window) {
+    private StorageFlow storage(CounterRates window) {
         return new StorageFlow(
                 window.load(metrics.loopSeconds, "storage-lander"::equals),
                 window.load(metrics.loopSeconds, "storage-parquet"::equals),

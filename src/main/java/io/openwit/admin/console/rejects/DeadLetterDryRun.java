@@ -6,7 +6,7 @@ import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Rejected;
-import io.openwit.config.RuleDraft;
+import io.openwit.config.DraftRulesReader;
 import io.openwit.config.rules.GatewayLimits;
 import io.openwit.config.rules.RowRulesReader;
 import io.openwit.gateway.DryRun;
@@ -73,7 +73,7 @@ final class DeadLetterDryRun {
 
     private static Config read(String draft, Config present) {
         try {
-            return RuleDraft.apply(draft, present);
+            return DraftRulesReader.apply(draft, present);
         } catch (ConfigException e) {
             throw new IllegalArgumentException(
                     e.mistakes().stream().limit(MAX_MISTAKES).collect(Collectors.joining("; ")), e);

@@ -206,7 +206,7 @@ final class TailScan implements WalTailReader.Visitor {
     private IntPredicate matchesIn(SealedRows opened) {
         IntPredicate all = _ -> true;
         return asked.service().map(name -> new ServiceNameCondition(List.of(name)).isMetIn(opened)).orElse(all)
-                .and(asked.grep().map(text -> new TextSearch(text, budget).in(opened)).orElse(all));
+                .and(asked.grep().map(text -> new TailTextSearch(text, budget).in(opened)).orElse(all));
     }
 
     private void add(Record row, int textBytes) {

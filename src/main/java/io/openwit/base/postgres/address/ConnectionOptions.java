@@ -1,6 +1,6 @@
 package io.openwit.base.postgres.address;
 
-import static io.openwit.base.postgres.address.AddressException.ofOption;
+import static io.openwit.base.postgres.address.PostgresAddressException.ofOption;
 import static java.util.Map.entry;
 
 import java.util.ArrayList;
@@ -27,13 +27,13 @@ final class ConnectionOptions {
     @FunctionalInterface
     private interface Rule {
         /// @return the properties that the option sets
-        Map<String, String> apply(String name, String value) throws AddressException;
+        Map<String, String> apply(String name, String value) throws PostgresAddressException;
     }
 
     @FunctionalInterface
     private interface Check {
         /// @return the value for the driver
-        String apply(String name, String value) throws AddressException;
+        String apply(String name, String value) throws PostgresAddressException;
     }
 
     private static final Check TEXT = (_, value) -> value;
@@ -117,7 +117,7 @@ final class ConnectionOptions {
     }
 
     /// Leaves out unknown options that do not concern security, such as the hints that providers add for other drivers.
-    static Properties translate(Map<String, String> options) throws AddressException {
+    static Properties translate(Map<String, String> options) throws PostgresAddressException {
         Properties properties = new Properties();
         Map<String, String> setBy = new HashMap<>();
         for (Map.Entry<String, String> option : options.entrySet()) {
@@ -132,7 +132,7 @@ final class ConnectionOptions {
         return properties;
     }
 
-    private static Map<String, String> translate(String name, String value) throws AddressException {
+    private static Map<String, String> translate(String name, String value) throws PostgresAddressException {
         Rule rule = RULES.get(name);
         if (name.equals("ssl") && value.isEmpty()) {
             return Map.of("ssl", "true");
@@ -176,7 +176,7 @@ final class ConnectionOptions {
                 .orElseThrow(() -> ofOption(name, "is supported only with the value " + String.join(" or ", values)));
     }
 
-    private static int number(String name, String value) throws AddressException {
+    private static int number(String name, String value) throws PostgresAddressException {
         if (!value.strip().matches("-?[0-9]{1,6}")) {
             throw ofOption(name, "needs a whole number of at most 6 digits");
         }
@@ -184,23 +184,23 @@ final class ConnectionOptions {
     }
 
     /// For libpq a negative number means the same as 0.
-    private static String count(String name, String value) throws AddressException {
+    private static String count(String name, String value) throws PostgresAddressException {
         return String.valueOf(Math.max(0, number(name, value)));
     }
 
     /// The limit of libpq covers the login too.
-    private static Map<String, String> connectTimeout(String name, String value) throws AddressException {
+    private static Map<String, String> connectTimeout(String name, String value) throws PostgresAddressException {
         return Map.of("connectTimeout", count(name, value), "loginTimeout", count(name, value));
     }
 
     /// For the driver a primary is a server whose transactions may write.
-    private static Map<String, String> targetSession(String name, String value) throws AddressException {
+    private static Map<String, String> targetSession(String name, String value) throws PostgresAddressException {
         boolean isAny = oneOf("any", "read-write", "primary").apply(name, value).equals("any");
         return isAny ? Map.of() : Map.of("targetServerType", "primary");
     }
 
     /// Resolves a list of excluded methods, because the driver allows every method if such a list excludes them all.
-    private static String allowedMethods(String name, String value) throws AddressException {
+    private static String allowedMethods(String name, String value) throws PostgresAddressException {
         boolean excludes = value.strip().startsWith("!");
         List<String> named = new ArrayList<>();
         for (String part : ConnectionString.parts(',', value.toLowerCase(Locale.ROOT))) {

@@ -1,6 +1,6 @@
 package io.openwit.base.postgres.address;
 
-import static io.openwit.base.postgres.address.AddressException.malformed;
+import static io.openwit.base.postgres.address.PostgresAddressException.malformed;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.net.URLDecoder;
@@ -32,7 +32,7 @@ final class ConnectionString {
     private ConnectionString() {}
 
     /// All options by name. The parts of a URL are among them as `host`, `port`, `dbname`, `user` and `password`.
-    static Map<String, String> read(String text) throws AddressException {
+    static Map<String, String> read(String text) throws PostgresAddressException {
         ConnectionString string = new ConnectionString();
         Matcher url = URL.matcher(text);
         if (text.startsWith(JDBC)) {
@@ -51,7 +51,7 @@ final class ConnectionString {
         return string.options;
     }
 
-    private void readJdbc(String rest) throws AddressException {
+    private void readJdbc(String rest) throws PostgresAddressException {
         String place = before('?', rest);
         if (!place.startsWith("/")) {
             putIfGiven("dbname", decoded(place));
@@ -63,7 +63,7 @@ final class ConnectionString {
         readQuery(after('?', rest));
     }
 
-    private void readUrl(String rest) throws AddressException {
+    private void readUrl(String rest) throws PostgresAddressException {
         int at = endOfCredentials(rest);
         if (at >= 0) {
             // In the credentials a plus is no blank.
@@ -80,7 +80,7 @@ final class ConnectionString {
     ///
     /// Generated passwords are often pasted without encoding, so `@`, `/` and `?` may be part of them. The options
     /// begin at the first `?` that follows valid hosts, if each later `@` is in the value of an option.
-    private static int endOfCredentials(String rest) throws AddressException {
+    private static int endOfCredentials(String rest) throws PostgresAddressException {
         for (int mark = rest.indexOf('?'); mark >= 0; mark = rest.indexOf('?', mark + 1)) {
             int at = rest.lastIndexOf('@', mark);
             List<String> withAt = parts('&', rest.substring(mark + 1)).stream()
@@ -100,7 +100,7 @@ final class ConnectionString {
     }
 
     /// @param place `host:port,host:port/database`, where each part is optional
-    private void readPlace(String place) throws AddressException {
+    private void readPlace(String place) throws PostgresAddressException {
         List<String> hosts = new ArrayList<>();
         List<String> ports = new ArrayList<>();
         for (String server : parts(',', before('/', place))) {
@@ -118,11 +118,11 @@ final class ConnectionString {
     }
 
     /// In an IPv6 address a percent sign begins the zone, and may be written as `%25`.
-    private static String decodedHost(String host) throws AddressException {
+    private static String decodedHost(String host) throws PostgresAddressException {
         return host.startsWith("[") ? host.replace("%25", "%") : decoded(host);
     }
 
-    private void readQuery(String query) throws AddressException {
+    private void readQuery(String query) throws PostgresAddressException {
         for (String option : parts('&', query)) {
             if (!option.isEmpty()) {
                 put(decoded(before('=', option)), decoded(after('=', option)));
@@ -130,7 +130,7 @@ final class ConnectionString {
         }
     }
 
-    private void readPairs(String text) throws AddressException {
+    private void readPairs(String text) throws PostgresAddressException {
         Matcher pair = PAIR.matcher(text);
         int end = 0;
         while (pair.find()) {
@@ -144,22 +144,23 @@ final class ConnectionString {
     }
 
     /// The options of a service count where the string does not have them.
-    private void addService() throws AddressException {
+    private void addService() throws PostgresAddressException {
         String service = options.remove("service");
         if (service == null) {
             return;
         }
         Properties defined = PgServiceConfParser.getServiceProperties(service);
         if (defined == null) {
-            throw AddressException.ofOption("service", "names no service of pg_service.conf that the JDBC driver can"
-                    + " read; write its options into the connection string");
+            throw PostgresAddressException.ofOption("service",
+                    "names no service of pg_service.conf that the JDBC driver can"
+                            + " read; write its options into the connection string");
         }
         for (String name : defined.stringPropertyNames()) {
             options.putIfAbsent(ALIASES.getOrDefault(name, name), defined.getProperty(name));
         }
     }
 
-    private void put(String name, String value) throws AddressException {
+    private void put(String name, String value) throws PostgresAddressException {
         // An unknown name after a password may be the rest of that password.
         boolean isHidden = followsPassword && !ConnectionOptions.isKnown(name);
         if (isHidden && ConnectionOptions.concernsSecurity(name)) {
@@ -175,7 +176,7 @@ final class ConnectionString {
         }
     }
 
-    private static String decoded(String text) throws AddressException {
+    private static String decoded(String text) throws PostgresAddressException {
         try {
             return URLDecoder.decode(text, UTF_8);
         } catch (IllegalArgumentException _) {

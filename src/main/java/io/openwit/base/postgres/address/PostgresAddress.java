@@ -2,8 +2,8 @@ package io.openwit.base.postgres.address;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.base.reload.InvalidFileException;
-import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.reload.InvalidConfigFileException;
+import io.openwit.base.reload.WatchedConfigFiles;
 import java.lang.reflect.InvocationTargetException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -60,11 +60,11 @@ public final class PostgresAddress {
     /// Reads the string and the files that it names, and contacts no server.
     ///
     /// @param passwordFile has the password; read again for each connection
-    public static PostgresAddress parse(String text, Optional<Path> passwordFile) throws AddressException {
+    public static PostgresAddress parse(String text, Optional<Path> passwordFile) throws PostgresAddressException {
         return new PostgresAddress(ConnectionString.read(text.strip()), passwordFile);
     }
 
-    private PostgresAddress(Map<String, String> options, Optional<Path> passwordFile) throws AddressException {
+    private PostgresAddress(Map<String, String> options, Optional<Path> passwordFile) throws PostgresAddressException {
         this.passwordFile = passwordFile;
         ignored = options.entrySet().stream()
                 .filter(option -> ConnectionOptions.isIgnored(option.getKey(), option.getValue()))
@@ -87,29 +87,30 @@ public final class PostgresAddress {
         PostgresTls.configure(properties);
         if (passwordFile.isPresent()) {
             if (!properties.getProperty("password", "").isEmpty()) {
-                throw new AddressException(KEY + " has a password, and " + PASSWORD_KEY + " is set: remove one");
+                throw new PostgresAddressException(
+                        KEY + " has a password, and " + PASSWORD_KEY + " is set: remove one");
             }
             var _ = password(passwordFile.get());
         }
     }
 
-    private void configureSockets() throws AddressException {
+    private void configureSockets() throws PostgresAddressException {
         Optional<String> option = PostgresSockets.OPTIONS.stream().filter(properties::containsKey).findFirst();
         if (option.isPresent() && properties.putIfAbsent("socketFactory", PostgresSockets.class.getName()) != null) {
-            throw AddressException.ofOption(option.get(), "does not work together with socketFactory");
+            throw PostgresAddressException.ofOption(option.get(), "does not work together with socketFactory");
         }
     }
 
     /// The content of the file without the line ends that follow it. Blanks may belong to a password.
-    private static String password(Path file) throws AddressException {
+    private static String password(Path file) throws PostgresAddressException {
         try {
-            String password = new String(ReloadedFiles.read(file), UTF_8).replaceFirst("[\r\n]+\\z", "");
+            String password = new String(WatchedConfigFiles.read(file), UTF_8).replaceFirst("[\r\n]+\\z", "");
             if (password.isEmpty()) {
-                throw new AddressException(PASSWORD_KEY + ": " + file + " is empty");
+                throw new PostgresAddressException(PASSWORD_KEY + ": " + file + " is empty");
             }
             return password;
-        } catch (InvalidFileException e) {
-            throw new AddressException(PASSWORD_KEY + ": " + String.join("; ", e.mistakes()));
+        } catch (InvalidConfigFileException e) {
+            throw new PostgresAddressException(PASSWORD_KEY + ": " + String.join("; ", e.mistakes()));
         }
     }
 
@@ -143,17 +144,17 @@ public final class PostgresAddress {
             if (passwordFile.isPresent()) {
                 own.setProperty("password", password(passwordFile.get()));
             } else if (property("password").isEmpty() && !property("passfile").isEmpty()) {
-                PassFile.password(Path.of(property("passfile")), server, database(), user())
+                PostgresPassFile.password(Path.of(property("passfile")), server, database(), user())
                         .ifPresent(password -> own.setProperty("password", password));
             }
             // The driver logs its URL, so everything else is in the properties.
             return Objects.requireNonNull(new Driver().connect("jdbc:postgresql://" + server + "/", own));
-        } catch (AddressException e) {
+        } catch (PostgresAddressException e) {
             throw new SQLException(e.getMessage(), e);
         } catch (SQLException e) {
             // The driver says only that it cannot create PostgresTls, and not which file has gone bad.
             if (e.getCause() instanceof InvocationTargetException call
-                    && call.getCause() instanceof AddressException mistake) {
+                    && call.getCause() instanceof PostgresAddressException mistake) {
                 throw new SQLException(mistake.getMessage(), mistake);
             }
             throw e;

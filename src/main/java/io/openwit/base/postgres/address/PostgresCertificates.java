@@ -1,11 +1,11 @@
 package io.openwit.base.postgres.address;
 
-import static io.openwit.base.postgres.address.AddressException.ofOption;
+import static io.openwit.base.postgres.address.PostgresAddressException.ofOption;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.openwit.base.model.FailureText;
-import io.openwit.base.reload.InvalidFileException;
-import io.openwit.base.reload.ReloadedFiles;
+import io.openwit.base.reload.InvalidConfigFileException;
+import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.tls.TlsFiles;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -65,7 +65,7 @@ final class PostgresCertificates {
     }
 
     /// Empty if the client shows no certificate.
-    KeyManager[] keys() throws AddressException {
+    KeyManager[] keys() throws PostgresAddressException {
         if (options.getProperty("sslcertmode", "").equals("disable")) {
             return new KeyManager[0];
         }
@@ -83,7 +83,7 @@ final class PostgresCertificates {
             } else if (key.isPresent() && certificate.isPresent()) {
                 return new KeyManager[] {keys(certificate.get(), key.get())};
             }
-        } catch (InvalidFileException | PSQLException e) {
+        } catch (InvalidConfigFileException | PSQLException e) {
             throw ofOption("sslcert or sslkey", "cannot be used: " + oneLine(e));
         }
         if (!options.getProperty("sslcert", "").isEmpty() || !options.getProperty("sslkey", "").isEmpty()) {
@@ -93,8 +93,8 @@ final class PostgresCertificates {
     }
 
     /// The key may be in PEM format as for libpq, or in DER format as for the driver.
-    private KeyManager keys(Path certificate, Path key) throws InvalidFileException, PSQLException {
-        if (new String(ReloadedFiles.read(key), ISO_8859_1).contains("-----BEGIN")) {
+    private KeyManager keys(Path certificate, Path key) throws InvalidConfigFileException, PSQLException {
+        if (new String(WatchedConfigFiles.read(key), ISO_8859_1).contains("-----BEGIN")) {
             return TlsFiles.keyManager(certificate, key);
         }
         LazyKeyManager keys = new LazyKeyManager(certificate.toString(), key.toString(), this::givePassword, false);
@@ -112,7 +112,7 @@ final class PostgresCertificates {
     }
 
     /// As in libpq, the server's certificate is checked in every mode if `sslrootcert` is given.
-    TrustManager[] trust() throws AddressException, GeneralSecurityException {
+    TrustManager[] trust() throws PostgresAddressException, GeneralSecurityException {
         List<CRL> revoked = revocationLists();
         boolean hasAuthorities = !options.getProperty("sslrootcert", "").isEmpty();
         if (!hasAuthorities && !options.getProperty("sslmode", "").startsWith("verify")) {
@@ -133,7 +133,7 @@ final class PostgresCertificates {
         return managers.getTrustManagers();
     }
 
-    private Collection<? extends Certificate> authorities() throws AddressException, GeneralSecurityException {
+    private Collection<? extends Certificate> authorities() throws PostgresAddressException, GeneralSecurityException {
         Optional<Path> file = trustsSystem(options) ? systemBundle() : file("sslrootcert", "root.crt");
         if (file.isEmpty() && trustsSystem(options)) {
             TrustManagerFactory ofJvm = TrustManagerFactory.getInstance("PKIX");
@@ -156,7 +156,7 @@ final class PostgresCertificates {
                 .or(() -> SYSTEM_BUNDLES.stream().map(Path::of).filter(Files::isReadable).findFirst());
     }
 
-    private List<CRL> revocationLists() throws AddressException {
+    private List<CRL> revocationLists() throws PostgresAddressException {
         List<CRL> lists = new ArrayList<>();
         Optional<Path> file = file("sslcrl");
         if (file.isPresent()) {
@@ -181,16 +181,16 @@ final class PostgresCertificates {
 
     /// @param what the file must have at least one of
     private static <T> Collection<? extends T> read(String option, Path file, String what, Parser<T> parser)
-            throws AddressException {
+            throws PostgresAddressException {
         try {
             Collection<? extends T> found = parser.parse(
-                    CertificateFactory.getInstance("X.509"), new ByteArrayInputStream(ReloadedFiles.read(file)));
+                    CertificateFactory.getInstance("X.509"), new ByteArrayInputStream(WatchedConfigFiles.read(file)));
             if (found.isEmpty()) {
                 throw new GeneralSecurityException("it has no " + what);
             }
             return found;
-        } catch (InvalidFileException | GeneralSecurityException e) {
-            String place = e instanceof InvalidFileException ? "" : file + ": ";
+        } catch (InvalidConfigFileException | GeneralSecurityException e) {
+            String place = e instanceof InvalidConfigFileException ? "" : file + ": ";
             throw ofOption(option, "cannot be used: " + place + oneLine(e));
         }
     }
@@ -204,7 +204,7 @@ final class PostgresCertificates {
     }
 
     private static String oneLine(Exception e) {
-        return e instanceof InvalidFileException file
+        return e instanceof InvalidConfigFileException file
                 ? String.join("; ", file.mistakes())
                 : String.valueOf(e.getMessage());
     }

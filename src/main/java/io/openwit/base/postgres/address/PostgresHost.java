@@ -1,7 +1,7 @@
 package io.openwit.base.postgres.address;
 
-import static io.openwit.base.postgres.address.AddressException.malformed;
-import static io.openwit.base.postgres.address.AddressException.ofOption;
+import static io.openwit.base.postgres.address.PostgresAddressException.malformed;
+import static io.openwit.base.postgres.address.PostgresAddressException.ofOption;
 
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -16,7 +16,7 @@ record PostgresHost(String host, int port, String address) {
     private static final int DEFAULT_PORT = 5432;
 
     /// Reads the lists in `host`, `hostaddr` and `port`. A single port counts for all hosts.
-    static List<PostgresHost> allOf(Properties options) throws AddressException {
+    static List<PostgresHost> allOf(Properties options) throws PostgresAddressException {
         List<String> addresses = ConnectionString.parts(',', options.getProperty("hostaddr", ""));
         List<String> hosts = ConnectionString.parts(',', options.getProperty("host", String.join(",", addresses)));
         List<String> ports = ConnectionString.parts(',', options.getProperty("port", ""));
@@ -36,7 +36,7 @@ record PostgresHost(String host, int port, String address) {
         return servers;
     }
 
-    private static String host(String text) throws AddressException {
+    private static String host(String text) throws PostgresAddressException {
         if (text.isEmpty()) {
             throw malformed("it names no host, and Unix sockets are not supported");
         } else if (text.startsWith("/") || text.startsWith("@")) {
@@ -49,7 +49,7 @@ record PostgresHost(String host, int port, String address) {
         throw malformed("a host is neither a name nor an address");
     }
 
-    private static int port(String text) throws AddressException {
+    private static int port(String text) throws PostgresAddressException {
         int port = text.isEmpty() ? DEFAULT_PORT : text.matches("[0-9]{1,5}") ? Integer.parseInt(text) : 0;
         if (port < 1 || port > 65_535) {
             throw malformed("a port is no number from 1 to 65535");
@@ -57,7 +57,7 @@ record PostgresHost(String host, int port, String address) {
         return port;
     }
 
-    private static String address(String text) throws AddressException {
+    private static String address(String text) throws PostgresAddressException {
         try {
             return text.isEmpty() ? text : InetAddress.ofLiteral(text).getHostAddress();
         } catch (IllegalArgumentException _) {

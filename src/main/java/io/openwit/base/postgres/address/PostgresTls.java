@@ -1,6 +1,6 @@
 package io.openwit.base.postgres.address;
 
-import static io.openwit.base.postgres.address.AddressException.ofOption;
+import static io.openwit.base.postgres.address.PostgresAddressException.ofOption;
 
 import io.openwit.base.model.FailureText;
 import java.io.IOException;
@@ -28,8 +28,8 @@ public final class PostgresTls extends WrappedFactory {
     private final String[] protocols;
     private final boolean sendsName;
 
-    /// @throws AddressException a file has a mistake
-    public PostgresTls(Properties options) throws AddressException {
+    /// @throws PostgresAddressException a file has a mistake
+    public PostgresTls(Properties options) throws PostgresAddressException {
         protocols = protocols(options);
         sendsName = !options.getProperty("sslsni", "1").equals("0");
         PostgresCertificates certificates = new PostgresCertificates(options);
@@ -43,7 +43,7 @@ public final class PostgresTls extends WrappedFactory {
     }
 
     /// Checks that the options agree and that their files can be used, and makes the driver use this class.
-    static void configure(Properties options) throws AddressException {
+    static void configure(Properties options) throws PostgresAddressException {
         String mode = mode(options);
         options.setProperty("sslmode", mode);
         if (PostgresCertificates.trustsSystem(options) && !mode.equals("verify-full")) {
@@ -89,7 +89,7 @@ public final class PostgresTls extends WrappedFactory {
     }
 
     /// The names of the versions sort in the order of the versions.
-    private static String[] protocols(Properties options) throws AddressException {
+    private static String[] protocols(Properties options) throws PostgresAddressException {
         String[] protocols = Stream.of("TLSv1.3", "TLSv1.2")
                 .filter(each -> each.compareTo(options.getProperty("ssl_min_protocol_version", each)) >= 0)
                 .filter(each -> each.compareTo(options.getProperty("ssl_max_protocol_version", each)) <= 0)

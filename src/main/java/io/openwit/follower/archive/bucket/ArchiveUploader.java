@@ -84,8 +84,8 @@ public final class ArchiveUploader implements Stepper {
     private final UploadedPositions marks;
     private final MissedUploadRecord notUploaded;
     private final Job uploading;
-    private final BucketRetention retention;
-    private final Map<TenantId, BucketErasure> erasures = new ConcurrentHashMap<>();
+    private final ArchiveBucketRetention retention;
+    private final Map<TenantId, ArchiveBucketErasure> erasures = new ConcurrentHashMap<>();
     private final Wakeup wakeup = new Wakeup();
 
     /// The days that are open, or have entries to upload.
@@ -141,7 +141,7 @@ public final class ArchiveUploader implements Stepper {
         archive = new ArchiveReader(disk, config.archive());
         marks = new UploadedPositions(disk, config.archive(), config.folder());
         notUploaded = new MissedUploadRecord(disk, config.archive(), alarms);
-        retention = new BucketRetention(config, store, wal, clocks, alarms);
+        retention = new ArchiveBucketRetention(config, store, wal, clocks, alarms);
         // A file can vanish by a merge or an erasure while its batches are read, so one failure is no alarm.
         uploading = Job.inRounds(ROUND, clocks, this::shipSome).retrying(new Backoff(SHORT_ROUND, ROUND)).alarm(
                 alarms, Alarm.ARCHIVE_BUCKET_FAILING, UPLOADING, 2, e -> failed > 1
@@ -176,8 +176,8 @@ public final class ArchiveUploader implements Stepper {
 
     /// Begins to remove a tenant from the bucket, in place of an earlier erasure. Call this when the node's archive
     /// has none of its batches. Thread-safe.
-    public BucketErasure erase(BucketErasure.Order order) {
-        BucketErasure erasure = new BucketErasure(config, store, disk, clocks, order);
+    public ArchiveBucketErasure erase(ArchiveBucketErasure.Order order) {
+        ArchiveBucketErasure erasure = new ArchiveBucketErasure(config, store, disk, clocks, order);
         erasures.put(order.tenant(), erasure);
         wakeup.wake();
         return erasure;
@@ -206,7 +206,7 @@ public final class ArchiveUploader implements Stepper {
     @Override
     public boolean step() {
         boolean worked = ship();
-        for (BucketErasure erasure : erasures.values()) {
+        for (ArchiveBucketErasure erasure : erasures.values()) {
             worked |= erasure.job.step();
         }
         erasures.values().removeIf(erasure -> erasure.waitsFor().isEmpty());

@@ -7,8 +7,8 @@ import io.openwit.base.erase.ErasurePlace;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.TaskMailbox;
 import io.openwit.follower.archive.ArchivedTenant;
+import io.openwit.follower.archive.bucket.ArchiveBucketErasure;
 import io.openwit.follower.archive.bucket.ArchiveUploader;
-import io.openwit.follower.archive.bucket.BucketErasure;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -52,9 +52,10 @@ public record ArchiveEraser(
         return thread.isPresent() ? thread.get().call(task) : task.run();
     }
 
-    private static BucketErasure eraseIn(ArchiveUploader uploader, Erasure erasure) {
+    private static ArchiveBucketErasure eraseIn(ArchiveUploader uploader, Erasure erasure) {
         return uploader.erase(
-                new BucketErasure.Order(erasure.tenant(), erasure.ordered(), erasure.takingPart(), erasure.cuts()));
+                new ArchiveBucketErasure.Order(erasure.tenant(), erasure.ordered(), erasure.takingPart(),
+                        erasure.cuts()));
     }
 
     @Override
@@ -62,7 +63,7 @@ public record ArchiveEraser(
         ArchivedTenant files = new ArchivedTenant(disk, directory, erasure.tenant());
         Set<String> erased = new HashSet<>();
         return new Work() {
-            private Optional<BucketErasure> shipped = Optional.empty();
+            private Optional<ArchiveBucketErasure> shipped = Optional.empty();
 
             @Override
             public Optional<String> advance() throws IOException {
@@ -79,7 +80,7 @@ public record ArchiveEraser(
                     // The bucket comes second, so that no later pack has batches of the tenant.
                     shipped = bucket.map(uploader -> eraseIn(uploader, erasure));
                 }
-                return shipped.flatMap(BucketErasure::waitsFor);
+                return shipped.flatMap(ArchiveBucketErasure::waitsFor);
             }
         };
     }

@@ -1,7 +1,7 @@
 package io.openwit.follower.archive.run;
 
 import io.openwit.base.disk.Disk;
-import io.openwit.base.disk.PacedScrub;
+import io.openwit.base.disk.ScrubPacer;
 import io.openwit.base.erase.Eraser;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.model.FailureText;
@@ -168,7 +168,7 @@ public final class ArchiveService implements FollowerService {
         Telemetry telemetry = wiring.telemetry();
         ArchiveScrub scrub = new ArchiveScrub(directory, disk, wiring.randomOfOneThread(), telemetry.alarms());
         upkeep.start(
-                "archive-scrub", new PacedScrub(scrub, wiring.clocks(), telemetry.metrics().archiveBytesScrubbed::inc));
+                "archive-scrub", new ScrubPacer(scrub, wiring.clocks(), telemetry.metrics().archiveBytesScrubbed::inc));
     }
 
     @Override

@@ -23,7 +23,7 @@ import io.openwit.base.tls.TlsFailure;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.wire.flight.FlightPut;
-import io.openwit.wire.flight.JoinedMessages;
+import io.openwit.wire.flight.GrpcMessageCoalescer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -85,7 +85,7 @@ final class FlightConnection implements AutoCloseable {
                         .orElseGet(TlsChannelCredentials::create)
                 : InsecureChannelCredentials.create();
         NettyChannelBuilder builder = GrpcChannels.to(
-                endpoint.host(), endpoint.port(), JoinedMessages.unwrapping(credentials), proxy);
+                endpoint.host(), endpoint.port(), GrpcMessageCoalescer.unwrapping(credentials), proxy);
         // gRPC's own threads only put events into a queue, so they need no executor.
         return builder.directExecutor()
                 .disableRetry()
@@ -110,7 +110,7 @@ final class FlightConnection implements AutoCloseable {
     }
 
     /// The call for a new [PutStream]. Over the network, the channel needs the credentials of
-    /// [JoinedMessages#unwrapping].
+    /// [GrpcMessageCoalescer#unwrapping].
     ClientCall<InputStream, byte[]> newPut() {
         return channel.newCall(FlightPut.JOINED, PUT);
     }

@@ -1,14 +1,14 @@
 package io.openwit.follower.handoff.flight;
 
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.handoff.Delivery;
+import io.openwit.follower.handoff.BatchDelivery;
 import io.openwit.wal.Frame;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// A batch on its way to a Flight endpoint. [#allows] has all transitions between its states. Owned by the handoff's
 /// thread.
-public final class FlightDelivery extends Delivery {
+public final class FlightDelivery extends BatchDelivery {
     /// Where a delivery is.
     sealed interface State {}
 

@@ -136,7 +136,7 @@ public final class FlightHandoff implements HandoffProtocol {
                 sendQueues.open(sendQueue, now);
             }
             boolean hasRoom = sendQueues.haveRoom(next.bytes());
-            BatchStream stream = hasRoom ? sendQueue.taking() : null;
+            FlightBatchStream stream = hasRoom ? sendQueue.taking() : null;
             if (stream != null) {
                 chooser.sent();
                 sendQueues.send(stream, next.delivery(), next.messages(), next.bytes(), now);

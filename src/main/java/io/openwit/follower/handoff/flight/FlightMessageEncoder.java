@@ -5,7 +5,7 @@ import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.LocalStorageConnection;
 import io.openwit.wire.columnar.read.SealedMessages;
 import io.openwit.wire.columnar.read.UncompressedRows;
-import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.FlightBatchMetadata;
 import io.openwit.wire.flight.LocalBatchMessage;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -28,7 +28,7 @@ final class FlightMessageEncoder {
 
     /// @param rows from position to limit; the result may share their bytes
     /// @throws MalformedBatchException the rows are not what was sealed
-    OutgoingBatch messages(ByteBuffer rows, BatchMetadata metadata) throws MalformedBatchException {
+    OutgoingBatch messages(ByteBuffer rows, FlightBatchMetadata metadata) throws MalformedBatchException {
         ByteBuffer sent = plain == null ? rows : plain.of(rows);
         SealedMessages sealed = SealedMessages.of(sent);
         if (inside.isPresent()) {

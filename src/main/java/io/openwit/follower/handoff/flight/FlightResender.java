@@ -10,7 +10,7 @@ import io.openwit.follower.handoff.BatchToResend;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
 import io.openwit.follower.handoff.Resender;
-import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.FlightBatchMetadata;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.EnumMap;
@@ -69,9 +69,9 @@ public final class FlightResender implements Resender {
     @Override
     public void send(BatchToResend kept, Listener listener)
             throws IOException, MalformedBatchException, InterruptedException {
-        BatchMetadata metadata = new BatchMetadata(
+        FlightBatchMetadata metadata = new FlightBatchMetadata(
                 kept.id(), kept.tenant(), kept.signal(), kept.rows(), Optional.of(kept.id().node()),
-                BatchMetadata.REPLAY, Optional.empty(), kept.origin(), Optional.empty());
+                FlightBatchMetadata.REPLAY, Optional.empty(), kept.origin(), Optional.empty());
         OutgoingBatch flight = sentRows.messages(kept.sealed().duplicate(), metadata);
         Sent batch = new Sent(kept, listener, flight, flight.bytes());
         if (config.acknowledge() == Acknowledge.PER_STREAM && !hasRoomFor(batch)) {

@@ -7,14 +7,14 @@ import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.telemetry.SpanAttribute;
 import io.openwit.base.telemetry.Stage;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.handoff.BatchReader;
 import io.openwit.follower.handoff.DeliveryBacklog;
+import io.openwit.follower.handoff.HandoffBatchReader;
 import io.openwit.follower.handoff.Recipient;
 import io.openwit.follower.handoff.Recipient.Result;
 import io.openwit.follower.handoff.SelectedRows;
 import io.openwit.follower.handoff.SetAsideResult;
 import io.openwit.wal.Frame;
-import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.FlightBatchMetadata;
 import io.openwit.wire.flight.SenderEpoch;
 import java.io.IOException;
 import java.util.Optional;
@@ -40,7 +40,7 @@ final class NextBatchChooser {
     private static final long DEAD_LETTER_PAUSE_NANOS = 1_000_000_000L;
 
     private final DeliveryBacklog<FlightDelivery> backlog;
-    private final BatchReader reader;
+    private final HandoffBatchReader reader;
     private final Recipient recipient;
     private final FlightMessageEncoder sentRows;
     private final SenderEpoch start;
@@ -51,7 +51,7 @@ final class NextBatchChooser {
     private @Nullable Prepared prepared;
     private boolean passedOver;
 
-    /// The batch that the next messages name in [BatchMetadata#settled].
+    /// The batch that the next messages name in [FlightBatchMetadata#settled].
     private Optional<FlightDelivery> settled = Optional.empty();
 
     /// A batch that is read and ready to be sent.
@@ -252,7 +252,7 @@ final class NextBatchChooser {
                 backlog.window.slide();
                 return null;
             }
-            BatchMetadata metadata = new BatchMetadata(
+            FlightBatchMetadata metadata = new FlightBatchMetadata(
                     delivery.id, delivery.tenant, sendQueue.signal, rows.count(), Optional.of(start.sender()),
                     start.epoch(),
                     settled.map(batch -> batch.id), frame.origin(), settled.flatMap(batch -> batch.origin));

@@ -8,11 +8,11 @@ import io.grpc.Status;
 import io.openwit.base.model.Signal;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import io.openwit.wire.flight.FlightMessage;
 import io.openwit.wire.flight.FlightPut;
 import io.openwit.wire.flight.FlightWriter;
-import io.openwit.wire.flight.JoinedMessages;
+import io.openwit.wire.flight.GrpcMessageCoalescer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -51,7 +51,7 @@ class PutStream<B> {
     private final ClientCall<InputStream, byte[]> call;
 
     /// Gathers the bytes for the network. The storage of this process gets each message as an object instead.
-    private final JoinedMessages joined;
+    private final GrpcMessageCoalescer joined;
 
     private final FlightWriter writer;
 
@@ -72,7 +72,7 @@ class PutStream<B> {
         this.signal = signal;
         config = connection.config;
         call = connection.newPut();
-        joined = new JoinedMessages(call::sendMessage);
+        joined = new GrpcMessageCoalescer(call::sendMessage);
         writer = new FlightWriter(joined);
         call.start(
                 new ClientCall.Listener<>() {
@@ -119,7 +119,7 @@ class PutStream<B> {
 
     private void sendSchema() {
         // Flight takes the schema message's flatbuffer without its marker and length.
-        ByteBuffer header = ByteBuffer.wrap(Schemas.schemaMessage(signal)).position(8);
+        ByteBuffer header = ByteBuffer.wrap(ArrowSchemas.schemaMessage(signal)).position(8);
         if (config.inside().isPresent()) {
             call.sendMessage(FlightPut.METHOD.streamRequest(FlightMessage.schema(signal.label(), header)));
         } else {

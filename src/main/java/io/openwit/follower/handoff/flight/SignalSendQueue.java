@@ -44,7 +44,7 @@ final class SignalSendQueue {
     /// Batches that wait for their [Postponed#retryAtNanos], the earliest first.
     private final TreeSet<FlightDelivery> postponed = new TreeSet<>(SignalSendQueue::compareRetry);
 
-    private final List<BatchStream> streams = new ArrayList<>();
+    private final List<FlightBatchStream> streams = new ArrayList<>();
     private int failures;
     private long retryAtNanos;
     private String trouble = "";
@@ -152,23 +152,23 @@ final class SignalSendQueue {
     // --- streams
 
     /// All open streams. A caller that closes some copies the list first.
-    List<BatchStream> streams() {
+    List<FlightBatchStream> streams() {
         return streams;
     }
 
-    void opened(BatchStream stream) {
+    void opened(FlightBatchStream stream) {
         streams.add(stream);
     }
 
     /// Forgets a stream. The caller decides where the batches go that were in flight on it.
-    void closed(BatchStream stream) {
+    void closed(FlightBatchStream stream) {
         streams.remove(stream);
     }
 
     /// The stream that takes a batch at once; null if there is none.
     @Nullable
-    BatchStream taking() {
-        for (BatchStream stream : streams) {
+    FlightBatchStream taking() {
+        for (FlightBatchStream stream : streams) {
             if (stream.takes()) {
                 return stream;
             }
@@ -183,7 +183,7 @@ final class SignalSendQueue {
 
     private boolean hasRoomForStream() {
         return isAlone
-                ? streams.size() < MAX_ALONE_STREAMS && streams.stream().noneMatch(BatchStream::isUnused)
+                ? streams.size() < MAX_ALONE_STREAMS && streams.stream().noneMatch(FlightBatchStream::isUnused)
                 : streams.isEmpty();
     }
 

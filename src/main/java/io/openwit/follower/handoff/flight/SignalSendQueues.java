@@ -151,7 +151,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
         boolean heard = false;
         for (PutStream.Event<FlightDelivery> event = events.poll(); event != null; event = events.poll()) {
             heard = true;
-            BatchStream stream = (BatchStream) event.stream();
+            FlightBatchStream stream = (FlightBatchStream) event.stream();
             if (stream.sendQueue.streams().contains(stream)) { // else this stream was given up before
                 usedAtNanos = now;
                 hear(stream, event, now);
@@ -160,7 +160,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
         return heard;
     }
 
-    private void hear(BatchStream stream, PutStream.Event<FlightDelivery> event, long now) {
+    private void hear(FlightBatchStream stream, PutStream.Event<FlightDelivery> event, long now) {
         List<FlightDelivery> taken;
         try {
             taken = stream.taken(event);
@@ -177,7 +177,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
         }
     }
 
-    private void answered(BatchStream stream, FlightDelivery delivery, long now) {
+    private void answered(FlightBatchStream stream, FlightDelivery delivery, long now) {
         stream.sendQueue.recovered();
         stream.answered(delivery, now);
         endTransfer(delivery, "");
@@ -189,7 +189,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
         backlog.window.slide();
     }
 
-    private void hearEnd(BatchStream stream, Status status, long now) {
+    private void hearEnd(FlightBatchStream stream, Status status, long now) {
         SignalSendQueue sendQueue = stream.sendQueue;
         sendQueue.closed(stream);
         List<FlightDelivery> unanswered = List.copyOf(stream.inFlight());
@@ -230,7 +230,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     }
 
     /// @return whether the endpoint takes very long to end the stream
-    private boolean checkSilence(BatchStream stream, long now) {
+    private boolean checkSilence(FlightBatchStream stream, long now) {
         Duration limit = config.answerTimeout();
         long silent = stream.silentNanos(now);
         if (config.acknowledge() == Acknowledge.PER_STREAM && !stream.inFlight().isEmpty()) {
@@ -264,7 +264,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
         return "; for servers without answers set " + keys + ".acknowledge: per_stream";
     }
 
-    private void breakOff(BatchStream stream, long now, String why) {
+    private void breakOff(FlightBatchStream stream, long now, String why) {
         SignalSendQueue sendQueue = stream.sendQueue;
         stream.cancel(why);
         boolean connected = stream.sent() > 0;
@@ -291,7 +291,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
         }
         rested = true;
         for (SignalSendQueue sendQueue : sendQueues) {
-            for (BatchStream stream : List.copyOf(sendQueue.streams())) {
+            for (FlightBatchStream stream : List.copyOf(sendQueue.streams())) {
                 stream.finish(now);
                 sendQueue.closed(stream);
                 retired.add(new Retired(stream, now));
@@ -312,7 +312,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     /// Takes a batch back that is in flight. The others on its stream are sent again.
     void recall(FlightDelivery delivery) {
         for (SignalSendQueue sendQueue : sendQueues) {
-            for (BatchStream stream : List.copyOf(sendQueue.streams())) {
+            for (FlightBatchStream stream : List.copyOf(sendQueue.streams())) {
                 if (stream.inFlight().contains(delivery)) {
                     String why = "batch " + delivery.id + " is set aside";
                     stream.cancel(why);
@@ -343,7 +343,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
         }
         rested = false;
         usedAtNanos = now;
-        sendQueue.opened(new BatchStream(connection, headers, sendQueue, events, backlog::news, now));
+        sendQueue.opened(new FlightBatchStream(connection, headers, sendQueue, events, backlog::news, now));
     }
 
     /// Whether nothing is in flight, and nothing may be sent at once.
@@ -369,7 +369,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     /// Sends a batch on a stream that takes it.
     ///
     /// @param bytes of the messages
-    void send(BatchStream stream, FlightDelivery delivery, OutgoingBatch messages, int bytes, long now) {
+    void send(FlightBatchStream stream, FlightDelivery delivery, OutgoingBatch messages, int bytes, long now) {
         SignalSendQueue sendQueue = stream.sendQueue;
         stream.send(delivery, messages, now);
         if (delivery.wasSent()) {
@@ -392,7 +392,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
     /// Passes the batches that were sent to the connection. Until then, those of a stream are gathered.
     void flush() {
         for (SignalSendQueue sendQueue : sendQueues) {
-            for (BatchStream stream : sendQueue.streams()) {
+            for (FlightBatchStream stream : sendQueue.streams()) {
                 stream.flush();
             }
         }
@@ -403,7 +403,7 @@ final class SignalSendQueues implements Iterable<SignalSendQueue>, AutoCloseable
         sendQueue.streams().forEach(stream -> askForAnswers(stream, now));
     }
 
-    private void askForAnswers(BatchStream stream, long now) {
+    private void askForAnswers(FlightBatchStream stream, long now) {
         if (config.acknowledge() == Acknowledge.PER_STREAM && !stream.inFlight().isEmpty()) {
             stream.finish(now);
         }

@@ -1,11 +1,11 @@
 package io.openwit.follower.handoff.otlp;
 
 import io.openwit.base.model.Signal;
-import io.openwit.follower.handoff.Delivery;
+import io.openwit.follower.handoff.BatchDelivery;
 import io.openwit.wal.Frame;
 
 /// A batch on its way to an OTLP backend. Owned by the handoff's thread.
-public final class OtlpDelivery extends Delivery {
+public final class OtlpDelivery extends BatchDelivery {
     /// Where a delivery is.
     sealed interface State {}
 

@@ -46,7 +46,7 @@ public final class OtlpHandoff implements HandoffProtocol {
 
     private final DeliveryBacklog<OtlpDelivery> backlog;
     private final Recipient recipient;
-    private final ProgressFile progress;
+    private final OutputProgressFile progress;
     private final Clocks clocks;
     private final Telemetry telemetry;
     private final OutputTelemetry report;
@@ -68,7 +68,7 @@ public final class OtlpHandoff implements HandoffProtocol {
 
     /// @param client to the endpoint; owned by this from now on, like `progress`
     public OtlpHandoff(OtlpEndpoint endpoint, OtlpClient client, DeliveryBacklog<OtlpDelivery> backlog,
-            ProgressFile progress) {
+            OutputProgressFile progress) {
         this.backlog = backlog;
         this.progress = progress;
         clocks = backlog.clocks;

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// | the [BackendReply] | then the rows of the request |
 /// |---|---|
 /// | `Taken` | are done, also with a `partial_success` |
-/// | `Failed` | are sent again after a pause of their [RowQueue], before any younger rows |
+/// | `Failed` | are sent again after a pause of their [OutputRowQueue], before any younger rows |
 /// | `Failed` and throttled | the same, in requests that the queue's [RequestRowLimit] may make smaller |
 /// | `TooLarge` or `Invalid` | are sent again in two halves; a single row is rejected, but see [MisconfigurationCheck] |
 ///
@@ -66,17 +66,17 @@ final class OtlpSender implements AutoCloseable {
     private final RandomGenerator random;
     private final Runnable news;
     private final boolean separatesTenants;
-    private final RequestBuilder builder = new RequestBuilder();
+    private final OtlpRequestFiller builder = new OtlpRequestFiller();
     private final RequestSizeLimit limit;
     private final BlockingQueue<Ended> ended = new LinkedBlockingQueue<>();
 
     /// The queues with rows, in the order of their turns.
-    private final SequencedMap<RowQueue.Key, RowQueue> active = new LinkedHashMap<>();
+    private final SequencedMap<OutputRowQueue.Key, OutputRowQueue> active = new LinkedHashMap<>();
 
-    private final SequencedMap<RowQueue.Key, RowQueue> idle = new LinkedHashMap<>();
+    private final SequencedMap<OutputRowQueue.Key, OutputRowQueue> idle = new LinkedHashMap<>();
 
     /// The queues that the backend does not serve, the latest failure last.
-    private final SequencedMap<RowQueue.Key, Trouble> troubles = new LinkedHashMap<>();
+    private final SequencedMap<OutputRowQueue.Key, Trouble> troubles = new LinkedHashMap<>();
 
     /// The oldest first.
     private final List<Request> inFlight = new ArrayList<>();
@@ -96,10 +96,10 @@ final class OtlpSender implements AutoCloseable {
     /// Why a queue stands still.
     ///
     /// @param batch the oldest one of the request that has failed
-    record Trouble(RowQueue.Key queue, BatchId batch, String why) {}
+    record Trouble(OutputRowQueue.Key queue, BatchId batch, String why) {}
 
     private record Request(
-            RowQueue queue, RequestRows rows, int bytes, boolean isProbe, long sentAtNanos,
+            OutputRowQueue queue, RequestRows rows, int bytes, boolean isProbe, long sentAtNanos,
             Consumer<BackendReply> observer) {}
 
     /// @param toEmptyRequest the reply in the [MisconfigurationCheck] that `reply` has caused; null before that
@@ -130,9 +130,10 @@ final class OtlpSender implements AutoCloseable {
 
     /// Adds a batch behind all others.
     void add(InFlightBatch batch, long now) {
-        RowQueue.Key key = new RowQueue.Key(separatesTenants ? batch.tenant : TenantId.DEFAULT, batch.signal);
-        RowQueue queue = active.computeIfAbsent(
-                key, _ -> Objects.requireNonNullElseGet(idle.remove(key), () -> new RowQueue(key, now)));
+        OutputRowQueue.Key key =
+                new OutputRowQueue.Key(separatesTenants ? batch.tenant : TenantId.DEFAULT, batch.signal);
+        OutputRowQueue queue = active.computeIfAbsent(
+                key, _ -> Objects.requireNonNullElseGet(idle.remove(key), () -> new OutputRowQueue(key, now)));
         batch.sequence = inFlightBatches++;
         queue.fresh.addLast(batch);
     }
@@ -146,7 +147,7 @@ final class OtlpSender implements AutoCloseable {
     boolean send(long now) throws IOException {
         retireIdleQueues();
         for (int i = 0; i < REQUESTS_PER_STEP; i++) {
-            RowQueue queue = firstDue(now);
+            OutputRowQueue queue = firstDue(now);
             if (queue == null) {
                 return i > 0;
             }
@@ -157,8 +158,8 @@ final class OtlpSender implements AutoCloseable {
     }
 
     private void retireIdleQueues() {
-        for (Iterator<RowQueue> queues = active.values().iterator(); queues.hasNext();) {
-            RowQueue queue = queues.next();
+        for (Iterator<OutputRowQueue> queues = active.values().iterator(); queues.hasNext();) {
+            OutputRowQueue queue = queues.next();
             if (queue.isIdle()) {
                 queues.remove();
                 troubles.remove(queue.key);
@@ -170,8 +171,8 @@ final class OtlpSender implements AutoCloseable {
         }
     }
 
-    private @Nullable RowQueue firstDue(long now) {
-        for (RowQueue queue : active.values()) {
+    private @Nullable OutputRowQueue firstDue(long now) {
+        for (OutputRowQueue queue : active.values()) {
             if (nanosUntilDue(queue, now) == 0) {
                 return queue;
             }
@@ -180,14 +181,14 @@ final class OtlpSender implements AutoCloseable {
     }
 
     /// A queue that has a request in flight leaves room for one of another queue, because its own may hang.
-    private boolean hasRoomFor(RowQueue queue) {
+    private boolean hasRoomFor(OutputRowQueue queue) {
         int requests = queue.hasRequests() ? 2 : 1;
         return inFlight.isEmpty()
                 || inFlight.size() + requests <= MAX_IN_FLIGHT
                         && inFlightBytes + (long) requests * endpoint.maxRequestBytes() <= endpoint.maxInFlightBytes();
     }
 
-    private long nanosUntilDue(RowQueue queue, long now) {
+    private long nanosUntilDue(OutputRowQueue queue, long now) {
         if (!hasRoomFor(queue)) {
             return Long.MAX_VALUE;
         }
@@ -197,7 +198,7 @@ final class OtlpSender implements AutoCloseable {
         return probes >= MAX_PROBES ? Long.MAX_VALUE : Math.max(queue.nanosUntilDue(now), nextProbeNanos - now);
     }
 
-    private void send(RowQueue queue, long now) throws IOException {
+    private void send(OutputRowQueue queue, long now) throws IOException {
         boolean isProbe = queue.isFailing();
         RequestRows rows = builder.fill(queue,
                 Math.min(limit.bytes(now), isProbe ? RequestSizeLimit.FAILING_BYTES : Integer.MAX_VALUE));
@@ -224,7 +225,7 @@ final class OtlpSender implements AutoCloseable {
         transmit(queue, body, reply -> new Ended(request, reply, null));
     }
 
-    private void transmit(RowQueue queue, ByteBuffer body, Function<BackendReply, Ended> end) {
+    private void transmit(OutputRowQueue queue, ByteBuffer body, Function<BackendReply, Ended> end) {
         client.send(queue.key.signal(), queue.key.tenant(), body, reply -> {
             ended.add(end.apply(reply));
             news.run();
@@ -258,13 +259,13 @@ final class OtlpSender implements AutoCloseable {
     }
 
     private void noteTrouble(Request request, String why) {
-        RowQueue.Key queue = request.queue.key;
+        OutputRowQueue.Key queue = request.queue.key;
         troubles.putLast(queue, new Trouble(queue, request.rows.first().id, why));
     }
 
     /// A request whose only row is rejected stays in flight during the check of the set-up.
     private void hear(Ended end, long now) {
-        RowQueue queue = end.request.queue;
+        OutputRowQueue queue = end.request.queue;
         if (!(end.reply instanceof BackendReply.Invalid rejection) || end.request.rows.rows() > 1) {
             finish(end.request, end.reply, now);
         } else if (end.toEmptyRequest != null) {
@@ -311,7 +312,7 @@ final class OtlpSender implements AutoCloseable {
     }
 
     private void taken(Request request, long now) {
-        RowQueue queue = request.queue;
+        OutputRowQueue queue = request.queue;
         queue.rejectedInARow = 0;
         queue.rowLimit.taken(request.rows.rows());
         queue.retries.addAll(request.rows.represented());
@@ -319,7 +320,7 @@ final class OtlpSender implements AutoCloseable {
         request.rows.livePieces().forEach(piece -> piece.inFlightBatch().taken(piece.rows()));
     }
 
-    private void recovered(RowQueue queue, long now) {
+    private void recovered(OutputRowQueue queue, long now) {
         if (!queue.isPausing(now)) {
             nextProbeNanos = queue.isFailing() ? now : nextProbeNanos;
             queue.recovered();
@@ -328,7 +329,7 @@ final class OtlpSender implements AutoCloseable {
     }
 
     private void failed(Request request, BackendReply.Failed reply, long now) {
-        RowQueue queue = request.queue;
+        OutputRowQueue queue = request.queue;
         RequestRows rows = request.rows;
         queue.failed(request.sentAtNanos, rows.rows(), reply, now, random);
         if (request.isProbe && !reply.isThrottled() && request.bytes > RequestSizeLimit.FAILING_BYTES
@@ -344,7 +345,7 @@ final class OtlpSender implements AutoCloseable {
     }
 
     private void refused(Request request, String why, long now) {
-        RowQueue queue = request.queue;
+        OutputRowQueue queue = request.queue;
         RequestRows rows = request.rows;
         recovered(queue, now);
         if (rows.rows() == 1) {
@@ -376,7 +377,7 @@ final class OtlpSender implements AutoCloseable {
     /// When [#send] has work if no reply comes; `Long.MAX_VALUE` if it has none then.
     long nanosUntilDue(long now) {
         long wait = Long.MAX_VALUE;
-        for (RowQueue queue : active.values()) {
+        for (OutputRowQueue queue : active.values()) {
             wait = Math.min(wait, nanosUntilDue(queue, now));
         }
         return wait;
@@ -384,12 +385,12 @@ final class OtlpSender implements AutoCloseable {
 
     /// The oldest batch with rows that wait, of each queue.
     Stream<InFlightBatch> waiting() {
-        return active.values().stream().map(RowQueue::oldest).filter(Objects::nonNull);
+        return active.values().stream().map(OutputRowQueue::oldest).filter(Objects::nonNull);
     }
 
     /// Whether rows wait that can leave as soon as there is room.
     boolean isBusy() {
-        for (RowQueue queue : active.values()) {
+        for (OutputRowQueue queue : active.values()) {
             if (!queue.isFailing() && queue.oldest() != null) {
                 return true;
             }

@@ -9,8 +9,8 @@ import io.openwit.base.objects.ObjectContent;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.LakeMetrics;
-import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.ParquetFile;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.lake.CommitMarker;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeCommitter;
@@ -18,7 +18,7 @@ import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.ledger.LakeFile;
 import io.openwit.storage.lake.ledger.LakePartition;
-import io.openwit.storage.lake.scan.Download;
+import io.openwit.storage.lake.scan.LakeFileDownload;
 import io.openwit.storage.parquet.ParquetFilter;
 import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.parquet.RowRemoval;
@@ -55,7 +55,7 @@ public final class DataFileRewriter {
     final Lake lake;
     final Clocks clocks;
     final Alarms alarms;
-    private final DiskStore store;
+    private final StorageState store;
 
     private final LakeCommitter committer;
     private final RandomGenerator random;
@@ -87,7 +87,7 @@ public final class DataFileRewriter {
         record Blocked(String advice) implements Result {}
     }
 
-    public DataFileRewriter(Lake lake, LakeCommitter committer, DiskStore store, RandomGenerator random) {
+    public DataFileRewriter(Lake lake, LakeCommitter committer, StorageState store, RandomGenerator random) {
         this.lake = lake;
         this.committer = committer;
         this.store = store;
@@ -210,7 +210,7 @@ public final class DataFileRewriter {
     private RowRemoval download(LakeTable table, ObjectUrl url, Path to) throws IOException {
         Disk disk = store.layout.disk();
         try (InputStream in = lake.objects().read(url, 0); DiskFile out = disk.create(to)) {
-            Download.copy(in, out, Long.MAX_VALUE, () -> {});
+            LakeFileDownload.copy(in, out, Long.MAX_VALUE, () -> {});
         }
         metrics.filesSearched.inc();
         try {

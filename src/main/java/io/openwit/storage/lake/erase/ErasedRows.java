@@ -4,12 +4,12 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
-import io.openwit.storage.files.BatchRanges.Run;
-import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.BatchIdRanges.Run;
 import io.openwit.storage.files.StagedBatch;
-import io.openwit.storage.files.StateFile;
 import io.openwit.storage.files.StorageCatalogue;
 import io.openwit.storage.files.StorageLayout;
+import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.StorageStateFile;
 import io.openwit.storage.lake.ledger.PostgresLedger;
 import io.openwit.storage.parquet.RowRemoval;
 import java.io.IOException;
@@ -100,9 +100,9 @@ public final class ErasedRows implements RowRemoval.Choice {
     }
 
     /// Call this when the staging writer takes no more batches of the tenant.
-    static ErasedRows open(Cuts order, ErasedTenants erased, DiskStore store, PostgresLedger ledger)
+    static ErasedRows open(Cuts order, ErasedTenants erased, StorageState store, PostgresLedger ledger)
             throws IOException {
-        StateFile file = new StateFile(store, KIND + "/" + order.tenant.value(), KIND);
+        StorageStateFile file = new StorageStateFile(store, KIND + "/" + order.tenant.value(), KIND);
         Optional<Limits> saved = file.read(Limits::parse, "the erasure takes all rows of senders without a cut");
         if (saved.isPresent() && saved.get().ordered.equals(order.ordered)) {
             return within(saved.get(), order.tenant, erased);
@@ -118,7 +118,7 @@ public final class ErasedRows implements RowRemoval.Choice {
         return within(limits, order.tenant, erased);
     }
 
-    private static Collection<BatchId> lastStaged(DiskStore store, TenantId tenant) throws IOException {
+    private static Collection<BatchId> lastStaged(StorageState store, TenantId tenant) throws IOException {
         StorageCatalogue.ViewWithStagingFiles moment = store.catalogue.viewWithStagingFiles(_ -> false);
         try (StorageCatalogue.View _ = moment.view()) {
             return moment.pending().stream()

@@ -4,7 +4,7 @@ import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.lake.LakeTables;
 import java.io.IOException;
 import java.time.Duration;
@@ -31,8 +31,9 @@ public final class LakeErasure {
     ///
     /// @param copiers all steppers of this node that upload rows of the tables again
     /// @param maxQueued see [#MAX_QUEUED]
-    public record Parts(DataFileRewriter rewriter, DiskStore store, List<ErasureAwareStepper> copiers, int maxQueued) {
-        public Parts(DataFileRewriter rewriter, DiskStore store, List<ErasureAwareStepper> copiers) {
+    public record Parts(DataFileRewriter rewriter, StorageState store, List<ErasureAwareStepper> copiers,
+            int maxQueued) {
+        public Parts(DataFileRewriter rewriter, StorageState store, List<ErasureAwareStepper> copiers) {
             this(rewriter, store, copiers, MAX_QUEUED);
         }
 
@@ -41,7 +42,7 @@ public final class LakeErasure {
             LongSummaryStatistics files = new LongSummaryStatistics();
             for (Signal signal : Signal.values()) {
                 var _ = LakeTables.checked(() -> {
-                    TenantFiles.visit(rewriter.current(signal), tenant, (task, isWithinBounds) -> {
+                    LakeTenantFileFinder.visit(rewriter.current(signal), tenant, (task, isWithinBounds) -> {
                         if (isWithinBounds) {
                             files.accept(task.file().fileSizeInBytes());
                         }

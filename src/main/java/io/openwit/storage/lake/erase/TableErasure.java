@@ -149,7 +149,7 @@ final class TableErasure {
         Snapshot snapshot = table.iceberg().currentSnapshot();
         plannedSnapshot = snapshot == null ? 0 : snapshot.snapshotId();
         Set<String> stillBlocked = new HashSet<>();
-        TenantFiles.visit(table, rows.tenant(), (task, isWithinBounds) -> {
+        LakeTenantFileFinder.visit(table, rows.tenant(), (task, isWithinBounds) -> {
             Live live = Live.of(task, () -> rows);
             if (!isWithinBounds) {
                 unaffected.add(live.url());

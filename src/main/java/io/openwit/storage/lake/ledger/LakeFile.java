@@ -2,8 +2,8 @@ package io.openwit.storage.lake.ledger;
 
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.storage.parquet.ColumnBounds;
+import io.openwit.storage.parquet.LakeTableColumn;
 import io.openwit.storage.parquet.ParquetFooter;
-import io.openwit.storage.parquet.TableColumn;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -20,7 +20,8 @@ import java.util.stream.Collectors;
 public record LakeFile(
         LakePartition partition, ObjectUrl url, long bytes, long rows, Map<String, ColumnBounds> bounds) {
     private static final Set<String> BOUNDED =
-            Set.of(TableColumn.TENANT, TableColumn.SERVICE_NAME, TableColumn.EVENT_TIME, TableColumn.BATCH_DAY);
+            Set.of(LakeTableColumn.TENANT, LakeTableColumn.SERVICE_NAME, LakeTableColumn.EVENT_TIME,
+                    LakeTableColumn.BATCH_DAY);
     private static final String NO_BOUND = "-";
 
     public LakeFile {
@@ -29,9 +30,9 @@ public record LakeFile(
 
     public static LakeFile of(LakePartition partition, ObjectUrl url, ParquetFooter footer) {
         Map<String, ColumnBounds> bounds = new HashMap<>();
-        TableColumn.fieldsOf(partition.signal()).stream()
-                .map(TableColumn::nameOf)
-                .filter(name -> BOUNDED.contains(name) || name.endsWith(TableColumn.NANOS_SUFFIX))
+        LakeTableColumn.fieldsOf(partition.signal()).stream()
+                .map(LakeTableColumn::nameOf)
+                .filter(name -> BOUNDED.contains(name) || name.endsWith(LakeTableColumn.NANOS_SUFFIX))
                 .forEach(name -> ColumnBounds.of(footer, name).ifPresent(found -> bounds.put(name, found)));
         return new LakeFile(partition, url, footer.fileBytes(), footer.rows(), bounds);
     }

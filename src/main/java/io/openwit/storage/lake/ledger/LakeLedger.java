@@ -81,5 +81,5 @@ public interface LakeLedger {
     /// @param maxFiles further files are left out
     Moment read(List<Above> wanted, Collection<BatchId> names, int maxFiles) throws IOException;
 
-    PeerTable peers();
+    StoragePeerTable peers();
 }

@@ -4,7 +4,7 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.postgres.MetadataDatabase;
-import io.openwit.base.postgres.Sql;
+import io.openwit.base.postgres.SqlWithParameters;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -46,8 +46,8 @@ public final class LedgerRepair {
     /// Stops all nodes, raises the counter, and deletes all claims.
     public static LedgerRepair begin(PostgresLedger ledger, String finding) throws IOException {
         return new LedgerRepair(ledger, ledger.transaction(connection -> {
-            long number = Sql.of(connection, BEGIN, finding).value(Long.class).orElseThrow();
-            Sql.of(connection, "delete from openwit_lake_claims").update();
+            long number = SqlWithParameters.of(connection, BEGIN, finding).value(Long.class).orElseThrow();
+            SqlWithParameters.of(connection, "delete from openwit_lake_claims").update();
             return number;
         }));
     }
@@ -66,7 +66,8 @@ public final class LedgerRepair {
 
     /// Lets the next repair begin above a table's mark, which an earlier repair has taken from a clock that was ahead.
     public void raiseCounterAbove(long mark) throws IOException {
-        var _ = locked(connection -> Sql.of(connection, "update openwit_lake set number = ?", mark + MAX_UNCOMMITTED)
+        var _ = locked(connection -> SqlWithParameters
+                .of(connection, "update openwit_lake set number = ?", mark + MAX_UNCOMMITTED)
                 .update());
     }
 
@@ -77,14 +78,14 @@ public final class LedgerRepair {
 
     public void claim(Map<BatchId, LocalDate> names) throws IOException {
         var _ = locked(connection -> {
-            new ClaimTable(connection).claim(names);
+            new LedgerClaimTable(connection).claim(names);
             return true;
         });
     }
 
     /// The oldest files that this repair has neither kept nor dropped.
     public List<ListedFile> undecided(int limit) throws IOException {
-        return locked(connection -> Sql.of(connection, """
+        return locked(connection -> SqlWithParameters.of(connection, """
                 select signal, number, url, day, committed_at is not null from openwit_lake_files
                 where number < ? order by number, url limit ?""", number, limit)
                 .list(row -> new ListedFile(row.getString(1), row.getLong(2), ObjectUrl.parse(row.getString(3)),
@@ -98,16 +99,18 @@ public final class LedgerRepair {
     public boolean decide(ListedFile file, Set<BatchId> names) throws IOException {
         String itsRow = " where signal = ? and number = ? and url = ?";
         return locked(connection -> {
-            ClaimTable claims = new ClaimTable(connection);
+            LedgerClaimTable claims = new LedgerClaimTable(connection);
             if (names.isEmpty() || !claims.claimed(names).isEmpty()) {
-                Sql.of(connection, "delete from openwit_lake_files" + itsRow, file.signal, file.number,
+                SqlWithParameters.of(connection, "delete from openwit_lake_files" + itsRow, file.signal, file.number,
                         file.url.toString()).update();
                 return false;
             }
             claims.claim(names.stream().collect(Collectors.toMap(name -> name, _ -> file.day)));
-            Sql.of(connection, "update openwit_lake set number = number + 1").update();
-            Sql.of(connection, "update openwit_lake_files set number = (select number from openwit_lake)" + itsRow,
-                    file.signal, file.number, file.url.toString()).update();
+            SqlWithParameters.of(connection, "update openwit_lake set number = number + 1").update();
+            SqlWithParameters
+                    .of(connection, "update openwit_lake_files set number = (select number from openwit_lake)" + itsRow,
+                            file.signal, file.number, file.url.toString())
+                    .update();
             return true;
         });
     }
@@ -116,18 +119,18 @@ public final class LedgerRepair {
     public void finish() throws IOException {
         var _ = locked(connection -> {
             for (Signal signal : Signal.values()) {
-                Sql.of(connection, """
+                SqlWithParameters.of(connection, """
                         insert into openwit_lake_pruned values (?, ?)
                         on conflict (signal) do update set number = excluded.number""", signal.label(), number)
                         .update();
             }
-            return Sql.of(connection, "update openwit_lake set set_back = null").update();
+            return SqlWithParameters.of(connection, "update openwit_lake set set_back = null").update();
         });
     }
 
     private <T> T locked(MetadataDatabase.Query<T> query) throws IOException {
         Optional<T> result = ledger.transaction(connection -> {
-            long latest = Sql.of(connection, "select repaired from openwit_lake for update")
+            long latest = SqlWithParameters.of(connection, "select repaired from openwit_lake for update")
                     .value(Long.class).orElse(0L);
             return latest == number ? Optional.of(query.run(connection)) : Optional.empty();
         });

@@ -2,10 +2,10 @@ package io.openwit.storage.lake.ledger;
 
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
-import io.openwit.base.postgres.Sql;
-import io.openwit.storage.lake.ledger.ClaimTable.Page;
+import io.openwit.base.postgres.SqlWithParameters;
 import io.openwit.storage.lake.ledger.LakeLedger.Above;
 import io.openwit.storage.lake.ledger.LakeLedger.Moment;
+import io.openwit.storage.lake.ledger.LedgerClaimTable.Page;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ final class LedgerSnapshotQuery {
     static Moment read(Connection connection, List<Above> wanted, Collection<BatchId> names, int maxFiles)
             throws SQLException {
         Map<Page, List<BatchId>> pages = names.stream().collect(Collectors.groupingBy(Page::of));
-        Sql select = Sql.of(connection, READ,
+        SqlWithParameters select = SqlWithParameters.of(connection, READ,
                 wanted.stream().map(above -> above.signal().label()).toArray(String[]::new),
                 wanted.stream().mapToLong(Above::mark).toArray(),
                 wanted.stream().mapToLong(above -> above.firstDay().toEpochDay()).toArray(),
@@ -58,11 +58,11 @@ final class LedgerSnapshotQuery {
             String kind = row.getString("kind");
             kinds.add(kind);
             if (kind.equals("file")) {
-                files.add(FileTable.fileOf(Signal.ofLabel(row.getString("signal")), row));
+                files.add(LedgerFileTable.fileOf(Signal.ofLabel(row.getString("signal")), row));
             } else if (kind.equals("claims")) {
                 BitSet bits = BitSet.valueOf(row.getBytes("bits"));
                 pages.getOrDefault(new Page(row.getString("run"), row.getLong("page")), List.of()).stream()
-                        .filter(name -> bits.get(ClaimTable.bitOf(name)))
+                        .filter(name -> bits.get(LedgerClaimTable.bitOf(name)))
                         .forEach(claimed::add);
             }
         });

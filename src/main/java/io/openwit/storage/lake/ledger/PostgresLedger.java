@@ -6,7 +6,7 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.postgres.MetastoreConfigException;
-import io.openwit.base.postgres.Sql;
+import io.openwit.base.postgres.SqlWithParameters;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -58,16 +58,20 @@ public final class PostgresLedger implements LakeLedger {
         }
         database.prepare();
         String found = database.changeAndAsk(connection -> {
-            if (Sql.of(connection, "select to_regclass('openwit_lake')::text").value(String.class).isEmpty()) {
-                Sql.execute(connection, CREATE);
-                Sql.of(connection, "insert into openwit_lake (name) values (?) on conflict do nothing", name).update();
+            if (SqlWithParameters.of(connection, "select to_regclass('openwit_lake')::text").value(String.class)
+                    .isEmpty()) {
+                SqlWithParameters.execute(connection, CREATE);
+                SqlWithParameters
+                        .of(connection, "insert into openwit_lake (name) values (?) on conflict do nothing", name)
+                        .update();
             }
             // An installation that has only run into the lake of another one may move to a lake of its own.
             String unused = "select name from openwit_lake where name <> ? and number = 0 and set_back is not null";
-            if (Sql.of(connection, unused + " for update", name).hasRows() && hasNoTables(connection)) {
-                Sql.of(connection, "update openwit_lake set name = ?, set_back = null", name).update();
+            if (SqlWithParameters.of(connection, unused + " for update", name).hasRows() && hasNoTables(connection)) {
+                SqlWithParameters.of(connection, "update openwit_lake set name = ?, set_back = null", name).update();
             }
-            return Sql.of(connection, "select name from openwit_lake").value(String.class).orElse("no lake");
+            return SqlWithParameters.of(connection, "select name from openwit_lake").value(String.class)
+                    .orElse("no lake");
         });
         if (!found.equals(name)) {
             throw new MetastoreConfigException("Postgres at " + database.shown() + " has the state of " + found
@@ -77,28 +81,32 @@ public final class PostgresLedger implements LakeLedger {
     }
 
     private static boolean hasNoTables(Connection connection) throws SQLException {
-        return Sql.of(connection, "select to_regclass('iceberg_tables')::text").value(String.class).isEmpty()
-                || Sql.of(connection, "select table_name from iceberg_tables limit 1").value(String.class).isEmpty();
+        return SqlWithParameters.of(connection, "select to_regclass('iceberg_tables')::text").value(String.class)
+                .isEmpty()
+                || SqlWithParameters.of(connection, "select table_name from iceberg_tables limit 1").value(String.class)
+                        .isEmpty();
     }
 
     @Override
     public Set<BatchId> claimed(Collection<BatchId> names) throws IOException {
-        return unlessOutdated(PostgresLedger::whyOutdated, connection -> new ClaimTable(connection).claimed(names));
+        return unlessOutdated(PostgresLedger::whyOutdated,
+                connection -> new LedgerClaimTable(connection).claimed(names));
     }
 
     @Override
     public OptionalLong publish(Publication publication) throws IOException {
         return unlessOutdated(connection -> lockAndCheck(connection, publication), connection -> {
-            ClaimTable claims = new ClaimTable(connection);
+            LedgerClaimTable claims = new LedgerClaimTable(connection);
             // Another node may have published one of the batches since the caller has asked.
             if (!claims.claimed(publication.unclaimed()).isEmpty()) {
                 return OptionalLong.empty();
             }
-            long number = Sql.of(connection, "update openwit_lake set number = number + 1 returning number")
-                    .value(Long.class).orElseThrow();
+            long number =
+                    SqlWithParameters.of(connection, "update openwit_lake set number = number + 1 returning number")
+                            .value(Long.class).orElseThrow();
             claims.claim(publication.claims());
-            new FileTable(connection).add(number, publication.files());
-            Sql.of(connection, """
+            new LedgerFileTable(connection).add(number, publication.files());
+            SqlWithParameters.of(connection, """
                     insert into openwit_lake_publishers values (?, ?)
                     on conflict (node) do update set number = excluded.number""",
                     publication.node().toString(), number).update();
@@ -109,10 +117,10 @@ public final class PostgresLedger implements LakeLedger {
     /// @return what shows that the ledger was restored from an older copy
     private static Optional<String> lockAndCheck(Connection connection, Publication publication) throws SQLException {
         // The node deletes its staging file after the answer, so the publish must be on the disk of Postgres by then.
-        var _ = Sql.of(connection, """
+        var _ = SqlWithParameters.of(connection, """
                 select set_config('synchronous_commit', 'on', true)
                 where current_setting('synchronous_commit') = 'off'""").value(String.class);
-        var _ = Sql.of(connection, "select number from openwit_lake for update").value(Long.class);
+        var _ = SqlWithParameters.of(connection, "select number from openwit_lake for update").value(Long.class);
         return checkPrevious(connection, publication.node(), publication.previous());
     }
 
@@ -120,7 +128,7 @@ public final class PostgresLedger implements LakeLedger {
     ///
     /// @return what shows that the ledger was restored from an older copy
     static Optional<String> checkPrevious(Connection connection, NodeId node, long previous) throws SQLException {
-        Sql.of(connection, """
+        SqlWithParameters.of(connection, """
                 update openwit_lake set set_back = ?
                 where set_back is null
                   and ? > greatest(repaired, (select number from openwit_lake_publishers where node = ?))""",
@@ -131,12 +139,13 @@ public final class PostgresLedger implements LakeLedger {
     @Override
     public FilesAbove above(Signal signal, long mark, int maxNumbers) throws IOException {
         return unlessOutdated(
-                PostgresLedger::whyOutdated, connection -> new FileTable(connection).above(signal, mark, maxNumbers));
+                PostgresLedger::whyOutdated,
+                connection -> new LedgerFileTable(connection).above(signal, mark, maxNumbers));
     }
 
     @Override
     public void prune(Signal signal, long mark, Duration keep) throws IOException {
-        var _ = transaction(connection -> new FileTable(connection).prune(signal, mark, keep));
+        var _ = transaction(connection -> new LedgerFileTable(connection).prune(signal, mark, keep));
     }
 
     @Override
@@ -165,13 +174,13 @@ public final class PostgresLedger implements LakeLedger {
     }
 
     @Override
-    public PeerTable peers() {
-        return new PeerTable(this);
+    public StoragePeerTable peers() {
+        return new StoragePeerTable(this);
     }
 
     /// The last claimed name of each run.
     public List<BatchId> lastClaims() throws IOException {
-        return transaction(connection -> new ClaimTable(connection).lastOfEachRun());
+        return transaction(connection -> new LedgerClaimTable(connection).lastOfEachRun());
     }
 
     /// Claims a batch without storing it, unless it has a claim. No file with this batch can be published afterwards.
@@ -179,7 +188,7 @@ public final class PostgresLedger implements LakeLedger {
     /// @throws OutdatedLedgerException the ledger is known to have been restored from an older copy
     public void bar(BatchId batch, LocalDate day) throws IOException {
         var _ = unlessOutdated(PostgresLedger::lockedWhyOutdated, connection -> {
-            ClaimTable claims = new ClaimTable(connection);
+            LedgerClaimTable claims = new LedgerClaimTable(connection);
             if (claims.claimed(List.of(batch)).isEmpty()) {
                 claims.claim(Map.of(batch, day));
             }
@@ -196,16 +205,16 @@ public final class PostgresLedger implements LakeLedger {
     public int deleteClaimsBefore(LocalDate firstKept, Map<Signal, Long> marks) throws IOException {
         return unlessOutdated(
                 PostgresLedger::lockedWhyOutdated,
-                connection -> new ClaimTable(connection).deleteBefore(firstKept, marks));
+                connection -> new LedgerClaimTable(connection).deleteBefore(firstKept, marks));
     }
 
     /// Takes the lock under which each publish checks and adds its claims.
     private static Optional<String> lockedWhyOutdated(Connection connection) throws SQLException {
-        return Sql.of(connection, "select set_back from openwit_lake for update").value(String.class);
+        return SqlWithParameters.of(connection, "select set_back from openwit_lake for update").value(String.class);
     }
 
     private static Optional<String> whyOutdated(Connection connection) throws SQLException {
-        return Sql.of(connection, "select set_back from openwit_lake").value(String.class);
+        return SqlWithParameters.of(connection, "select set_back from openwit_lake").value(String.class);
     }
 
     /// @param check says what shows that the ledger was restored from an older copy; what it writes is committed
@@ -221,12 +230,12 @@ public final class PostgresLedger implements LakeLedger {
 
     /// Runs one statement as a transaction, and returns the number of changed rows.
     int update(String statement, Object... parameters) throws IOException {
-        return transaction(connection -> Sql.of(connection, statement, parameters).update());
+        return transaction(connection -> SqlWithParameters.of(connection, statement, parameters).update());
     }
 
-    /// Runs one query as a transaction; see [Sql#value].
+    /// Runs one query as a transaction; see [SqlWithParameters#value].
     <T> Optional<T> value(Class<T> type, String query, Object... parameters) throws IOException {
-        return transaction(connection -> Sql.of(connection, query, parameters).value(type));
+        return transaction(connection -> SqlWithParameters.of(connection, query, parameters).value(type));
     }
 
     <T> T transaction(MetadataDatabase.Query<T> query) throws IOException {

@@ -27,7 +27,7 @@ final class DataFileFindings {
 
     record Damage(LocalDate day, String finding) {}
 
-    /// See [MergeChoice#weight]. It is the size of the file until a download has shown more.
+    /// See [MergeFileSelector#weight]. It is the size of the file until a download has shown more.
     long weightOf(DataFile file) {
         return weights.getOrDefault(nameOf(file.location()), file.fileSizeInBytes());
     }

@@ -3,7 +3,7 @@ package io.openwit.storage.lake.maintenance;
 import io.openwit.base.model.Signal;
 import io.openwit.storage.lake.CommitMarker;
 import io.openwit.storage.lake.LakeTable;
-import io.openwit.storage.parquet.TableColumn;
+import io.openwit.storage.parquet.LakeTableColumn;
 import java.io.IOException;
 import java.time.LocalDate;
 import java.util.ArrayList;
@@ -45,8 +45,8 @@ record DayExpiry(MaintenanceContext context) {
         }
         // Rows without a time are stored under 1970-01-01. They have no age, so they are always kept.
         Expression dropped = Expressions.and(
-                Expressions.greaterThan(TableColumn.BATCH_DAY, 0),
-                Expressions.lessThan(TableColumn.BATCH_DAY, Math.toIntExact(firstKept.toEpochDay())));
+                Expressions.greaterThan(LakeTableColumn.BATCH_DAY, 0),
+                Expressions.lessThan(LakeTableColumn.BATCH_DAY, Math.toIntExact(firstKept.toEpochDay())));
         Map<Signal, Long> marks = new EnumMap<>(Signal.class);
         boolean hasRemoved = false;
         boolean hasMixed = false;
@@ -74,7 +74,7 @@ record DayExpiry(MaintenanceContext context) {
         List<DataFile> whole = new ArrayList<>();
         boolean hasMixed = false;
         try (CloseableIterable<FileScanTask> tasks =
-                table.newScan().filter(dropped).includeColumnStats(List.of(TableColumn.BATCH_DAY)).planFiles()) {
+                table.newScan().filter(dropped).includeColumnStats(List.of(LakeTableColumn.BATCH_DAY)).planFiles()) {
             for (FileScanTask task : tasks) {
                 context.checkGoingOn();
                 if (task.residual().op() == Expression.Operation.TRUE || bounds.eval(task.file())) {

@@ -1,6 +1,6 @@
 package io.openwit.storage.lake.maintenance;
 
-import io.openwit.base.disk.IoWork;
+import io.openwit.base.disk.IoTask;
 import io.openwit.base.job.Job;
 import io.openwit.base.model.Signal;
 import io.openwit.base.stepper.Backoff;
@@ -8,8 +8,8 @@ import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.LakeMetrics;
-import io.openwit.storage.files.DiskStore;
-import io.openwit.storage.files.OneLine;
+import io.openwit.storage.files.OneLineText;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.LakeTables;
@@ -80,7 +80,7 @@ public final class LakeMaintenance implements Stepper {
     /// @param isExternal whether another program merges, expires and deletes orphans
     /// @param holdsLease thread-safe
     /// @param random for the names of files; no other process draws the same numbers
-    public LakeMaintenance(Lake lake, DiskStore store, boolean isExternal, BooleanSupplier holdsLease,
+    public LakeMaintenance(Lake lake, StorageState store, boolean isExternal, BooleanSupplier holdsLease,
             RandomGenerator random) {
         this.isExternal = isExternal;
         context = new MaintenanceContext(lake, store, random, () -> isStopping || !holdsLease.getAsBoolean());
@@ -129,13 +129,13 @@ public final class LakeMaintenance implements Stepper {
     }
 
     /// @param work returns whether more is due at once
-    private void add(Task task, String tables, IoWork<Boolean> work) {
+    private void add(Task task, String tables, IoTask<Boolean> work) {
         String subject = task.label() + " of " + tables;
         schedule.add(new Scheduled(subject, Job.inRounds(task.period, context.store().clocks, () -> run(task, work))
                 .after(task.delay)
                 .retrying(new Backoff(RETRY, Collections.min(List.of(task.period, MAX_RETRY))))
                 .alarm(alarms, Alarm.LAKE_MAINTENANCE_FAILED, subject, ALARM_AT_FAILURES,
-                        e -> subject + " has failed: " + OneLine.of(e))));
+                        e -> subject + " has failed: " + OneLineText.of(e))));
     }
 
     /// What another node maintains is not this node's to report.
@@ -154,7 +154,7 @@ public final class LakeMaintenance implements Stepper {
         }
     }
 
-    private boolean run(Task task, IoWork<Boolean> work) throws IOException {
+    private boolean run(Task task, IoTask<Boolean> work) throws IOException {
         try {
             boolean hasMore = LakeTables.checked(work);
             count(task, "ok");

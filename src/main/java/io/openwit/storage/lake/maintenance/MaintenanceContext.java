@@ -5,10 +5,10 @@ import com.google.common.hash.Funnel;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.LakeMetrics;
-import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTable;
-import io.openwit.storage.lake.TableState;
+import io.openwit.storage.lake.LakeTableState;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.function.BooleanSupplier;
@@ -17,10 +17,10 @@ import java.util.random.RandomGenerator;
 /// What all tasks of the maintenance work with.
 ///
 /// @param mustEnd whether the node stops, or has lost the lease
-record MaintenanceContext(Lake lake, DiskStore store, RandomGenerator random, BooleanSupplier mustEnd) {
-    /// See [TableState#load].
+record MaintenanceContext(Lake lake, StorageState store, RandomGenerator random, BooleanSupplier mustEnd) {
+    /// See [LakeTableState#load].
     LakeTable load(Signal signal) throws IOException {
-        return TableState.load(lake, signal);
+        return LakeTableState.load(lake, signal);
     }
 
     /// Lets the version hint follow a commit.

@@ -2,8 +2,8 @@ package io.openwit.storage.lake.maintenance;
 
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.ledger.LakePartition;
-import io.openwit.storage.parquet.MergeChoice;
-import io.openwit.storage.parquet.TableColumn;
+import io.openwit.storage.parquet.LakeTableColumn;
+import io.openwit.storage.parquet.MergeFileSelector;
 import java.io.IOException;
 import java.time.LocalDate;
 import java.util.Collections;
@@ -139,7 +139,7 @@ final class MergeCandidates {
         try (CloseableIterable<DataFile> files =
                 ManifestFiles.read(manifest, table.iceberg().io(), table.iceberg().specs())) {
             for (DataFile file : files) {
-                if (MergeChoice.isSmall(file.fileSizeInBytes()) && OWN_NAME.matcher(file.location()).matches()
+                if (MergeFileSelector.isSmall(file.fileSizeInBytes()) && OWN_NAME.matcher(file.location()).matches()
                         && file.partition().get(0, Integer.class) != null
                         && file.partition().get(1, Integer.class) != null) {
                     visitor.visit(partitionOf(table, file), file.copyWithoutStats());
@@ -160,7 +160,7 @@ final class MergeCandidates {
             throws IOException {
         List<Integer> numbers = days.stream().map(day -> Math.toIntExact(day.toEpochDay())).toList();
         try (CloseableIterable<FileScanTask> tasks =
-                table.iceberg().newScan().filter(Expressions.in(TableColumn.BATCH_DAY, numbers)).planFiles()) {
+                table.iceberg().newScan().filter(Expressions.in(LakeTableColumn.BATCH_DAY, numbers)).planFiles()) {
             for (FileScanTask task : tasks) {
                 if (!task.deletes().isEmpty()) {
                     found.remove(task.file().location());

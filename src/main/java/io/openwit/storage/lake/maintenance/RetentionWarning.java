@@ -6,7 +6,7 @@ import io.openwit.base.model.TenantId;
 import io.openwit.storage.files.DroppedDays;
 import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.maintenance.TenantByteTotals;
-import io.openwit.storage.parquet.TableColumn;
+import io.openwit.storage.parquet.LakeTableColumn;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.LocalDate;
@@ -111,11 +111,11 @@ final class RetentionWarning {
 
     private void addDays(Table table, LocalDate first, LocalDate end, NavigableSet<LocalDate> days) throws IOException {
         Expression within = Expressions.and(
-                Expressions.greaterThanOrEqual(TableColumn.BATCH_DAY, Math.toIntExact(first.toEpochDay())),
-                Expressions.lessThan(TableColumn.BATCH_DAY, Math.toIntExact(end.toEpochDay())));
-        int field = table.schema().findField(TableColumn.BATCH_DAY).fieldId();
+                Expressions.greaterThanOrEqual(LakeTableColumn.BATCH_DAY, Math.toIntExact(first.toEpochDay())),
+                Expressions.lessThan(LakeTableColumn.BATCH_DAY, Math.toIntExact(end.toEpochDay())));
+        int field = table.schema().findField(LakeTableColumn.BATCH_DAY).fieldId();
         try (CloseableIterable<FileScanTask> tasks =
-                table.newScan().filter(within).includeColumnStats(List.of(TableColumn.BATCH_DAY)).planFiles()) {
+                table.newScan().filter(within).includeColumnStats(List.of(LakeTableColumn.BATCH_DAY)).planFiles()) {
             for (FileScanTask task : tasks) {
                 if (isStopping.getAsBoolean()) {
                     throw new IOException("the node stops");

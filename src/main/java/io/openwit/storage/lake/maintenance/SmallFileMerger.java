@@ -7,8 +7,8 @@ import io.openwit.storage.files.CrashLoopGuard;
 import io.openwit.storage.lake.CommitMarker;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.ledger.LakePartition;
-import io.openwit.storage.lake.maintenance.FileMerge.Merged;
-import io.openwit.storage.parquet.MergeChoice;
+import io.openwit.storage.lake.maintenance.LakeFileMerge.Merged;
+import io.openwit.storage.parquet.MergeFileSelector;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -35,7 +35,7 @@ final class SmallFileMerger {
     /// Older uploads are not committed, so that they cannot have been deleted as orphans.
     static final Duration MAX_ATTEMPT = Duration.ofHours(1);
 
-    /// A partition that has got no file for this long is quiet; see [MergeChoice].
+    /// A partition that has got no file for this long is quiet; see [MergeFileSelector].
     static final Duration QUIET = Duration.ofHours(1);
 
     private static final Logger LOG = Logger.getLogger(SmallFileMerger.class.getName());
@@ -136,7 +136,7 @@ final class SmallFileMerger {
         /// @param files oldest first
         void mergeIn(LakePartition partition, List<DataFile> files) {
             List<DataFile> left = new ArrayList<>(files);
-            left.removeIf(file -> !MergeChoice.isSmall(findings.weightOf(file)));
+            left.removeIf(file -> !MergeFileSelector.isSmall(findings.weightOf(file)));
             if (left.size() < 2) {
                 return;
             }
@@ -147,10 +147,10 @@ final class SmallFileMerger {
             if (advice != Advice.GIVE_UP) {
                 unsettled.add(partition.day());
             }
-            List<DataFile> chosen = MergeChoice.choose(left, findings::weightOf, isQuiet);
+            List<DataFile> chosen = MergeFileSelector.choose(left, findings::weightOf, isQuiet);
             while (advice == Advice.RUN && !chosen.isEmpty() && mayGoOn()) {
                 List<DataFile> sources = chosen;
-                try (FileMerge merge = new FileMerge(context, table, partition, findings)) {
+                try (LakeFileMerge merge = new LakeFileMerge(context, table, partition, findings)) {
                     risky.run(work, () -> merge.run(sources)).ifPresent(done -> {
                         merged.add(done);
                         left.removeAll(done.sources());
@@ -160,7 +160,7 @@ final class SmallFileMerger {
                     failures.add(e);
                     return;
                 }
-                chosen = MergeChoice.choose(left, findings::weightOf, isQuiet);
+                chosen = MergeFileSelector.choose(left, findings::weightOf, isQuiet);
             }
         }
 

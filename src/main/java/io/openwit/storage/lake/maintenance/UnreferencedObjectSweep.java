@@ -3,7 +3,7 @@ package io.openwit.storage.lake.maintenance;
 import com.google.common.hash.BloomFilter;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectUrl;
-import io.openwit.storage.files.OneLine;
+import io.openwit.storage.files.OneLineText;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.VersionHint;
 import java.io.IOException;
@@ -165,7 +165,7 @@ final class UnreferencedObjectSweep {
         void check(String source, String location) throws IOException {
             // A damaged name may lead to the bucket of a stranger, which gets no request.
             ObjectUrl url = ReferencedObjects.urlOf(location).filter(named -> named.bucket().equals(directory.bucket()))
-                    .orElseThrow(() -> refusal(source + " names " + OneLine.of(location)
+                    .orElseThrow(() -> refusal(source + " names " + OneLineText.of(location)
                             + ", which is not in the bucket of the table"));
             if (existing.mightContain(url)) {
                 return;
@@ -173,7 +173,7 @@ final class UnreferencedObjectSweep {
             // The file is newer than the listing, or in another directory.
             context.checkGoingOn();
             if (context.lake().objects().size(url).isEmpty()) {
-                throw refusal(source + " names " + OneLine.of(location) + ", which does not exist");
+                throw refusal(source + " names " + OneLineText.of(location) + ", which does not exist");
             }
             existing.put(url);
         }

@@ -2,11 +2,11 @@ package io.openwit.storage.lake.repair;
 
 import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
-import io.openwit.storage.files.BatchRanges;
+import io.openwit.storage.files.BatchIdRanges;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.parquet.ColumnBounds;
+import io.openwit.storage.parquet.LakeTableColumn;
 import io.openwit.storage.parquet.ParquetFooter;
-import io.openwit.storage.parquet.TableColumn;
 import java.io.IOException;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
@@ -19,7 +19,7 @@ import java.util.Optional;
 ///
 /// @param names their ids and origins
 /// @param oldestRow empty if a row has no time
-record FooterBatches(BatchRanges names, LocalDate day, Optional<Instant> oldestRow) {
+record FooterBatches(BatchIdRanges names, LocalDate day, Optional<Instant> oldestRow) {
 
     /// Empty for a file of another engine.
     ///
@@ -29,13 +29,13 @@ record FooterBatches(BatchRanges names, LocalDate day, Optional<Instant> oldestR
         if (!footer.metadata().containsKey(ParquetFile.BATCHES_KEY)) {
             return Optional.empty();
         }
-        BatchRanges names = ParquetFile.batches(Path.of(url.key()), footer);
-        Optional<Instant> oldest = ColumnBounds.of(footer, TableColumn.EVENT_TIME)
+        BatchIdRanges names = ParquetFile.batches(Path.of(url.key()), footer);
+        Optional<Instant> oldest = ColumnBounds.of(footer, LakeTableColumn.EVENT_TIME)
                 .flatMap(ColumnBounds::least)
                 .map(micros -> micros.order(ByteOrder.LITTLE_ENDIAN).getLong(0))
                 .filter(micros -> micros > 0)
                 .map(micros -> Instant.EPOCH.plus(micros, ChronoUnit.MICROS));
-        return ColumnBounds.of(footer, TableColumn.BATCH_DAY)
+        return ColumnBounds.of(footer, LakeTableColumn.BATCH_DAY)
                 .flatMap(ColumnBounds::most)
                 .map(days -> LocalDate.ofEpochDay(days.order(ByteOrder.LITTLE_ENDIAN).getInt(0)))
                 .map(day -> new FooterBatches(names, day, oldest));

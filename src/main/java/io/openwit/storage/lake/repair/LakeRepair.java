@@ -14,7 +14,7 @@ import io.openwit.storage.lake.ledger.LedgerRepair;
 import io.openwit.storage.lake.ledger.LedgerRepair.ListedFile;
 import io.openwit.storage.lake.ledger.OutdatedLedgerException;
 import io.openwit.storage.lake.ledger.PostgresLedger;
-import io.openwit.storage.sql.ForeignBatches;
+import io.openwit.storage.sql.ForeignFileBatchReader;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ public final class LakeRepair {
 
     private final Lake lake;
     private final PostgresLedger ledger;
-    private final ForeignBatches column;
+    private final ForeignFileBatchReader column;
     private final Executor threads;
     private final Clocks clocks;
     private final ReentrantLock running = new ReentrantLock();
@@ -66,7 +66,7 @@ public final class LakeRepair {
     public record Changes(String finding, List<Signal> registered, long tableFiles, long keptFiles) {}
 
     /// @param threads download footers
-    public LakeRepair(Lake lake, ForeignBatches column, Executor threads, Clocks clocks) {
+    public LakeRepair(Lake lake, ForeignFileBatchReader column, Executor threads, Clocks clocks) {
         this.lake = lake;
         this.column = column;
         this.threads = threads;
@@ -132,7 +132,8 @@ public final class LakeRepair {
                 repair.raiseCounterAbove(mark);
                 return repair(finding, registered);
             }
-            long files = new TableClaims(lake.objects(), repair, column, threads).rebuild(table.fence(repair.number()));
+            long files = new LedgerClaimRebuild(lake.objects(), repair, column, threads)
+                    .rebuild(table.fence(repair.number()));
             LOG.info("list of batches rebuilt: table=" + signal.label() + " files=" + files);
             tableFiles += files;
         }

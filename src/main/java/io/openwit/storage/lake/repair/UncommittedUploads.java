@@ -5,7 +5,7 @@ import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.objects.ObjectStore;
-import io.openwit.storage.files.BatchRanges;
+import io.openwit.storage.files.BatchIdRanges;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTable;
@@ -127,7 +127,7 @@ final class UncommittedUploads {
         }
     }
 
-    private boolean isClaimed(BatchRanges names) throws IOException {
+    private boolean isClaimed(BatchIdRanges names) throws IOException {
         for (List<BatchId> some : Iterables.partition(names.ids(), MAX_NAMES)) {
             if (!lake.ledger().claimed(some).containsAll(some)) {
                 return false;

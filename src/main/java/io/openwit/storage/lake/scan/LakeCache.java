@@ -9,7 +9,7 @@ import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.LakeMetrics;
 import io.openwit.base.telemetry.Metrics;
-import io.openwit.storage.files.TaskResult;
+import io.openwit.storage.files.TaskWaiter;
 import io.openwit.storage.parquet.FileTimes;
 import io.openwit.storage.parquet.RowGroupPlanner.Guard;
 import io.openwit.storage.sql.QueryFailedException;
@@ -79,7 +79,7 @@ public final class LakeCache implements Stepper {
     private long bytes;
 
     private static final class Entry {
-        final ScanFile file;
+        final LakeScanFile file;
         final Path copy;
         /// Held while the copy is written or verified.
         final Object loading = new Object();
@@ -90,7 +90,7 @@ public final class LakeCache implements Stepper {
         /// Whether it is deleted as soon as it has no user.
         boolean isDoomed;
 
-        Entry(ScanFile file, Path copy) {
+        Entry(LakeScanFile file, Path copy) {
             this.file = file;
             this.copy = copy;
         }
@@ -185,8 +185,8 @@ public final class LakeCache implements Stepper {
     /// Downloads the files that are not in the cache. The caller closes the result.
     ///
     /// @param deadlineNanos monotonic time at which the query has taken too long
-    /// @throws BrokenFileException an object is missing or damaged
-    public Held hold(List<ScanFile> files, long deadlineNanos) throws IOException, QueryFailedException {
+    /// @throws BrokenLakeFileException an object is missing or damaged
+    public Held hold(List<LakeScanFile> files, long deadlineNanos) throws IOException, QueryFailedException {
         Held held = new Held(reserve(files, deadlineNanos));
         try {
             awaitLoads(held, deadlineNanos);
@@ -197,9 +197,9 @@ public final class LakeCache implements Stepper {
         }
     }
 
-    private synchronized List<Entry> reserve(List<ScanFile> files, long deadlineNanos)
+    private synchronized List<Entry> reserve(List<LakeScanFile> files, long deadlineNanos)
             throws IOException, QueryFailedException {
-        if (files.stream().mapToLong(ScanFile::bytes).sum() > maxBytes) {
+        if (files.stream().mapToLong(LakeScanFile::bytes).sum() > maxBytes) {
             throw new QueryFailedException(Reason.TOO_LARGE, "the query needs more files of the lake than fit into"
                     + " lake.query_cache_bytes (" + maxBytes + " bytes); " + LakeScan.ADVICE);
         }
@@ -207,7 +207,7 @@ public final class LakeCache implements Stepper {
             awaitRelease(deadlineNanos);
         }
         List<Entry> held = new ArrayList<>();
-        for (ScanFile file : files) {
+        for (LakeScanFile file : files) {
             Entry entry = entries.get(file.url());
             if (entry == null) {
                 // The name tells a tenant nothing about the files of others, not even their number.
@@ -223,16 +223,16 @@ public final class LakeCache implements Stepper {
     }
 
     /// @return false if other queries hold the room
-    private boolean makeRoom(List<ScanFile> files) throws QueryFailedException {
-        Set<ObjectUrl> wanted = files.stream().map(ScanFile::url).collect(Collectors.toSet());
-        List<ScanFile> absent = files.stream().filter(file -> !entries.containsKey(file.url())).toList();
+    private boolean makeRoom(List<LakeScanFile> files) throws QueryFailedException {
+        Set<ObjectUrl> wanted = files.stream().map(LakeScanFile::url).collect(Collectors.toSet());
+        List<LakeScanFile> absent = files.stream().filter(file -> !entries.containsKey(file.url())).toList();
         if (absent.isEmpty()) {
             return true;
         }
         long loaded =
                 entries.values().stream().filter(each -> each.isLoaded).mapToLong(each -> each.file.bytes()).sum();
         long limit = Math.min(maxBytes - loaded, disk.usableBytes(directory) - reserveBytes - FREE_BYTES) + loaded;
-        long more = absent.stream().mapToLong(ScanFile::bytes).sum();
+        long more = absent.stream().mapToLong(LakeScanFile::bytes).sum();
         BooleanSupplier fits = () -> bytes + more <= limit && entries.size() + absent.size() <= MAX_FILES;
         deleteUnused(entry -> !fits.getAsBoolean() && !wanted.contains(entry.file.url()));
         if (!fits.getAsBoolean() && wanted.containsAll(entries.keySet())) {
@@ -266,7 +266,7 @@ public final class LakeCache implements Stepper {
             threads.execute(() -> held.loadSome(done, left));
         }
         try {
-            TaskResult.await(done, deadlineNanos - clocks.monotonicNanos(), IOException.class);
+            TaskWaiter.await(done, deadlineNanos - clocks.monotonicNanos(), IOException.class);
         } catch (TimeoutException _) {
             throw new QueryFailedException(Reason.TOO_LARGE, "the query has used up its time while it downloaded files"
                     + " of the lake, which stay in the cache; try again, " + LakeScan.ADVICE);
@@ -282,7 +282,7 @@ public final class LakeCache implements Stepper {
             entry.isLoaded = false;
             // A query that has the damaged copy open must not see it grow again.
             disk.delete(entry.copy);
-            Download.run(objects, entry.file, disk, entry.copy, guard);
+            LakeFileDownload.run(objects, entry.file, disk, entry.copy, guard);
             entry.isLoaded = true;
             metrics.cacheReads.labelValues("downloaded").inc();
         }
@@ -290,7 +290,7 @@ public final class LakeCache implements Stepper {
 
     private boolean isIntact(Entry entry, boolean checksWhole) {
         try {
-            Download.verify(disk, entry.copy, checksWhole);
+            LakeFileDownload.verify(disk, entry.copy, checksWhole);
             return true;
         } catch (IOException e) {
             LOG.log(Level.WARNING, "a file of the lake is downloaded again: {0}", FailureText.of(e));

@@ -6,7 +6,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.storage.files.TaskResult;
+import io.openwit.storage.files.TaskWaiter;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.LakeTables;
@@ -15,9 +15,9 @@ import io.openwit.storage.lake.ledger.LakeFile;
 import io.openwit.storage.lake.ledger.LakeLedger.Above;
 import io.openwit.storage.lake.ledger.LakeLedger.Moment;
 import io.openwit.storage.lake.ledger.OutdatedLedgerException;
-import io.openwit.storage.lake.ledger.PeerTable;
+import io.openwit.storage.lake.ledger.StoragePeerTable;
 import io.openwit.storage.parquet.ColumnBounds;
-import io.openwit.storage.parquet.TableColumn;
+import io.openwit.storage.parquet.LakeTableColumn;
 import io.openwit.storage.sql.ParquetViewQueries;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryFailedException.Reason;
@@ -78,7 +78,7 @@ public final class LakeScan {
     /// @param files have the needed rows of all batches that were published at one moment, and rows of other tenants
     /// @param claimed the names that were claimed at the same moment
     /// @param isOutdated whether the ledger is older than the lake, so that files or claims may be missing
-    public record Plan(List<ScanFile> files, Set<BatchId> claimed, boolean isOutdated) {}
+    public record Plan(List<LakeScanFile> files, Set<BatchId> claimed, boolean isOutdated) {}
 
     /// @param threads run the calls to the catalog and the ledger, so that a query can stop waiting for them
     public LakeScan(Lake lake, Executor threads, Clocks clocks) {
@@ -88,7 +88,7 @@ public final class LakeScan {
     }
 
     /// The other storage nodes that may have staged rows.
-    public List<PeerTable.Peer> otherNodes(long deadlineNanos) throws IOException, QueryFailedException {
+    public List<StoragePeerTable.Peer> otherNodes(long deadlineNanos) throws IOException, QueryFailedException {
         return call("Postgres", answerDeadline(deadlineNanos), lake.ledger().peers()::all).stream()
                 .filter(peer -> !peer.node().equals(lake.node()))
                 .toList();
@@ -125,7 +125,7 @@ public final class LakeScan {
         Set<Integer> buckets = scope.visible() instanceof VisibleTenants.Only only
                 ? only.tenants().stream().map(TableSchema::bucketOf).collect(Collectors.toSet())
                 : IntStream.range(0, TableSchema.BUCKETS).boxed().collect(Collectors.toSet());
-        List<ScanFile> files = new ArrayList<>();
+        List<LakeScanFile> files = new ArrayList<>();
         List<Above> above = new ArrayList<>();
         for (Map.Entry<Signal, QueryTimeRange> view : scope.needed().entrySet()) {
             Signal signal = view.getKey();
@@ -143,7 +143,7 @@ public final class LakeScan {
         checkCount(ledger.files());
         scope.needed().forEach((signal, times) -> ledger.files().stream()
                 .filter(file -> file.partition().signal() == signal && mayHave(file, scope.visible()))
-                .map(file -> ScanFile.of(signal, file.url(), file.bytes(), file.rows(), file.bounds()))
+                .map(file -> LakeScanFile.of(signal, file.url(), file.bytes(), file.rows(), file.bounds()))
                 .filter(file -> ParquetViewQueries.isNeeded(file.times(), times))
                 .forEach(files::add));
         checkCount(files);
@@ -158,7 +158,7 @@ public final class LakeScan {
     }
 
     private static boolean mayHave(LakeFile file, VisibleTenants visible) {
-        ColumnBounds bounds = file.bounds().get(TableColumn.TENANT);
+        ColumnBounds bounds = file.bounds().get(LakeTableColumn.TENANT);
         // The name of a tenant is ASCII, so signed bytes have the right order.
         return bounds == null || !(visible instanceof VisibleTenants.Only only) || only.tenants().stream()
                 .map(tenant -> StandardCharsets.US_ASCII.encode(tenant.value()))
@@ -167,25 +167,26 @@ public final class LakeScan {
     }
 
     /// The needed files of the table's snapshot.
-    private static List<ScanFile> committed(LakeTable table, QueryTimeRange needed, VisibleTenants visible)
+    private static List<LakeScanFile> committed(LakeTable table, QueryTimeRange needed, VisibleTenants visible)
             throws IOException, QueryFailedException {
         List<NestedField> times = table.iceberg().schema().columns().stream()
-                .filter(column -> column.name().endsWith(TableColumn.NANOS_SUFFIX))
+                .filter(column -> column.name().endsWith(LakeTableColumn.NANOS_SUFFIX))
                 .toList();
         Expression filter = Expressions.and(
-                Expressions.greaterThanOrEqual(TableColumn.BATCH_DAY, needed.firstDay(table.signal()).toString()),
+                Expressions.greaterThanOrEqual(LakeTableColumn.BATCH_DAY, needed.firstDay(table.signal()).toString()),
                 visible instanceof VisibleTenants.Only only
-                        ? Expressions.in(TableColumn.TENANT, only.tenants().stream().map(TenantId::value).toList())
+                        ? Expressions.in(LakeTableColumn.TENANT, only.tenants().stream().map(TenantId::value).toList())
                         : Expressions.alwaysTrue());
-        List<ScanFile> files = new ArrayList<>();
+        List<LakeScanFile> files = new ArrayList<>();
         try (CloseableIterable<FileScanTask> tasks = table.iceberg().newScan()
                 .filter(filter)
                 .includeColumnStats(times.stream().map(NestedField::name).toList())
                 .planFiles()) {
             for (FileScanTask task : tasks) {
                 DataFile entry = task.file();
-                ScanFile file = ScanFile.of(table.signal(), ObjectUrl.parse(entry.location()), entry.fileSizeInBytes(),
-                        entry.recordCount(), boundsOf(entry, times));
+                LakeScanFile file =
+                        LakeScanFile.of(table.signal(), ObjectUrl.parse(entry.location()), entry.fileSizeInBytes(),
+                                entry.recordCount(), boundsOf(entry, times));
                 if (ParquetViewQueries.isNeeded(file.times(), needed)) {
                     checkReadable(task, table.signal());
                     files.add(file);
@@ -233,7 +234,7 @@ public final class LakeScan {
         FutureTask<T> task = new FutureTask<>(call);
         threads.execute(task);
         try {
-            return TaskResult.await(task, deadlineNanos - clocks.monotonicNanos(), QueryFailedException.class);
+            return TaskWaiter.await(task, deadlineNanos - clocks.monotonicNanos(), QueryFailedException.class);
         } catch (TimeoutException e) {
             throw new IOException(callee + " does not answer in time", e);
         } catch (RuntimeException ofIceberg) {

@@ -4,12 +4,12 @@ import io.openwit.base.model.ErasedTenants;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.storage.files.DayPartition;
-import io.openwit.storage.files.DiskStore;
-import io.openwit.storage.files.OneLine;
+import io.openwit.storage.files.OneLineText;
 import io.openwit.storage.files.ParquetFile;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.files.TenantDiskUsage;
 import io.openwit.storage.lake.Lake;
-import io.openwit.storage.publish.LakeConversion;
+import io.openwit.storage.publish.StagedBatchPublisher;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,9 +40,9 @@ public final class LakeImport implements Stepper {
     /// The import gives up when this many files cannot be copied.
     private static final int MAX_REJECTED = 100;
 
-    private final DiskStore store;
+    private final StorageState store;
     private final Lake lake;
-    private final LakeConversion publisher;
+    private final StagedBatchPublisher publisher;
     private final ImportLimits limits;
     private final RandomGenerator random;
     private final Stepper housekeeper;
@@ -53,14 +53,14 @@ public final class LakeImport implements Stepper {
     private final List<DayPartition> visited = new ArrayList<>();
     private volatile ErasedTenants erased = ErasedTenants.NOTHING;
     /// Null unless an import runs.
-    private @Nullable LocalPartitions walk;
+    private @Nullable LocalPartitionIterator walk;
     private long notBeforeNanos;
     private boolean isAlarmRaised;
 
     /// @param publisher shares the number of this node's last publish
     /// @param housekeeper gets a step before each step of the import
     public LakeImport(
-            DiskStore store, Lake lake, LakeConversion publisher, ImportLimits limits, RandomGenerator random,
+            StorageState store, Lake lake, StagedBatchPublisher publisher, ImportLimits limits, RandomGenerator random,
             Stepper housekeeper) {
         this.store = store;
         this.lake = lake;
@@ -103,7 +103,7 @@ public final class LakeImport implements Stepper {
             return true;
         } catch (IOException e) {
             notBeforeNanos = store.clocks.monotonicNanos() + RETRY_AFTER.toNanos();
-            String reason = OneLine.of(e);
+            String reason = OneLineText.of(e);
             if (progress().failure().isEmpty() && !store.isStopping()) {
                 LOG.warning("the import into the lake waits, and tries again: " + reason);
             }
@@ -138,7 +138,7 @@ public final class LakeImport implements Stepper {
             store.layout.deleteIfEmpty(partition);
         }
         visited.clear();
-        LocalPartitions partitions = walk != null ? walk : new LocalPartitions(store.layout);
+        LocalPartitionIterator partitions = walk != null ? walk : new LocalPartitionIterator(store.layout);
         walk = partitions;
         if (rejected.size() >= MAX_REJECTED) {
             progress.set(progress().failed("it has given up, because " + rejected.size() + " files cannot be copied"));
@@ -162,7 +162,7 @@ public final class LakeImport implements Stepper {
 
     /// @param taken gets the partitions that the round visits
     /// @return false if the round must be repeated
-    private boolean runRound(LocalPartitions partitions, List<DayPartition> taken) throws IOException {
+    private boolean runRound(LocalPartitionIterator partitions, List<DayPartition> taken) throws IOException {
         LakeImportRound round = new LakeImportRound(store, lake, publisher, limits, rejected);
         boolean hasRoom = true;
         while (hasRoom && taken.size() < limits.files() && rejected.size() < MAX_REJECTED) {

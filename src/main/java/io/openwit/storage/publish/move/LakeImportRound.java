@@ -3,20 +3,20 @@ package io.openwit.storage.publish.move;
 import com.google.common.collect.Iterables;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.objects.ObjectUrl;
-import io.openwit.storage.files.BatchRanges;
+import io.openwit.storage.files.BatchIdRanges;
 import io.openwit.storage.files.DayPartition;
-import io.openwit.storage.files.DiskStore;
-import io.openwit.storage.files.OneLine;
+import io.openwit.storage.files.OneLineText;
 import io.openwit.storage.files.ParquetFile;
 import io.openwit.storage.files.StorageCatalogue;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.TableSchema;
 import io.openwit.storage.lake.ledger.LakeFile;
 import io.openwit.storage.lake.ledger.LakePartition;
 import io.openwit.storage.parquet.LakeFileWriter;
-import io.openwit.storage.publish.LakeConversion;
-import io.openwit.storage.publish.Uploads;
+import io.openwit.storage.publish.LakeUploader;
+import io.openwit.storage.publish.StagedBatchPublisher;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.LocalDate;
@@ -40,9 +40,9 @@ final class LakeImportRound {
     /// A file of the lake takes no further local file at this number of row groups, whose metadata is in memory.
     private static final int MAX_GROUPS = 128;
 
-    private final DiskStore store;
+    private final StorageState store;
     private final Lake lake;
-    private final LakeConversion publisher;
+    private final StagedBatchPublisher publisher;
     private final ImportLimits limits;
     private final Map<Path, String> rejected;
     private final long beganWallNanos;
@@ -54,7 +54,7 @@ final class LakeImportRound {
 
     /// @param listed the names in the file's footer
     /// @param fresh those of them that this round claims
-    private record Source(ParquetFile file, BatchRanges listed, BatchRanges fresh) {
+    private record Source(ParquetFile file, BatchIdRanges listed, BatchIdRanges fresh) {
         boolean takes(BatchId batch) throws IOException {
             // Such rows would be in no publish, and the file would be deleted all the same.
             if (!listed.contains(batch)) {
@@ -65,7 +65,7 @@ final class LakeImportRound {
     }
 
     /// @param rejected the files to leave out, with the reasons; gets each further file that cannot be copied
-    LakeImportRound(DiskStore store, Lake lake, LakeConversion publisher, ImportLimits limits,
+    LakeImportRound(StorageState store, Lake lake, StagedBatchPublisher publisher, ImportLimits limits,
             Map<Path, String> rejected) {
         this.store = store;
         this.lake = lake;
@@ -95,13 +95,13 @@ final class LakeImportRound {
 
     /// @return false if batches of the file are left for a later round
     private boolean add(ParquetFile file) throws IOException {
-        Optional<BatchRanges> listed = verifiedNames(file);
+        Optional<BatchIdRanges> listed = verifiedNames(file);
         if (listed.isEmpty()) {
             return true;
         }
         files++;
         bytes += file.bytes();
-        BatchRanges fresh = new BatchRanges();
+        BatchIdRanges fresh = new BatchIdRanges();
         int claimsBefore = claims.size();
         boolean isWhole = claimFresh(listed.get(), file.partition().day(), fresh);
         if (claims.size() > claimsBefore) {
@@ -120,7 +120,7 @@ final class LakeImportRound {
     /// The copy gets new checksums, which must not cover old damage.
     ///
     /// @return empty if the file has become a gap, or is rejected
-    private Optional<BatchRanges> verifiedNames(ParquetFile file) {
+    private Optional<BatchIdRanges> verifiedNames(ParquetFile file) {
         try {
             return store.parquet.verifiedBatches(file);
         } catch (IOException e) {
@@ -130,13 +130,13 @@ final class LakeImportRound {
     }
 
     private void reject(ParquetFile file, IOException cause) {
-        String reason = OneLine.of(cause);
+        String reason = OneLineText.of(cause);
         rejected.put(file.path(), reason.contains(file.path().toString()) ? reason : file.path() + ": " + reason);
     }
 
     /// @param fresh gets the names that have no claim yet
     /// @return whether there was room for all of them
-    private boolean claimFresh(BatchRanges listed, LocalDate day, BatchRanges fresh) throws IOException {
+    private boolean claimFresh(BatchIdRanges listed, LocalDate day, BatchIdRanges fresh) throws IOException {
         for (List<BatchId> some : Iterables.partition(listed.ids(), NAMES_AT_ONCE)) {
             Set<BatchId> claimed = lake.ledger().claimed(some);
             for (BatchId name : some) {
@@ -165,7 +165,7 @@ final class LakeImportRound {
         }
         List<LakeFile> copies = new ArrayList<>();
         boolean isComplete = true;
-        try (Uploads uploads = publisher.uploads()) {
+        try (LakeUploader uploads = publisher.uploads()) {
             for (Map.Entry<LakePartition, Deque<Source>> each : sources.entrySet()) {
                 while (isComplete && !each.getValue().isEmpty()) {
                     isComplete = copy(each.getKey(), each.getValue(), random, uploads, copies);
@@ -187,7 +187,8 @@ final class LakeImportRound {
     /// @param copies gets that file, unless the sources have only origins to claim
     /// @return false if a source was rejected
     private boolean copy(
-            LakePartition partition, Deque<Source> left, RandomGenerator random, Uploads uploads, List<LakeFile> copies)
+            LakePartition partition, Deque<Source> left, RandomGenerator random, LakeUploader uploads,
+            List<LakeFile> copies)
             throws IOException {
         LakeTable table = lake.tables().recent(partition.signal());
         ObjectUrl url = table.newFile(partition, random);
@@ -195,7 +196,7 @@ final class LakeImportRound {
         try (LakeFileWriter copy = new LakeFileWriter(
                 store.layout.disk(), draft, table.columns(), partition.day(), limits.columnBytes(),
                 store::checkGoingOn)) {
-            BatchRanges names = new BatchRanges();
+            BatchIdRanges names = new BatchIdRanges();
             for (int groups = 0; groups < MAX_GROUPS && !left.isEmpty();) {
                 Source source = left.remove();
                 try {

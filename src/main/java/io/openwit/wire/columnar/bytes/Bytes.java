@@ -83,7 +83,7 @@ public final class Bytes {
     /// @param slices the strings in `source`, which is readable up to 7 bytes after each
     /// @param ends receives the end of each string in this array
     /// @return whether all strings are valid UTF-8
-    public boolean putTexts(byte[] source, long[] slices, int first, int count, Ints ends) {
+    public boolean putTexts(byte[] source, long[] slices, int first, int count, IntArrayList ends) {
         long length = 0;
         for (int i = 0; i < count; i++) {
             length += Slice.length(slices[first + i]);

@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.read.IpcCheck;
 import io.openwit.wire.columnar.read.OpenedColumn;
@@ -87,7 +87,7 @@ public final class ForeignRows {
     private record Read(Message message, int bodyAt) {}
 
     private void checkNames() throws MalformedBatchException {
-        List<String> known = Schemas.of(signal).getFields().stream().map(Field::getName).toList();
+        List<String> known = ArrowSchemas.of(signal).getFields().stream().map(Field::getName).toList();
         Set<String> seen = new HashSet<>();
         for (Field field : schema.getFields()) {
             String name = field.getName();
@@ -160,7 +160,7 @@ public final class ForeignRows {
         OpenedColumn absent = ForeignColumns.nulls("", rows, memory);
         ForeignSchemaAdapter fit = new ForeignSchemaAdapter(memory);
         List<OpenedColumn> all = new ArrayList<>();
-        for (Field wanted : Schemas.of(signal).getFields()) {
+        for (Field wanted : ArrowSchemas.of(signal).getFields()) {
             OpenedColumn column = sent.get(wanted.getName());
             all.add(column == null ? absent.named(wanted.getName()) : fit.fit(wanted, column, wanted.getName()));
         }

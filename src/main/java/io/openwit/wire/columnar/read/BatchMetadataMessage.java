@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.flatbuffers.FlatBufferBuilder;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -92,7 +92,7 @@ public final class BatchMetadataMessage {
         RecordBatch.addNodes(flat, nodes);
         RecordBatch.addBuffers(flat, buffers);
         int empty = RecordBatch.endRecordBatch(flat);
-        long tenant = Schemas.of(form.signal).findField("tenant").getDictionary().getId();
+        long tenant = ArrowSchemas.of(form.signal).findField("tenant").getDictionary().getId();
         int dictionary = DictionaryBatch.createDictionaryBatch(flat, tenant, empty, false);
         Message.startMessage(flat);
         Message.addHeader(flat, dictionary);

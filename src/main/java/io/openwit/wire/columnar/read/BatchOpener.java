@@ -2,7 +2,7 @@ package io.openwit.wire.columnar.read;
 
 import com.fasterxml.jackson.databind.util.ByteBufferBackedInputStream;
 import io.openwit.base.model.Signal;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import io.openwit.wire.columnar.codec.CompressionCodecs;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
@@ -24,8 +24,8 @@ public final class BatchOpener {
     /// @param allocator limits the memory; the caller closes it after the reader
     public static ArrowReader open(Signal signal, ByteBuffer rows, BufferAllocator allocator) {
         List<InputStream> parts = List.of(
-                stream(ByteBuffer.wrap(Schemas.schemaMessage(signal))), stream(rows),
-                stream(ByteBuffer.wrap(Schemas.endMark())));
+                stream(ByteBuffer.wrap(ArrowSchemas.schemaMessage(signal))), stream(rows),
+                stream(ByteBuffer.wrap(ArrowSchemas.endMark())));
         InputStream in = new SequenceInputStream(Collections.enumeration(parts));
         return new ArrowStreamReader(in, allocator, new CompressionCodecs());
     }

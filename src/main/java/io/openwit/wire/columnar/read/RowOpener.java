@@ -2,9 +2,9 @@ package io.openwit.wire.columnar.read;
 
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import io.openwit.wire.columnar.bytes.Bytes;
-import io.openwit.wire.columnar.bytes.Ints;
+import io.openwit.wire.columnar.bytes.IntArrayList;
 import io.openwit.wire.columnar.bytes.LittleEndian;
 import io.openwit.wire.columnar.read.OpenedColumn.Kind;
 import java.nio.ByteBuffer;
@@ -32,7 +32,7 @@ public final class RowOpener {
     /// The arrays in the order of their use. So a column gets the arrays that it had in the batch before.
     private final List<Bytes> buffers = new ArrayList<>();
 
-    private final List<Ints> offsets = new ArrayList<>();
+    private final List<IntArrayList> offsets = new ArrayList<>();
     private int usedBuffers;
     private int usedOffsets;
 
@@ -54,10 +54,10 @@ public final class RowOpener {
         usedOffsets = 0;
         openedBytes = 0;
         try {
-            SealedColumns from = SealedColumns.of(signal, sealed);
+            SealedColumnReader from = SealedColumnReader.of(signal, sealed);
             from.checkLayout();
             int rows = from.rows();
-            return new SealedRows(signal, rows, columns(from, Schemas.of(signal).getFields(), rows));
+            return new SealedRows(signal, rows, columns(from, ArrowSchemas.of(signal).getFields(), rows));
         } catch (RuntimeException | AssertionError e) {
             // Java has no flatbuffer verifier. A wrong offset in the metadata can cause any of these.
             throw new MalformedBatchException(
@@ -76,13 +76,13 @@ public final class RowOpener {
         for (Bytes buffer : buffers) {
             kept += buffer.array.length;
         }
-        for (Ints ends : offsets) {
+        for (IntArrayList ends : offsets) {
             kept += (long) ends.array.length * Integer.BYTES;
         }
         return kept;
     }
 
-    private List<OpenedColumn> columns(SealedColumns from, List<Field> fields, int count) {
+    private List<OpenedColumn> columns(SealedColumnReader from, List<Field> fields, int count) {
         OpenedColumn[] columns = new OpenedColumn[fields.size()];
         for (int i = 0; i < columns.length; i++) {
             columns[i] = column(from, fields.get(i), count);
@@ -91,7 +91,7 @@ public final class RowOpener {
     }
 
     /// @param count number of rows, or of the elements in the lists to which the field belongs
-    private OpenedColumn column(SealedColumns from, Field field, int count) {
+    private OpenedColumn column(SealedColumnReader from, Field field, int count) {
         require(count >= 0 && from.values(field) == count, field, "has a wrong number of values");
         byte[] validity = validity(from, field, count);
         return switch (field.getType()) {
@@ -117,7 +117,7 @@ public final class RowOpener {
         };
     }
 
-    private byte[] validity(SealedColumns from, Field field, int count) {
+    private byte[] validity(SealedColumnReader from, Field field, int count) {
         if (!from.hasNulls(field)) {
             return NO_BYTES;
         }
@@ -125,7 +125,7 @@ public final class RowOpener {
         return atLeast(count + 7L >>> 3, read(from, field, VALIDITY), field);
     }
 
-    private OpenedColumn fixed(SealedColumns from, Field field, Kind kind, int count, byte[] validity, int bits) {
+    private OpenedColumn fixed(SealedColumnReader from, Field field, Kind kind, int count, byte[] validity, int bits) {
         byte[] values = atLeast((long) count * bits + 7 >>> 3, read(from, field, CONTENT), field);
         return OpenedColumn.fixed(field.getName(), kind, count, validity, values, bits / Byte.SIZE);
     }
@@ -135,7 +135,7 @@ public final class RowOpener {
         return OpenedColumn.sized(field.getName(), Kind.TEXT, count, validity, values, ends);
     }
 
-    private OpenedColumn indices(SealedColumns from, Field field, int count, byte[] validity) {
+    private OpenedColumn indices(SealedColumnReader from, Field field, int count, byte[] validity) {
         int size = from.texts(field);
         int[] ends = offsets(readDictionary(from, field, CONTENT), field, size);
         OpenedColumn dictionary = texts(field, size, NO_BYTES, ends, readDictionary(from, field, TEXTS));
@@ -163,7 +163,7 @@ public final class RowOpener {
         return signs >= 0;
     }
 
-    private OpenedColumn nested(SealedColumns from, Field field, Kind kind, int count, byte[] validity) {
+    private OpenedColumn nested(SealedColumnReader from, Field field, Kind kind, int count, byte[] validity) {
         int[] ends = kind == Kind.STRUCT ? OpenedColumn.NO_OFFSETS : offsets(read(from, field, CONTENT), field, count);
         List<OpenedColumn> members = columns(from, field.getChildren(), kind == Kind.STRUCT ? count : ends[count]);
         return OpenedColumn.nested(field.getName(), kind, count, validity, ends, members);
@@ -174,7 +174,7 @@ public final class RowOpener {
         require(count >= 0, field, "has a wrong number of values");
         // Arrow leaves out the offsets if there are no values.
         byte[] bytes = atLeast(count == 0 ? 0 : (count + 1L) * Integer.BYTES, buffer, field);
-        Ints ends = nextOffsets();
+        IntArrayList ends = nextOffsets();
         ends.room(count + 1);
         int[] to = ends.array;
         to[0] = count == 0 ? 0 : LittleEndian.getInt(bytes, 0);
@@ -187,13 +187,13 @@ public final class RowOpener {
         return to;
     }
 
-    private Bytes read(SealedColumns from, Field field, int buffer) {
+    private Bytes read(SealedColumnReader from, Field field, int buffer) {
         Bytes into = nextBuffer(from.bytes(field, buffer));
         from.read(field, buffer, into);
         return into;
     }
 
-    private Bytes readDictionary(SealedColumns from, Field field, int buffer) {
+    private Bytes readDictionary(SealedColumnReader from, Field field, int buffer) {
         Bytes into = nextBuffer(from.dictionaryBytes(field, buffer));
         from.readDictionary(field, buffer, into);
         return into;
@@ -211,11 +211,11 @@ public final class RowOpener {
         return buffers.get(usedBuffers++);
     }
 
-    private Ints nextOffsets() {
+    private IntArrayList nextOffsets() {
         if (usedOffsets == offsets.size()) {
-            offsets.add(new Ints(1));
+            offsets.add(new IntArrayList(1));
         }
-        Ints next = offsets.get(usedOffsets++);
+        IntArrayList next = offsets.get(usedOffsets++);
         next.truncate(0);
         return next;
     }

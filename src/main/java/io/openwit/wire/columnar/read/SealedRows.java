@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.wire.columnar.Schemas;
+import io.openwit.wire.columnar.ArrowSchemas;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -13,7 +13,7 @@ import java.util.Map;
 import org.apache.arrow.vector.types.pojo.Field;
 
 /// The opened rows of a sealed batch: columns by name and values by row. It is the reverse of
-/// [io.openwit.wire.columnar.Columns].
+/// [io.openwit.wire.columnar.BatchColumns].
 ///
 /// The values are in arrays on the heap, so the caller has nothing to close and need not know Arrow's types.
 public final class SealedRows {
@@ -23,7 +23,7 @@ public final class SealedRows {
     static {
         for (Signal signal : Signal.values()) {
             Map<String, Integer> positions = new HashMap<>();
-            for (Field field : Schemas.of(signal).getFields()) {
+            for (Field field : ArrowSchemas.of(signal).getFields()) {
                 positions.put(field.getName(), positions.size());
             }
             POSITIONS.put(signal, positions);

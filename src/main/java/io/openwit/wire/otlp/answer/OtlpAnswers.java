@@ -14,7 +14,7 @@ import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
-import io.openwit.wire.encoding.ShortText;
+import io.openwit.wire.encoding.TextTruncator;
 import io.openwit.wire.otlp.answer.RpcStatus.Code;
 import java.time.Duration;
 import java.util.Optional;
@@ -121,7 +121,7 @@ public final class OtlpAnswers {
     }
 
     private static String notice(Accepted accepted) {
-        return ShortText.of(accepted.notice(), MAX_REASON_CHARS);
+        return TextTruncator.of(accepted.notice(), MAX_REASON_CHARS);
     }
 
     /// Appends a text as a string of JSON.

@@ -1,6 +1,6 @@
 package io.openwit.wire.otlp.answer;
 
-import io.openwit.wire.encoding.ShortText;
+import io.openwit.wire.encoding.TextTruncator;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -19,7 +19,7 @@ public record RpcStatus(Code code, String message, Optional<Duration> retryAfter
 
     public RpcStatus {
         retryAfter = retryAfter.map(delay -> delay.compareTo(MAX_RETRY_DELAY) > 0 ? MAX_RETRY_DELAY : delay);
-        message = ShortText.of(message, MAX_MESSAGE_CHARS);
+        message = TextTruncator.of(message, MAX_MESSAGE_CHARS);
     }
 
     /// Creates the status of a rejection.

@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.base.model.Signal;
 import io.openwit.wire.encoding.ByteSink;
-import io.openwit.wire.encoding.JsonMembers;
-import io.openwit.wire.encoding.JsonText;
-import io.openwit.wire.encoding.JsonText.Tokens;
+import io.openwit.wire.encoding.JsonMemberReader;
+import io.openwit.wire.encoding.JsonTokenizer;
+import io.openwit.wire.encoding.JsonTokenizer.Tokens;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.encoding.OtlpMessages;
-import io.openwit.wire.encoding.OtlpMessages.Field;
-import io.openwit.wire.encoding.OtlpMessages.MessageType;
+import io.openwit.wire.encoding.OtlpMessageSchemas;
+import io.openwit.wire.encoding.OtlpMessageSchemas.Field;
+import io.openwit.wire.encoding.OtlpMessageSchemas.MessageType;
 import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
 import io.openwit.wire.encoding.OtlpTags.ValueTag;
 import io.openwit.wire.encoding.UnknownFields;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 ///   be valid JSON.
 /// - Enums are numbers or names, ids are hex or base64, and other bytes are base64. Integers and floats may be strings.
 ///   `null` means unset.
-/// - Text that is not valid UTF-8 is accepted; [JsonText] says how it is corrected.
+/// - Text that is not valid UTF-8 is accepted; [JsonTokenizer] says how it is corrected.
 /// - A name that repeats in an object, or two members of the same oneof, make the request malformed, because protobuf
 ///   would keep only the last one.
 ///
@@ -53,11 +53,11 @@ public final class JsonTranscoder {
     private static final Tokens DOUBLE_VALUE = Tokens.of(",\"value\":{\"doubleValue\":");
     private static final Tokens END = Tokens.of("}}");
 
-    private final JsonText json = new JsonText();
-    private final JsonMembers members = new JsonMembers(json);
+    private final JsonTokenizer json = new JsonTokenizer();
+    private final JsonMemberReader members = new JsonMemberReader(json);
 
     /// For each field and message type, by its place: the field whose name came next last time.
-    private final @Nullable Field[] following = new @Nullable Field[OtlpMessages.places()];
+    private final @Nullable Field[] following = new @Nullable Field[OtlpMessageSchemas.places()];
 
     private final UnknownFields unknown = new UnknownFields();
 
@@ -75,8 +75,8 @@ public final class JsonTranscoder {
         unknown.clear();
         this.json.open(json, offset, length);
         try {
-            this.json.goTo(TextStart.open(json, offset, offset + length));
-            message(OtlpMessages.request(signal), 0, out);
+            this.json.goTo(TextFormatDetector.open(json, offset, offset + length));
+            message(OtlpMessageSchemas.request(signal), 0, out);
             if (this.json.next() == '{') {
                 throw this.json.malformed("another object follows; send lines of JSON as application/x-ndjson");
             }
@@ -97,7 +97,7 @@ public final class JsonTranscoder {
     public void entityRefs(byte[] json, int offset, int length, ByteSink out) throws MalformedRequestException {
         this.json.open(json, offset, length);
         try {
-            values(OtlpMessages.ENTITY_REFS, 0, out);
+            values(OtlpMessageSchemas.ENTITY_REFS, 0, out);
             this.json.expectEnd();
         } finally {
             members.clear();
@@ -111,7 +111,7 @@ public final class JsonTranscoder {
     public int next(Signal signal, byte[] json, int from, int end, ByteSink out) throws MalformedRequestException {
         this.json.open(json, from, end - from);
         try {
-            message(OtlpMessages.request(signal), 0, out);
+            message(OtlpMessageSchemas.request(signal), 0, out);
             return this.json.position();
         } finally {
             members.clear();
@@ -229,15 +229,15 @@ public final class JsonTranscoder {
             }
             case MESSAGE -> {
                 MessageType type = Objects.requireNonNull(field.message());
-                int inside = type == OtlpMessages.ANY_VALUE ? depth + 1 : depth;
+                int inside = type == OtlpMessageSchemas.ANY_VALUE ? depth + 1 : depth;
                 if (inside > MAX_DEPTH) {
                     throw json.malformed("a value is nested deeper than " + MAX_DEPTH);
                 }
                 // Only for values that are not nested: otherwise a long value would be moved once for each message
                 // around it.
-                if (depth == 0 && (type == OtlpMessages.KEY_VALUE || type == OtlpMessages.ANY_VALUE)) {
+                if (depth == 0 && (type == OtlpMessageSchemas.KEY_VALUE || type == OtlpMessageSchemas.ANY_VALUE)) {
                     int start = out.openShort();
-                    if (type != OtlpMessages.KEY_VALUE || !plainAttribute(out)) {
+                    if (type != OtlpMessageSchemas.KEY_VALUE || !plainAttribute(out)) {
                         message(type, inside, out);
                     }
                     out.closeShort(start);
@@ -360,8 +360,8 @@ public final class JsonTranscoder {
         }
         byte[] bytes = out.array();
         for (int i = 0; i < digits / 2; i++) {
-            int high = JsonText.hexDigit(bytes[start + 2 * i]);
-            int low = JsonText.hexDigit(bytes[start + 2 * i + 1]);
+            int high = JsonTokenizer.hexDigit(bytes[start + 2 * i]);
+            int low = JsonTokenizer.hexDigit(bytes[start + 2 * i + 1]);
             if (high < 0 || low < 0) {
                 throw json.malformed(field.name() + " is not hex");
             }

@@ -6,9 +6,9 @@ import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.columnar.bytes.Utf8;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.encoding.OtlpMessages;
-import io.openwit.wire.encoding.OtlpMessages.Field;
-import io.openwit.wire.encoding.OtlpMessages.MessageType;
+import io.openwit.wire.encoding.OtlpMessageSchemas;
+import io.openwit.wire.encoding.OtlpMessageSchemas.Field;
+import io.openwit.wire.encoding.OtlpMessageSchemas.MessageType;
 import io.openwit.wire.encoding.ProtobufReader;
 import java.util.Arrays;
 import java.util.Base64;
@@ -44,7 +44,7 @@ public final class OtlpJsonWriter {
         this.out = out;
         protobuf.open(request, offset + length, length);
         try {
-            message(OtlpMessages.request(signal), offset, offset + length, 0);
+            message(OtlpMessageSchemas.request(signal), offset, offset + length, 0);
         } finally {
             protobuf.close();
         }
@@ -52,7 +52,7 @@ public final class OtlpJsonWriter {
 
     /// @param depth number of AnyValues around the message
     private void message(MessageType type, int from, int end, int depth) throws MalformedRequestException {
-        int inside = type == OtlpMessages.ANY_VALUE ? depth + 1 : depth;
+        int inside = type == OtlpMessageSchemas.ANY_VALUE ? depth + 1 : depth;
         if (inside > MAX_DEPTH) {
             throw protobuf.malformed("values are nested deeper than " + MAX_DEPTH, from);
         }

@@ -7,7 +7,7 @@ import io.openwit.wire.columnar.read.OpenedColumn;
 import io.openwit.wire.columnar.read.OpenedColumn.Kind;
 import io.openwit.wire.encoding.MalformedRequestException;
 
-/// Writes maps with their types as lists of KeyValues: the reverse of `AttributeStore`.
+/// Writes maps with their types as lists of GeneratedAttributes: the reverse of `AttributeColumnWriter`.
 ///
 /// An upper-case type letter marks a repeated key: `k#2` is written as `k` again.
 ///
@@ -16,12 +16,12 @@ import io.openwit.wire.encoding.MalformedRequestException;
 final class AttributesWriter {
     final FieldWriter out;
     final ValueWriter values;
-    final PlainValues plain;
+    final ColumnValueWriter plain;
 
     AttributesWriter(FieldWriter out) {
         this.out = out;
         values = new ValueWriter(out);
-        plain = new PlainValues(out);
+        plain = new ColumnValueWriter(out);
     }
 
     /// @param number number of the repeated field

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.JsonNumber;
-import io.openwit.wire.encoding.JsonText;
+import io.openwit.wire.encoding.JsonTokenizer;
 import io.openwit.wire.encoding.MalformedRequestException;
 import java.util.Arrays;
 import java.util.Base64;
@@ -25,7 +25,7 @@ final class ValueWriter {
     static final int BYTES = 7;
 
     private final FieldWriter out;
-    private final JsonText json = new JsonText();
+    private final JsonTokenizer json = new JsonTokenizer();
 
     /// Stack with the keys and strings of the current JSON text.
     private final ByteSink scratch = new ByteSink((1 << 28) - 1);

@@ -99,7 +99,7 @@ class FlowSamplerTest {
             metrics.requestRefused("http", OTHER, "overload");
         });
 
-        String own = List.of(ask(flow, ACME), ask(new HistoryPage(watch), ACME), ask(new TenantsPage(watch), ACME))
+        String own = List.of(ask(flow, ACME), ask(new FlowHistoryPage(watch), ACME), ask(new TenantsPage(watch), ACME))
                 .toString();
 
         assertThat(own)
@@ -145,7 +145,7 @@ class FlowSamplerTest {
         metrics.sample(refreshes::incrementAndGet);
         seconds(1, () -> accept(ACME, 1));
 
-        for (AdminRoute page : List.of(flow, new HistoryPage(watch), new TenantsPage(watch))) {
+        for (AdminRoute page : List.of(flow, new FlowHistoryPage(watch), new TenantsPage(watch))) {
             ask(page, null);
             sampling.step();
         }
@@ -192,7 +192,7 @@ class FlowSamplerTest {
     @Test
     void viewersShareOneAnswerOfPostgresAndItsFailure() throws Exception {
         AtomicInteger calls = new AtomicInteger();
-        NodesPage page = new NodesPage(() -> {
+        ClusterFlowPage page = new ClusterFlowPage(() -> {
             if (calls.incrementAndGet() > 1) {
                 throw new IOException("Postgres is away");
             }
@@ -200,7 +200,7 @@ class FlowSamplerTest {
         }, clocks);
 
         assertThat(ask(page, null)).isEqualTo(ask(page, null));
-        clocks.pass(NodesPage.KEPT_NANOS);
+        clocks.pass(ClusterFlowPage.KEPT_NANOS);
         assertThatThrownBy(() -> ask(page, null)).hasMessage("Postgres is away");
         assertThatThrownBy(() -> ask(page, null)).hasMessage("Postgres is away");
 

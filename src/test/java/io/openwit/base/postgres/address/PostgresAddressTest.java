@@ -30,7 +30,7 @@ class PostgresAddressTest {
             host=h port = 1 dbname=d user=u password='a \\'b\\' ?%' | h:1/d | u | a 'b' ?%
             hostaddr=127.0.0.1 user=u password=a\\ b | 127.0.0.1/u | u | a b
             """)
-    void takesEachFormApart(String text, String shown, String user, String password) throws AddressException {
+    void takesEachFormApart(String text, String shown, String user, String password) throws PostgresAddressException {
         PostgresAddress address = parse(text);
 
         assertThat(address).hasToString(shown);
@@ -55,7 +55,7 @@ class PostgresAddressTest {
             })
     void aMalformedAddressIsRefusedWithoutRepeatingThePassword(String text) {
         assertThatThrownBy(() -> parse(text))
-                .isInstanceOf(AddressException.class)
+                .isInstanceOf(PostgresAddressException.class)
                 .hasMessageContaining("malformed")
                 .hasMessageNotContaining("hush");
     }
@@ -78,7 +78,8 @@ class PostgresAddressTest {
             prepareThreshold=5 | prepareThreshold | 5
             sslfactory=org.postgresql.ssl.DefaultJavaSSLFactory | sslfactory | org.postgresql.ssl.DefaultJavaSSLFactory
             """)
-    void optionsReachTheDriverUnderItsNames(String options, String property, String value) throws AddressException {
+    void optionsReachTheDriverUnderItsNames(String options, String property, String value)
+            throws PostgresAddressException {
         assertThat(parse("postgresql://u@h/d?" + options).property(property)).isEqualTo(value);
     }
 
@@ -99,19 +100,19 @@ class PostgresAddressTest {
             })
     void anOptionThatCannotWorkIsRefusedByName(String options) {
         assertThatThrownBy(() -> parse("postgresql://u:hush@h/d?" + options))
-                .isInstanceOf(AddressException.class)
+                .isInstanceOf(PostgresAddressException.class)
                 .hasMessageContaining(options.substring(0, options.indexOf('=')))
                 .hasMessageNotContaining("hush");
     }
 
     @Test
-    void hintsForOtherDriversAreReportedUnlessTheyMayBePartOfThePassword() throws AddressException {
+    void hintsForOtherDriversAreReportedUnlessTheyMayBePartOfThePassword() throws PostgresAddressException {
         assertThat(parse("postgresql://h/d?pgbouncer=true&password=a&hush=b").ignored())
                 .containsExactly("pgbouncer", "(name not shown)");
     }
 
     @Test
-    void harmlessOptionsThatJavaCannotFollowAreReported() throws AddressException {
+    void harmlessOptionsThatJavaCannotFollowAreReported() throws PostgresAddressException {
         assertThat(parse("host=h tcp_user_timeout=1000 sslcompression=1 client_encoding=LATIN1").ignored())
                 .containsExactly("tcp_user_timeout", "sslcompression", "client_encoding");
         assertThat(parse("host=h tcp_user_timeout=0 sslcompression=0 client_encoding=utf8 passfile=f").ignored())
@@ -122,7 +123,7 @@ class PostgresAddressTest {
     void theFirstMatchingLineOfAPassfileHasThePassword(@TempDir Path directory) throws Exception {
         Path file = directory.resolve("pgpass");
         PostgresHost server = new PostgresHost("[::1]", 7, "");
-        assertThat(PassFile.password(file, server, "d", "u")).isEmpty();
+        assertThat(PostgresPassFile.password(file, server, "d", "u")).isEmpty();
 
         Files.writeString(file, """
                 #:*:*:*:comment
@@ -132,13 +133,13 @@ class PostgresAddressTest {
                 *:*:d:*:later
                 """);
 
-        assertThat(PassFile.password(file, server, "d", "u")).hasValue("a:b\\ c");
-        assertThat(PassFile.password(file, server, "d", "v")).hasValue("later");
-        assertThat(PassFile.password(file, server, "e", "v")).isEmpty();
+        assertThat(PostgresPassFile.password(file, server, "d", "u")).hasValue("a:b\\ c");
+        assertThat(PostgresPassFile.password(file, server, "d", "v")).hasValue("later");
+        assertThat(PostgresPassFile.password(file, server, "e", "v")).isEmpty();
     }
 
     @Test
-    void settingsAreLeftToTransactionsUnlessTheLoginMayNeedThem() throws AddressException {
+    void settingsAreLeftToTransactionsUnlessTheLoginMayNeedThem() throws PostgresAddressException {
         PostgresAddress address =
                 parse("host=h options='-c search_path=a,\\\\ b endpoint=e --lock-timeout=1s -c log_connections=on'");
 
@@ -156,7 +157,7 @@ class PostgresAddressTest {
         assertThatThrownBy(() -> PostgresAddress.parse("host=h password=p", file)).hasMessageContaining("remove one");
     }
 
-    private static PostgresAddress parse(String text) throws AddressException {
+    private static PostgresAddress parse(String text) throws PostgresAddressException {
         return PostgresAddress.parse(text, Optional.empty());
     }
 }

@@ -24,7 +24,7 @@ import io.openwit.follower.archive.ArchiveConfig;
 import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.follower.archive.ArchiveVerifier;
 import io.openwit.follower.archive.ArchivedTenant;
-import io.openwit.follower.archive.bucket.BucketReader.Damage;
+import io.openwit.follower.archive.bucket.ArchiveBucketReader.Damage;
 import io.openwit.follower.handoff.FollowedWal;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
@@ -383,7 +383,7 @@ class ArchiveUploaderTest {
         round();
         archive.erase(new ArchivedTenant(disk, data.resolve("archive"), ACME), "day=2020-11-24");
 
-        BucketErasure erasure = uploader.erase(new BucketErasure.Order(
+        ArchiveBucketErasure erasure = uploader.erase(new ArchiveBucketErasure.Order(
                 ACME, Instant.ofEpochSecond(0, clocks.wallNanos()), Set.of(node, new NodeId("n2")), Map.of()));
         round();
         assertThat(erasure.waitsFor()).contains("the bucket is away");
@@ -411,7 +411,7 @@ class ArchiveUploaderTest {
         assertThat(shipped()).isEqualTo(appended);
         assertThat(Files.readString(packs().getLast(), ISO_8859_1)).contains("secretlaterlast");
 
-        uploader.erase(new BucketErasure.Order(ACME, ordered, Set.of(node), Map.of(node, cut)));
+        uploader.erase(new ArchiveBucketErasure.Order(ACME, ordered, Set.of(node), Map.of(node, cut)));
         round();
 
         assertThat(shipped()).isEqualTo(later);
@@ -424,7 +424,8 @@ class ArchiveUploaderTest {
         round();
         Path pack = Files.writeString(packs().getFirst(), "neither an index nor empty");
 
-        BucketErasure erasure = uploader.erase(new BucketErasure.Order(ACME, Instant.EPOCH, Set.of(node), Map.of()));
+        ArchiveBucketErasure erasure =
+                uploader.erase(new ArchiveBucketErasure.Order(ACME, Instant.EPOCH, Set.of(node), Map.of()));
         round();
         assertThat(erasure.waitsFor().orElseThrow()).contains(pack.toString(), "delete this object");
         Files.delete(pack);
@@ -483,7 +484,7 @@ class ArchiveUploaderTest {
     /// Each copy of a batch in the bucket, after a check of its bytes.
     private List<BatchId> shipped() throws Exception {
         List<BatchId> ids = new ArrayList<>();
-        new BucketReader(store.real, ObjectUrl.of(bucket)).visit(ArchiveSelection.ALL, (found, _) -> {
+        new ArchiveBucketReader(store.real, ObjectUrl.of(bucket)).visit(ArchiveSelection.ALL, (found, _) -> {
             try {
                 ArchiveVerifier.verify(found.entry().signal(), found.read());
             } catch (MalformedBatchException e) {
@@ -496,8 +497,8 @@ class ArchiveUploaderTest {
 
     private List<Damage> verified() throws Exception {
         List<Damage> found = new ArrayList<>();
-        new BucketListing(new PrintWriter(new StringWriter()), found::add)
-                .print(new BucketReader(store.real, ObjectUrl.of(bucket)), ArchiveSelection.ALL, true, _ -> {});
+        new ArchiveBucketListing(new PrintWriter(new StringWriter()), found::add)
+                .print(new ArchiveBucketReader(store.real, ObjectUrl.of(bucket)), ArchiveSelection.ALL, true, _ -> {});
         return found;
     }
 

@@ -658,7 +658,7 @@ class OtlpHandoffTest {
         output.answerAll(call -> call.signal() == Signal.LOGS ? TAKEN : UNAVAILABLE);
         List<Long> positions = output.wal.frames().stream().map(frame -> frame.position().bytes()).toList();
 
-        try (ProgressFile progress = new ProgressFile(new FileDisk(), output.progress)) {
+        try (OutputProgressFile progress = new OutputProgressFile(new FileDisk(), output.progress)) {
             output.gaps.add(progress.withoutDone(new WalRange(positions.getFirst(), output.wal.endBytes())));
         }
 

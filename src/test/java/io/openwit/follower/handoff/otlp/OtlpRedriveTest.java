@@ -21,7 +21,7 @@ import io.openwit.follower.deadletter.DeadLetterRoute;
 import io.openwit.follower.deadletter.RecipientDeadLetters;
 import io.openwit.follower.handoff.Recipient;
 import io.openwit.follower.handoff.UsualWays;
-import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.handoff.select.OutputSelection;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -190,7 +190,7 @@ class OtlpRedriveTest {
         OtlpEndpoint endpoint = UsualWays.otlp(URI.create("http://127.0.0.1:1"));
         try (OtlpResender resender =
                 new OtlpResender(endpoint, client, PATIENCE, hurried, new SplittableRandom(1))) {
-            resender.countingFor(new Recipient.Output("out", "", Selection.ALL, output.telemetry.metrics()));
+            resender.countingFor(new Recipient.Output("out", "", OutputSelection.ALL, output.telemetry.metrics()));
             return DeadLetterResender.of(resender, output.letters, chosen);
         }
     }

@@ -20,7 +20,7 @@ import io.openwit.follower.handoff.Recipient;
 import io.openwit.follower.handoff.TestBatches;
 import io.openwit.follower.handoff.TestClocks;
 import io.openwit.follower.handoff.WalRange;
-import io.openwit.follower.handoff.select.Selection;
+import io.openwit.follower.handoff.select.OutputSelection;
 import io.openwit.wal.FollowerCursor;
 import java.io.IOException;
 import java.net.URI;
@@ -74,7 +74,7 @@ final class SteppedOutput implements AutoCloseable {
     long maxInFlightBytes = OtlpEndpoint.DEFAULT_MAX_IN_FLIGHT_BYTES;
     int maxBatches = Handoff.MAX_WINDOW;
     long maxLetterBytes = 1 << 30;
-    Selection selection = Selection.ALL;
+    OutputSelection selection = OutputSelection.ALL;
     OptionalLong maxLagBytes = OptionalLong.empty();
 
     int requests;
@@ -105,7 +105,7 @@ final class SteppedOutput implements AutoCloseable {
         DeliveryBacklog<OtlpDelivery> backlog = new DeliveryBacklog<>(
                 follower, recipient, maxBatches, letters, Runnable::run, clocks, new SplittableRandom(1), telemetry);
         HandoffProtocol wire =
-                new OtlpHandoff(endpoint, new Client(), backlog, new ProgressFile(new FileDisk(), progress));
+                new OtlpHandoff(endpoint, new Client(), backlog, new OutputProgressFile(new FileDisk(), progress));
         handoff = new Handoff(backlog, wire);
         handoff.keepDamageIn(gaps::add);
         maxLagBytes.ifPresent(max -> handoff.skipBeyond(max, gaps::add));
@@ -161,7 +161,7 @@ final class SteppedOutput implements AutoCloseable {
     /// The rows of all dead letters.
     List<String> refused() throws IOException, MalformedBatchException {
         List<String> rows = new ArrayList<>();
-        try (RequestWriter writer = new RequestWriter()) {
+        try (OtlpRequestWriter writer = new OtlpRequestWriter()) {
             for (BatchDeadLetter letter : letters.all()) {
                 BitSet all = new BitSet();
                 all.set(0, letter.rows());

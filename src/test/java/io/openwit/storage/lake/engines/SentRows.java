@@ -10,12 +10,12 @@ import io.openwit.storage.StorageNodeTest;
 import io.openwit.storage.files.StagingFile.Arrival;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.SteppedPublisher;
+import io.openwit.wire.columnar.ArrowSchemas;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.GivenRows;
-import io.openwit.wire.columnar.Schemas;
 import io.openwit.wire.columnar.read.BatchOpener;
-import io.openwit.wire.flight.BatchMetadata;
+import io.openwit.wire.flight.FlightBatchMetadata;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -48,7 +48,7 @@ final class SentRows {
 
     /// Publishes one row for each time, and a row without any time for an empty text.
     Arrival publish(Signal signal, String tenant, String service, String... times) throws Exception {
-        Columns columns = Columns.of(signal);
+        BatchColumns columns = BatchColumns.of(signal);
         columns.reset(new TenantId(tenant));
         columns.beginPart();
         for (String time : times) {
@@ -73,14 +73,14 @@ final class SentRows {
         String id = StorageNodeTest.id(batches++);
         long newest = rows.stream().flatMap(row -> timeOf(signal, row).stream()).reduce(0L, Math::max);
         for (Map<String, Object> row : rows) {
-            Map<String, Object> inTable = inTable(Schemas.of(signal).getFields(), row);
+            Map<String, Object> inTable = inTable(ArrowSchemas.of(signal).getFields(), row);
             inTable.put("batch_id", id);
             inTable.put("event_time", timeOf(signal, row).map(nanos -> Math.floorDiv(nanos, 1_000)).orElse(null));
             inTable.put("batch_day", LocalDate.ofInstant(Instant.ofEpochSecond(0, newest), ZoneOffset.UTC).toString());
             expected.computeIfAbsent(signal, _ -> new ArrayList<>()).add(inTable);
         }
         byte[] json = StorageNodeTest.metadata(tenant, id, rows.size()).replace("logs", signal.label()).getBytes(UTF_8);
-        Arrival arrival = new Arrival(BatchMetadata.parse(json), json, batch.rows(), newest);
+        Arrival arrival = new Arrival(FlightBatchMetadata.parse(json), json, batch.rows(), newest);
         publisher.publish(arrival);
         return arrival;
     }

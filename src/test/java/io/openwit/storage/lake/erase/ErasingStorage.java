@@ -17,9 +17,9 @@ import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
-import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.StagingFile.Arrival;
-import io.openwit.storage.files.StoredTenant;
+import io.openwit.storage.files.StorageState;
+import io.openwit.storage.files.TenantStorageFiles;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeCommitter;
 import io.openwit.storage.lake.LakeTables;
@@ -85,7 +85,7 @@ final class ErasingStorage implements AutoCloseable {
         storage = new RunningStorage(
                 new FileDisk(), RunningStorage.config(dir.resolve(name)), Optional.of(_ -> lake), Optional.empty(),
                 RunningStorage.CLOCKS).keep();
-        DiskStore store = storage.node.store();
+        StorageState store = storage.node.store();
         rewriter = new DataFileRewriter(
                 withHookedCommits(),
                 new LakeCommitter(lake, RunningStorage.CLOCKS, new SecureRandom(), storage.telemetry),
@@ -152,7 +152,7 @@ final class ErasingStorage implements AutoCloseable {
     }
 
     void publish() throws IOException {
-        new StoredTenant(storage.node.store(), ERASED).convertStagingFilesBefore(Long.MAX_VALUE);
+        new TenantStorageFiles(storage.node.store(), ERASED).convertStagingFilesBefore(Long.MAX_VALUE);
         storage.convertAll();
     }
 

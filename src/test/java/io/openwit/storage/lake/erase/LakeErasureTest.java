@@ -499,7 +499,7 @@ class LakeErasureTest {
     /// @return the number of files that it has read
     private long apply(boolean holdsLease, String today, RetentionDays days) {
         double before = first.storage.telemetry.metrics().lake.filesSearched.get();
-        SteppedStore.drain(new TenantRetention(
+        SteppedStore.drain(new LakeTenantRetention(
                 first.rewriter, () -> holdsLease, () -> new DroppedDays(LocalDate.parse(today), days, Map.of()),
                 ErasingStorage.MAX_QUEUED));
         assertThat(first.storage.telemetry.alarms().standing().toString()).doesNotContain("tenant-days");

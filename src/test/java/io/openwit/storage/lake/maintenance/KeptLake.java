@@ -18,8 +18,8 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.config.RetentionConfig;
-import io.openwit.storage.files.DiskStore;
 import io.openwit.storage.files.StagedBatch;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.lake.IcebergFileIo;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.LakeTable;
@@ -74,7 +74,7 @@ final class KeptLake implements AutoCloseable {
 
     private final Path dir;
     private final RunningStorage storage;
-    private final List<DiskStore> stores = new ArrayList<>();
+    private final List<StorageState> stores = new ArrayList<>();
     private int batches;
 
     KeptLake(Path dir) throws Exception {
@@ -201,7 +201,7 @@ final class KeptLake implements AutoCloseable {
         final Telemetry telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         final LakeMetrics metrics = telemetry.metrics().lake;
         final MaintenanceContext upkeep;
-        final DiskStore store;
+        final StorageState store;
         final SmallFileMerger merging;
 
         /// Such as `read file:///…`.
@@ -217,7 +217,7 @@ final class KeptLake implements AutoCloseable {
             this.days = days;
             StorageSetup config = RunningStorage.config(dir.resolve(name))
                     .withRetention(new RetentionConfig(days, RetentionConfig.NO_LIMIT, Map.of(), 0));
-            store = DiskStore.open(new FileDisk(), config.read(), clocks, telemetry);
+            store = StorageState.open(new FileDisk(), config.read(), clocks, telemetry);
             stores.add(store);
             ObjectStore objects = proxy(ObjectStore.class, (_, method, arguments) -> {
                 String call = method.getName() + " " + arguments[0];
@@ -312,7 +312,7 @@ final class KeptLake implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        for (DiskStore store : stores) {
+        for (StorageState store : stores) {
             store.close();
         }
         storage.close();

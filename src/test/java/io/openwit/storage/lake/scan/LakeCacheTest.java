@@ -56,7 +56,7 @@ class LakeCacheTest {
         }
     };
     private final Metrics metrics = new Telemetry(clocks, OpenTelemetry.noop()).metrics();
-    private final List<ScanFile> files = new ArrayList<>();
+    private final List<LakeScanFile> files = new ArrayList<>();
 
     @BeforeEach
     void writeFiles() throws IOException {
@@ -66,7 +66,7 @@ class LakeCacheTest {
                     new FileDisk(), file, ParquetSchema.of(Signal.LOGS), new ParquetWriter.Memory())) {
                 out.finish(Map.of());
             }
-            files.add(ScanFile.of(Signal.LOGS, ObjectUrl.of(file), Files.size(file), 0, Map.of()));
+            files.add(LakeScanFile.of(Signal.LOGS, ObjectUrl.of(file), Files.size(file), 0, Map.of()));
         }
     }
 

@@ -28,7 +28,7 @@ import io.openwit.storage.lake.ledger.LakeLedger;
 import io.openwit.storage.lake.ledger.OutdatedLedgerException;
 import io.openwit.storage.maintenance.ParquetConverter;
 import io.openwit.storage.parquet.StoredBodies;
-import io.openwit.storage.publish.LakeConversion;
+import io.openwit.storage.publish.StagedBatchPublisher;
 import io.openwit.storage.receive.StagingWriter;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
@@ -275,7 +275,8 @@ final class LakeSimulation implements Life.Fate {
             process = new SteppedStore(disk, config, clocks, random.nextLong());
             converter = new ParquetConverter(
                     process.store,
-                    new LakeConversion(process.store, lake, new Random(random.nextLong()), Runnable::run), _ -> {});
+                    new StagedBatchPublisher(process.store, lake, new Random(random.nextLong()), Runnable::run),
+                    _ -> {});
         }
 
         @Override

@@ -15,13 +15,13 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.SteppedStore;
 import io.openwit.storage.SteppedStore.Rows;
-import io.openwit.storage.files.DiskStore;
+import io.openwit.storage.files.StorageState;
 import io.openwit.storage.lake.Lake;
 import io.openwit.storage.lake.TableSchema;
 import io.openwit.storage.lake.TestLake;
 import io.openwit.storage.lake.ledger.LakeLedger;
 import io.openwit.storage.maintenance.ParquetConverter;
-import io.openwit.storage.publish.LakeConversion;
+import io.openwit.storage.publish.StagedBatchPublisher;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -57,7 +57,7 @@ class LakeImportTest {
     private final List<String> stored = new ArrayList<>();
     private TestLake lake;
     private SteppedStore node;
-    private LakeConversion publisher;
+    private StagedBatchPublisher publisher;
     private LakeImport importer;
     private int publishes;
     private Hook beforePublish = () -> {};
@@ -265,7 +265,7 @@ class LakeImportTest {
         Lake hooked = new Lake(
                 new NodeId("s1"), real.config(), real.objects(), hooked(real.ledger()), real.postgres(),
                 real.tables());
-        publisher = new LakeConversion(node.store, hooked, new SecureRandom(), Runnable::run);
+        publisher = new StagedBatchPublisher(node.store, hooked, new SecureRandom(), Runnable::run);
         importer = new LakeImport(node.store, hooked, publisher, limits, new SecureRandom(), node.housekeeper);
     }
 
@@ -313,9 +313,10 @@ class LakeImportTest {
     /// Publishes a batch through another storage node, as `archive restore` does.
     private void restore(int batch) throws IOException {
         SteppedStore other = new SteppedStore(new FileDisk(), RunningStorage.eager(dir.resolve("other")), clocks, 2);
-        try (DiskStore store = other.store) {
+        try (StorageState store = other.store) {
             other.stage(new Rows(batch, "acme", SealedLogs.MIDNIGHT, 3));
-            LakeConversion conversion = new LakeConversion(store, lake.lake, new SecureRandom(), Runnable::run);
+            StagedBatchPublisher conversion =
+                    new StagedBatchPublisher(store, lake.lake, new SecureRandom(), Runnable::run);
             SteppedStore.drain(new ParquetConverter(store, conversion, _ -> {}));
         }
     }

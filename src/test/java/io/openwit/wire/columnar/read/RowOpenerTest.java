@@ -13,7 +13,7 @@ import io.openwit.wire.otlp.Reading;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
-/// Tests the memory of the opener. `RequestWriterTest` covers the values and damaged bytes.
+/// Tests the memory of the opener. `OtlpRequestWriterTest` covers the values and damaged bytes.
 class RowOpenerTest {
     private static final int BODY_BYTES = 1_000_003;
 

@@ -4,7 +4,7 @@ import io.openwit.base.model.BatchCopy;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.follower.handoff.otlp.RequestWriter;
+import io.openwit.follower.handoff.otlp.OtlpRequestWriter;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.RandomRows;
 import java.nio.ByteBuffer;
@@ -20,7 +20,7 @@ public final class SealedRowsTarget {
     private static final byte[][] SEALED = sealed();
 
     private static final BatchSealer SEALER = new BatchSealer(BatchSealer.Codec.NONE);
-    private static final RequestWriter WRITER = new RequestWriter();
+    private static final OtlpRequestWriter WRITER = new OtlpRequestWriter();
 
     private SealedRowsTarget() {}
 
@@ -76,7 +76,7 @@ public final class SealedRowsTarget {
             }
             BitSet first = new BitSet();
             first.set(0);
-            ByteBuffer kept = RowCopy.keep(new RowOpener(MAX_OPENED_BYTES).open(signal, bytes), first, SEALER);
+            ByteBuffer kept = RowCopier.keep(new RowOpener(MAX_OPENED_BYTES).open(signal, bytes), first, SEALER);
             if (SealedMessages.of(kept).record().rows() != 1) {
                 throw new AssertionError("one row was kept, and others came out");
             }

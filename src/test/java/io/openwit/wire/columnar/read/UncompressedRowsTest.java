@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.Columns;
 import io.openwit.wire.columnar.OpenedRows;
 import io.openwit.wire.columnar.RandomRows;
 import java.nio.ByteBuffer;
@@ -21,7 +21,7 @@ class UncompressedRowsTest {
     @EnumSource
     void theRowsAreTheSameWithoutCompression(Signal signal) throws Exception {
         for (int rows : new int[] {1, 700}) {
-            Columns columns = RandomRows.of(signal, rows, 18);
+            BatchColumns columns = RandomRows.of(signal, rows, 18);
             Batch batch = columns.seal(new BatchSealer());
 
             ByteBuffer messages = plain.of(batch.rows());

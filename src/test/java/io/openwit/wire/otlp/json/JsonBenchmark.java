@@ -7,15 +7,15 @@ import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.cli.load.OtlpGenerator;
-import io.openwit.wire.columnar.Columns;
+import io.openwit.wire.columnar.BatchColumns;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.otlp.ColumnsProvider;
 import io.openwit.wire.otlp.OneBatch;
 import io.openwit.wire.otlp.OtlpJson;
 import io.openwit.wire.otlp.OtlpReader;
-import io.openwit.wire.otlp.PartTarget;
 import io.openwit.wire.otlp.Reading;
-import io.openwit.wire.otlp.answer.ReadResult;
+import io.openwit.wire.otlp.answer.RequestReadResult;
 import io.openwit.wire.rules.ReaderLimits;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -46,9 +46,9 @@ public class JsonBenchmark {
     private final JsonTranscoder transcoder = new JsonTranscoder();
     private final ByteSink sink = new ByteSink(16 << 20);
     private final OtlpReader reader = new OtlpReader(ReaderLimits.DEFAULT, Reading.KEY);
-    private final ReadResult result = new ReadResult();
-    private final Columns columns = Columns.of(Signal.LOGS);
-    private final PartTarget target = new OneBatch(columns);
+    private final RequestReadResult result = new RequestReadResult();
+    private final BatchColumns columns = BatchColumns.of(Signal.LOGS);
+    private final ColumnsProvider target = new OneBatch(columns);
 
     private byte[] json = {};
 

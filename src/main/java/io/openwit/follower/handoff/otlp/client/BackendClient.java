@@ -14,11 +14,12 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Gives a request its headers, compresses it, and passes it to the [Transport] of its protocol. Owned by one thread.
+/// Gives a request its headers, compresses it, and passes it to the [BackendTransport] of its protocol. Owned by one
+/// thread.
 public final class BackendClient implements OtlpClient {
     private final Supplier<OtlpEndpoint> current;
     private final RequestCompressor compressor;
-    private final Transport transport;
+    private final BackendTransport transport;
     private boolean isClosed;
 
     /// Connects with the first request.
@@ -34,7 +35,7 @@ public final class BackendClient implements OtlpClient {
     public static OtlpClient following(Supplier<OtlpEndpoint> current, Optional<ClientTls> tls, Clocks clocks) {
         OtlpEndpoint endpoint = current.get();
         BackendAddress address = BackendAddress.of(endpoint.url(), tls);
-        Transport transport = switch (endpoint.protocol()) {
+        BackendTransport transport = switch (endpoint.protocol()) {
             case HTTP -> new HttpTransport(endpoint, address, clocks);
             case GRPC -> new GrpcTransport(endpoint, address, clocks);
         };
@@ -42,7 +43,7 @@ public final class BackendClient implements OtlpClient {
     }
 
     /// @param transport owned by this
-    BackendClient(Supplier<OtlpEndpoint> current, Transport transport) {
+    BackendClient(Supplier<OtlpEndpoint> current, BackendTransport transport) {
         this.current = current;
         this.transport = transport;
         OtlpEndpoint endpoint = current.get();

@@ -82,7 +82,7 @@ final class BackendConnections implements AutoCloseable {
     /// An idle connection, or a new one whose handshake is complete. Cancelling the result ends the attempt.
     Future<Channel> take() {
         long now = clocks.monotonicNanos();
-        while (!idle.isEmpty() && now - idle.getFirst().sinceNanos > Transport.MAX_IDLE_NANOS) {
+        while (!idle.isEmpty() && now - idle.getFirst().sinceNanos > BackendTransport.MAX_IDLE_NANOS) {
             idle.removeFirst().channel.close();
         }
         while (!idle.isEmpty()) {

@@ -1,6 +1,6 @@
 package io.openwit.follower.handoff.otlp.client;
 
-import io.openwit.wire.encoding.ShortText;
+import io.openwit.wire.encoding.TextTruncator;
 import java.util.Arrays;
 import java.util.regex.Pattern;
 
@@ -55,7 +55,7 @@ enum BackendErrorKind {
     }
 
     static BackendErrorKind in(String words) {
-        String own = QUOTED.matcher(ShortText.of(words, MAX_CHARS)).replaceAll("");
+        String own = QUOTED.matcher(TextTruncator.of(words, MAX_CHARS)).replaceAll("");
         return Arrays.stream(values()).filter(each -> each.pattern.matcher(own).find()).findFirst().orElseThrow();
     }
 }

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 ///
 /// The body must be whole. A response in protobuf, and any `partial_success`, must be empty or have a field of OTLP.
 /// Other fields beside such a field are ignored, as OTLP demands. Some backends answer in their own way, so a word such
-/// as `OK` confirms too, and so does any JSON object without [JsonErrors].
+/// as `OK` confirms too, and so does any JSON object without [JsonErrorDetector].
 final class ExportResponse {
 
     /// Field numbers that the export responses of all signals share.
@@ -35,7 +35,7 @@ final class ExportResponse {
 
     /// Empty if the body confirms nothing. The message is as the backend has sent it.
     static Optional<BackendReply.Taken> read(ByteString body) {
-        if (body.size() >= AnswerBody.MAX_BYTES) {
+        if (body.size() >= BackendAnswerBody.MAX_BYTES) {
             return Optional.empty();
         }
         // The content type does not decide, because backends label their answers wrongly.
@@ -67,10 +67,10 @@ final class ExportResponse {
             Optional<BackendReply.Taken> taken =
                     json.nextToken() == JsonToken.START_OBJECT ? Optional.of(ALL_ROWS) : Optional.empty();
             while (taken.isPresent() && json.nextToken() == JsonToken.FIELD_NAME) {
-                String name = JsonErrors.enterMember(json);
+                String name = JsonErrorDetector.enterMember(json);
                 if (name.equals("partialsuccess")) {
                     taken = partialSuccess(json);
-                } else if (JsonErrors.areIn(name, json)) {
+                } else if (JsonErrorDetector.areIn(name, json)) {
                     return Optional.empty();
                 }
             }
@@ -90,7 +90,7 @@ final class ExportResponse {
         int foreign = 0;
         for (; json.nextToken() == JsonToken.FIELD_NAME; json.skipChildren()) {
             members++;
-            switch (JsonErrors.enterMember(json)) {
+            switch (JsonErrorDetector.enterMember(json)) {
                 case "rejectedlogrecords", "rejectedspans", "rejecteddatapoints" ->
                     rejected += json.hasToken(JsonToken.VALUE_NULL) ? 0 : Long.parseUnsignedLong(json.getText());
                 case "errormessage" -> message = json.getValueAsString("");

@@ -33,7 +33,7 @@ final class GrpcCall extends ClientCall.Listener<ByteString> {
 
     /// Reads only the beginning of a long response, as over HTTP.
     private static final GrpcMarshalling<ByteString> RESPONSES = new GrpcMarshalling<>(
-            ByteString::newInput, message -> ByteString.copyFrom(message.readNBytes(AnswerBody.MAX_BYTES)));
+            ByteString::newInput, message -> ByteString.copyFrom(message.readNBytes(BackendAnswerBody.MAX_BYTES)));
 
     /// How gRPC describes an answer that is HTTP but not gRPC. Source: grpc-java, `Http2ClientStreamTransportState`.
     private static final Pattern HTTP_STATUS = Pattern.compile("HTTP status code (\\d{3})");
@@ -93,7 +93,7 @@ final class GrpcCall extends ClientCall.Listener<ByteString> {
         if (trailers == backendTrailers) {
             ByteString body = status.isOk() ? response : details(trailers);
             onEnd.accept(
-                    replies.ofGrpc(status, new AnswerBody(AnswerBody.PROTOBUF, body)),
+                    replies.ofGrpc(status, new BackendAnswerBody(BackendAnswerBody.PROTOBUF, body)),
                     status.getCode() != Status.Code.DEADLINE_EXCEEDED);
         } else {
             onEnd.accept(withoutTrailers(status, trailers), false);

@@ -28,7 +28,7 @@ import java.util.logging.Logger;
 ///
 /// Design note: after a failure a channel refuses calls until its own backoff ends, which may take two minutes, and it
 /// keeps a connection that has died silently. So a call without an answer makes the next call use a new channel.
-final class GrpcTransport implements Transport {
+final class GrpcTransport implements BackendTransport {
 
     private static final Logger LOG = Logger.getLogger(GrpcTransport.class.getName());
     private static final long CLOSE_SECONDS = 2;

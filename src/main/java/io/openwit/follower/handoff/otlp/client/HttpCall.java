@@ -114,7 +114,7 @@ final class HttpCall extends SimpleChannelInboundHandler<HttpObject> {
             return;
         }
         ByteBuf bytes = piece.content();
-        bytes.readBytes(answerBytes, Math.min(bytes.readableBytes(), AnswerBody.MAX_BYTES - answerBytes.size()));
+        bytes.readBytes(answerBytes, Math.min(bytes.readableBytes(), BackendAnswerBody.MAX_BYTES - answerBytes.size()));
         if (bytes.isReadable() || piece instanceof LastHttpContent) {
             end(replyTo(answer), hasLeft && !bytes.isReadable() && HttpUtil.isKeepAlive(answer));
         }
@@ -153,7 +153,7 @@ final class HttpCall extends SimpleChannelInboundHandler<HttpObject> {
             String target = headers.get(HttpHeaderNames.LOCATION).replaceAll("[?#;].*|(?<=//)[^/]*@", "");
             return replies.ofBareStatus(status, "moved to " + target, retryAfter);
         }
-        return replies.ofHttp(status, retryAfter, AnswerBody.unpacked(
+        return replies.ofHttp(status, retryAfter, BackendAnswerBody.unpacked(
                 headers.get(HttpHeaderNames.CONTENT_TYPE, ""),
                 String.join(", ", headers.getAll(HttpHeaderNames.CONTENT_ENCODING)),
                 answerBytes.toByteString()));

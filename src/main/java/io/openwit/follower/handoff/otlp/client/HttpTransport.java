@@ -39,7 +39,7 @@ import java.util.logging.Logger;
 /// Design note: the JDK's client cannot tell whether a request has left, and may lose an answer that arrives while it
 /// still writes. Its idle time and its restricted headers are settings of the whole process.
 @SuppressWarnings("FutureReturnValueIgnored") // the threads end by themselves
-final class HttpTransport implements Transport {
+final class HttpTransport implements BackendTransport {
 
     private static final Logger LOG = Logger.getLogger(HttpTransport.class.getName());
     private static final long CLOSE_SECONDS = 2;
@@ -117,7 +117,7 @@ final class HttpTransport implements Transport {
         HttpRequest head = new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, target);
         HttpHeaders headers = head.headers()
                 .set(HttpHeaderNames.HOST, host)
-                .set(HttpHeaderNames.CONTENT_TYPE, AnswerBody.PROTOBUF)
+                .set(HttpHeaderNames.CONTENT_TYPE, BackendAnswerBody.PROTOBUF)
                 .set(HttpHeaderNames.ACCEPT_ENCODING, HttpHeaderValues.IDENTITY)
                 .setInt(HttpHeaderNames.CONTENT_LENGTH, bodyBytes);
         RequestCompressor.nameOf(endpoint.compression())

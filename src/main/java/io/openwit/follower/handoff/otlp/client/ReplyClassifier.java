@@ -51,7 +51,7 @@ final class ReplyClassifier {
     /// For an answer of OTLP/HTTP.
     ///
     /// @param retryAfter from the header of that name
-    BackendReply ofHttp(int status, Optional<Duration> retryAfter, AnswerBody body) {
+    BackendReply ofHttp(int status, Optional<Duration> retryAfter, BackendAnswerBody body) {
         if (status == 200 || status == 201 || status == 202 || status == 204) {
             return taken("HTTP " + status, body);
         }
@@ -88,7 +88,7 @@ final class ReplyClassifier {
     /// For a status that a gRPC backend has sent.
     ///
     /// @param body the response if the status is OK, and otherwise the `google.rpc.Status` of the trailers
-    BackendReply ofGrpc(Status status, AnswerBody body) {
+    BackendReply ofGrpc(Status status, BackendAnswerBody body) {
         if (status.isOk()) {
             return taken("OK", body);
         }
@@ -152,7 +152,7 @@ final class ReplyClassifier {
     }
 
     /// For a status of success. If its body confirms nothing, the backend may still have stored the rows.
-    private BackendReply taken(String status, AnswerBody body) {
+    private BackendReply taken(String status, BackendAnswerBody body) {
         Optional<BackendReply.Taken> response = ExportResponse.read(body.bytes());
         if (response.isPresent()) {
             return new BackendReply.Taken(response.get().rejectedRows(), hidden.line(response.get().message()));

@@ -2,7 +2,7 @@ package io.openwit.follower.handoff.otlp.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.wire.encoding.ShortText;
+import io.openwit.wire.encoding.TextTruncator;
 import java.util.Base64;
 import java.util.BitSet;
 import java.util.List;
@@ -33,7 +33,7 @@ final class SecretMasker {
     String line(String text) {
         String line = BLANKS.matcher(text).replaceAll(" ").strip();
         // The margin keeps whole what the last cut may show.
-        line = ShortText.of(line, 4 * MAX_CHARS);
+        line = TextTruncator.of(line, 4 * MAX_CHARS);
         BitSet hidden = new BitSet();
         for (String value : values) {
             for (String secret : formsOf(value)) {
@@ -46,7 +46,7 @@ final class SecretMasker {
             shown.append(line, from, start).append(MASK);
             from = hidden.nextClearBit(start);
         }
-        return ShortText.of(shown.append(line, from, line.length()).toString(), MAX_CHARS);
+        return TextTruncator.of(shown.append(line, from, line.length()).toString(), MAX_CHARS);
     }
 
     /// The value, the credentials behind its scheme, and the decoded password of the scheme `Basic`. The names of the

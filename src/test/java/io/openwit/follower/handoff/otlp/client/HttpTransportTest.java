@@ -150,7 +150,7 @@ class HttpTransportTest {
         assertThat(failed(replyTo("br", partial)).why()).contains("a body in br cannot be unpacked");
         assertThat(failed(replyTo("gzip", Arrays.copyOf(packed, packed.length - 3))).why()).contains("it is truncated");
         assertThat(failed(replyTo("zstd", Arrays.copyOf(Zstd.compress(partial), 12))).why()).contains("unpacked");
-        assertThat(failed(replyTo("gzip", gzip(" ".repeat(2 * AnswerBody.MAX_BYTES).getBytes(UTF_8)))).why())
+        assertThat(failed(replyTo("gzip", gzip(" ".repeat(2 * BackendAnswerBody.MAX_BYTES).getBytes(UTF_8)))).why())
                 .contains("without an OTLP answer");
     }
 
@@ -182,7 +182,7 @@ class HttpTransportTest {
         CompletableFuture<BackendReply> reply = client.start("a row");
         try (Socket socket = server.accept()) {
             readRequest(socket);
-            write(socket, "HTTP/1.1 400 Bad\r\n\r\n" + "x".repeat(AnswerBody.MAX_BYTES + 1));
+            write(socket, "HTTP/1.1 400 Bad\r\n\r\n" + "x".repeat(BackendAnswerBody.MAX_BYTES + 1));
 
             assertThat(reply.join()).isInstanceOf(BackendReply.Invalid.class);
             assertThat(socket.getInputStream().read()).isNegative();

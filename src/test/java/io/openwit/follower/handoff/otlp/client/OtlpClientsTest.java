@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.grpc.Status.Code;
 import io.netty.pkitesting.CertificateBuilder;
 import io.openwit.base.model.Signal;
-import io.openwit.base.reload.InvalidFileException;
+import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.tls.Authority;
 import io.openwit.base.tls.ClientTls;
 import io.openwit.base.tls.TlsFiles;
@@ -285,7 +285,7 @@ class OtlpClientsTest {
         return ca.write("other", ca.sign(certificate)).trusting(ca);
     }
 
-    private BackendReply sendWithTls(URI url, Optional<TlsFiles> files) throws InvalidFileException {
+    private BackendReply sendWithTls(URI url, Optional<TlsFiles> files) throws InvalidConfigFileException {
         try (ClientFixture secure = new ClientFixture(protocol, url)) {
             secure.tls = files.isPresent() ? Optional.of(ClientTls.of(files.get())) : Optional.empty();
             return secure.send();

@@ -93,7 +93,7 @@ class ReplyClassifierTest {
             """)
     void statusOfGrpcIsReadByCodeAndWords(Status.Code code, String words, String meaning) {
         BackendReply reply =
-                replies.ofGrpc(code.toStatus().withDescription(words), new AnswerBody("", ByteString.EMPTY));
+                replies.ofGrpc(code.toStatus().withDescription(words), new BackendAnswerBody("", ByteString.EMPTY));
 
         assertThat(meaningOf(reply)).contains(meaning);
     }
@@ -165,7 +165,7 @@ class ReplyClassifierTest {
 
         assertThat(SUCCESSES.stream().map(status -> http(status, "", bytes)))
                 .allSatisfy(reply -> assertThat(failed(reply).why()).contains("without an OTLP answer: " + body));
-        assertThat(failed(replies.ofGrpc(Status.OK, new AnswerBody("", bytes))).why())
+        assertThat(failed(replies.ofGrpc(Status.OK, new BackendAnswerBody("", bytes))).why())
                 .contains("without an OTLP answer: " + body);
     }
 
@@ -246,7 +246,7 @@ class ReplyClassifierTest {
     }
 
     private BackendReply http(int status, String type, ByteString body) {
-        return replies.ofHttp(status, Optional.empty(), new AnswerBody(type, body));
+        return replies.ofHttp(status, Optional.empty(), new BackendAnswerBody(type, body));
     }
 
     /// The kind of the reply, or for a failure its advice.

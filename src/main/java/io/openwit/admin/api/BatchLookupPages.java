@@ -1,0 +1,142 @@
+package io.openwit.admin.api;
+
+import io.openwit.admin.AdminPageJson;
+import io.openwit.admin.AdminPath;
+import io.openwit.admin.AdminRequest;
+import io.openwit.admin.AdminRouteException;
+import io.openwit.admin.AdminServer;
+import io.openwit.base.model.BatchHeader.SourceRange;
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.follower.metastore.BatchInfo;
+import io.openwit.follower.metastore.BatchSearch;
+import java.io.IOException;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Finds and searches batches in Postgres, for the admin port. Thread-safe.
+public final class BatchLookupPages {
+
+    /// The fields by which batches can be searched.
+    private static final List<String> SEARCHED = List.of("tenant", "from", "to", "state", "limit");
+
+    private static final int DEFAULT_FOUND = 100;
+
+    private static final int MAX_FOUND = 1_000;
+
+    private final Lookup<BatchId, Optional<BatchInfo>> one;
+    private final Lookup<BatchSearch, List<BatchSearch.Found>> many;
+
+    /// Allows one search at a time, because searches share a few connections with the metastore's follower.
+    private final Semaphore searching = new Semaphore(1);
+
+    /// A method of [io.openwit.follower.metastore.PostgresBatchLookup].
+    @FunctionalInterface
+    public interface Lookup<Q, A> {
+        A of(Q wanted) throws IOException;
+    }
+
+    private record Listing(List<Listed> batches) {}
+
+    private record Listed(
+            String batchId, TenantId tenant, Signal signal, int rows, int duplicates, Instant arrival,
+            BatchInfo.State state) {}
+
+    private record Page(
+            BatchId batchId, TenantId tenant, Signal signal, int rows, int duplicates, long sourceBytes,
+            BatchInfo.State state, Map<BatchInfo.State, Instant> times, @Nullable Instant archivedAt, NodeId node,
+            long segment, long offset, long position, long endPosition, @Nullable String minTime,
+            @Nullable String maxTime, List<SourceRange> sources, Optional<BatchInfo.Failure> failure,
+            Optional<Map<String, AtOutput>> outputs) {}
+
+    private record AtOutput(BatchInfo.OutputState state, Optional<BatchInfo.Failure> failure) {}
+
+    public BatchLookupPages(Lookup<BatchId, Optional<BatchInfo>> one,
+            Lookup<BatchSearch, List<BatchSearch.Found>> many) {
+        this.one = one;
+        this.many = many;
+    }
+
+    public void addTo(AdminServer routes) {
+        routes.add(AdminPath.BATCH, this::find);
+        routes.add(AdminPath.BATCHES, this::search);
+    }
+
+    private Page find(AdminRequest request) throws IOException, AdminRouteException {
+        BatchId id = BatchId.parse(request.id());
+        return page(one.of(id)
+                .filter(batch -> request.caller().maySee(batch.tenant()))
+                .orElseThrow(() -> AdminRouteException.unknown("batch " + id + " is not known (yet)")));
+    }
+
+    private Listing search(AdminRequest wanted) throws IOException {
+        Set<String> unknown = new TreeSet<>(wanted.parameters().keySet());
+        unknown.removeAll(SEARCHED);
+        if (!unknown.isEmpty()) {
+            throw new IllegalArgumentException("batches can be searched by " + SEARCHED + ", not by " + unknown);
+        }
+        BatchSearch search = new BatchSearch(
+                wanted.caller().tenant().or(() -> value(wanted, "tenant", TenantId::new)),
+                value(wanted, "from", Instant::parse),
+                value(wanted, "to", Instant::parse),
+                value(wanted, "state", BatchInfo.State::valueOf),
+                Math.clamp(value(wanted, "limit", Integer::valueOf).orElse(DEFAULT_FOUND), 1, MAX_FOUND));
+        if (!searching.tryAcquire()) {
+            throw new IOException("another search is running; try again when it has finished");
+        }
+        try {
+            return new Listing(many.of(search).stream()
+                    .map(batch -> new Listed(batch.id(), batch.tenant(), batch.signal(), batch.rows(),
+                            batch.duplicates(), batch.arrival(), batch.state()))
+                    .toList());
+        } finally {
+            searching.release();
+        }
+    }
+
+    private static <T> Optional<T> value(AdminRequest wanted, String name, Function<String, T> parser) {
+        String text = wanted.given(name).orElse(null);
+        try {
+            return Optional.ofNullable(text).map(parser);
+        } catch (IllegalArgumentException | DateTimeException e) {
+            throw new IllegalArgumentException(name + " is not valid: " + text
+                    + " (times look like 2026-11-24T14:00:00Z; states are "
+                    + List.of(BatchInfo.State.values()) + ")", e);
+        }
+    }
+
+    private static Page page(BatchInfo batch) {
+        Map<BatchInfo.State, Instant> times = new TreeMap<>(batch.times());
+        times.replaceAll((_, at) -> seconds(at));
+        Map<String, AtOutput> outputs = new LinkedHashMap<>();
+        batch.outputs().forEach(at -> outputs.put(at.output(), new AtOutput(at.state(), shown(at.failure()))));
+        return new Page(
+                batch.id(), batch.tenant(), batch.signal(), batch.rows(), batch.duplicates(), batch.sourceBytes(),
+                batch.state(), times, batch.archivedAt().map(BatchLookupPages::seconds).orElse(null), batch.id().node(),
+                batch.segment(), batch.segmentOffset(), batch.position(), batch.endPosition(),
+                batch.minTimeNanos().map(AdminPageJson::time).orElse(null),
+                batch.maxTimeNanos().map(AdminPageJson::time).orElse(null),
+                batch.sources(), shown(batch.failure()), outputs.isEmpty() ? Optional.empty() : Optional.of(outputs));
+    }
+
+    private static Optional<BatchInfo.Failure> shown(Optional<BatchInfo.Failure> failure) {
+        return failure.map(its -> new BatchInfo.Failure(its.stage(), its.message(), seconds(its.at())));
+    }
+
+    private static Instant seconds(Instant instant) {
+        return instant.truncatedTo(ChronoUnit.SECONDS);
+    }
+}

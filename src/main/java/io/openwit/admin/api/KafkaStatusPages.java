@@ -1,0 +1,58 @@
+package io.openwit.admin.api;
+
+import io.openwit.admin.AdminPath;
+import io.openwit.admin.AdminRequest;
+import io.openwit.admin.AdminRoute;
+import io.openwit.admin.AdminRouteException;
+import io.openwit.base.keys.Config;
+import io.openwit.source.kafka.KafkaSettings;
+import io.openwit.source.kafka.KafkaStatus;
+import io.openwit.source.kafka.PartitionStatus;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Shows the status of the Kafka source and of its partitions, for the admin port.
+///
+/// @param source empty while the node drains
+public record KafkaStatusPages(Config config, Supplier<Optional<KafkaStatus>> source) implements AdminRoute {
+    private record Page(
+            String client, String brokers, String group, String state, @Nullable String failure,
+            List<Shown> partitions) {}
+
+    private record Shown(
+            String topic, int partition, String rule, @Nullable Long position, @Nullable Long committed,
+            @Nullable Long end, @Nullable Long lag, @Nullable Instant pausedSince, @Nullable String pausedWhy) {}
+
+    @Override
+    public Record answer(AdminRequest request) throws AdminRouteException {
+        KafkaStatus status = source.get().orElseThrow(AdminPath.KAFKA::missing);
+        String reading = status.partitions().isEmpty() ? "waiting" : "reading";
+        return new Page(
+                status.client(),
+                config.get(KafkaSettings.KAFKA_BROKERS).orElseThrow(),
+                config.get(KafkaSettings.KAFKA_GROUP_ID),
+                status.failure() != null ? "failing" : reading,
+                status.failure(),
+                status.partitions().stream()
+                        .filter(partition -> request.caller().maySee(partition.tenant().orElse(null)))
+                        .map(KafkaStatusPages::shown)
+                        .toList());
+    }
+
+    private static Shown shown(PartitionStatus status) {
+        Long end = status.end().isPresent() ? status.end().getAsLong() : null;
+        return new Shown(
+                status.partition().topic(), status.partition().number(), status.rule(),
+                known(status.position()), known(status.committed()), end,
+                end != null && status.committed() >= 0 ? Math.max(0, end - status.committed()) : null,
+                status.pause().map(PartitionStatus.Pause::since).orElse(null),
+                status.pause().map(PartitionStatus.Pause::why).orElse(null));
+    }
+
+    private static @Nullable Long known(long offset) {
+        return offset < 0 ? null : offset;
+    }
+}

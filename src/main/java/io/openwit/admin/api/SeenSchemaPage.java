@@ -1,0 +1,33 @@
+package io.openwit.admin.api;
+
+import io.openwit.admin.AdminRequest;
+import io.openwit.admin.AdminRoute;
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.gateway.rules.SeenSchemas;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiFunction;
+
+/// Shows the attributes that rows have had, for `/api/schemas`.
+public record SeenSchemaPage(BiFunction<TenantId, Signal, SeenSchemas.Schema> schemas) implements AdminRoute {
+    private record Page(TenantId tenant, Signal signal, boolean complete, List<Key> keys) {}
+
+    private record Key(String key, String type, Map<String, Long> types, long conflicts) {}
+
+    @Override
+    public Record answer(AdminRequest request) {
+        try {
+            TenantId tenant = request.caller().tenant()
+                    .or(() -> request.given("tenant").map(TenantId::new))
+                    .orElse(TenantId.DEFAULT);
+            Signal signal = Signal.ofLabel(request.given("signal").orElse(""));
+            SeenSchemas.Schema schema = schemas.apply(tenant, signal);
+            return new Page(tenant, signal, schema.isComplete(), schema.keys().stream()
+                    .map(key -> new Key(key.name(), key.firstType(), key.types(), key.conflicts()))
+                    .toList());
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(e.getMessage() + ": ask for /api/schemas?tenant=T&signal=S", e);
+        }
+    }
+}

@@ -1,0 +1,77 @@
+package io.openwit.admin.console.flow;
+
+import io.openwit.admin.console.flow.FlowFigures.Load;
+import io.openwit.admin.console.flow.FlowFigures.RowRates;
+import io.openwit.base.telemetry.RowBalance;
+import io.prometheus.metrics.core.metrics.Counter;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.function.ToDoubleFunction;
+
+/// Turns two readings of the counters into rates per second. All rates are 0 if no time lies between the readings.
+record CounterRates(CounterSnapshot first, CounterSnapshot last) {
+    double rate(Counter counter, String name) {
+        return rate(first.value(counter, name), last.value(counter, name));
+    }
+
+    /// The rates above 0 of the series with this value of the first label, by the value of the second.
+    Map<String, Double> rates(Counter counter, String name) {
+        Map<String, Double> before = first.parts(counter, name);
+        Map<String, Double> rates = new TreeMap<>();
+        last.parts(counter, name)
+                .forEach((part, value) -> rates.put(part, rate(before.getOrDefault(part, 0.0), value)));
+        rates.values().removeIf(rate -> rate == 0);
+        return rates;
+    }
+
+    RowRates ofTenant(String tenant) {
+        return rates(
+                first.balances().getOrDefault(tenant, RowBalance.ZERO),
+                last.balances().getOrDefault(tenant, RowBalance.ZERO));
+    }
+
+    RowRates ofAllTenants() {
+        return rates(total(first), total(last));
+    }
+
+    /// At least this many rows were in flight during the whole window: all but those that were received in it.
+    long rowsInFlightThroughout() {
+        RowBalance after = total(last);
+        return Math.max(0, after.inFlight() - (after.received() - total(first).received()));
+    }
+
+    static RowBalance total(CounterSnapshot reading) {
+        return reading.balances().values().stream().reduce(RowBalance.ZERO, RowBalance::plus);
+    }
+
+    /// The load of the loops with these names together.
+    Load load(Counter loopSeconds, Predicate<String> isLoop) {
+        Map<String, Double> shares = new HashMap<>();
+        last.names(loopSeconds).stream()
+                .filter(isLoop)
+                .map(loop -> rates(loopSeconds, loop))
+                .forEach(rates -> rates.forEach((state, rate) -> shares.merge(state, rate, Double::sum)));
+        double all = shares.values().stream().mapToDouble(Double::doubleValue).sum();
+        ToDoubleFunction<String> share = state -> shares.getOrDefault(state, 0.0) / all;
+        return all == 0
+                ? Load.UNKNOWN
+                : new Load(share.applyAsDouble("busy"), share.applyAsDouble("idle"), share.applyAsDouble("blocked"));
+    }
+
+    private RowRates rates(RowBalance before, RowBalance after) {
+        return new RowRates(
+                rate((double) before.received(), (double) after.received()),
+                rate((double) before.accepted(), (double) after.accepted()),
+                rate((double) before.duplicate(), (double) after.duplicate()),
+                rate((double) before.rejected(), (double) after.rejected()),
+                rate((double) before.refused(), (double) after.refused()));
+    }
+
+    /// The series of a loop begins at 0 again when the loop restarts, so a value can decrease.
+    private double rate(double before, double after) {
+        long nanos = last.nanos() - first.nanos();
+        return nanos == 0 ? 0 : Math.max(0, after - before) / (nanos / 1e9);
+    }
+}

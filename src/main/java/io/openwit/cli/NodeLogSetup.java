@@ -1,0 +1,49 @@
+package io.openwit.cli;
+
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.process.ProcessLog;
+import io.openwit.base.process.ProcessSettings;
+import io.openwit.base.process.ProcessSettings.LogFormat;
+import io.openwit.config.EnvironmentSettings;
+import java.util.List;
+import java.util.Optional;
+import java.util.logging.Level;
+
+/// Gives the log of `run` its configured format and level. All other commands write text for a person.
+final class NodeLogSetup {
+    private NodeLogSetup() {}
+
+    /// Takes the format from `--set` or the environment, so that it holds for a mistake in the command line too.
+    static void beforeConfiguration(List<String> arguments) {
+        if (given(ProcessSettings.LOG_FORMAT, arguments).filter(LogFormat.JSON.name()::equalsIgnoreCase).isPresent()) {
+            ProcessLog.writeJson(
+                    given(NodeSettings.NODE_ID_KEY, arguments).orElse(NodeSettings.NODE_ID_KEY.defaultValue().value()));
+        }
+    }
+
+    private static Optional<String> given(ConfigKey<?> key, List<String> arguments) {
+        String assignment = key.name() + "=";
+        return arguments.reversed().stream()
+                .filter(argument -> argument.startsWith(assignment) || argument.startsWith("--set=" + assignment))
+                .map(argument -> argument.substring(argument.indexOf(assignment) + assignment.length()))
+                .findFirst()
+                .or(() -> Optional.ofNullable(System.getenv(EnvironmentSettings.variableOf(key.name()))));
+    }
+
+    /// @param isVerbose whether `--verbose` is given, which overrides the configured level
+    static void configure(Config config, boolean isVerbose) {
+        if (config.get(ProcessSettings.LOG_FORMAT) == LogFormat.JSON) {
+            ProcessLog.writeJson(config.get(NodeSettings.NODE_ID_KEY).value());
+        }
+        if (!isVerbose) {
+            ProcessLog.setLevel(switch (config.get(ProcessSettings.LOG_LEVEL)) {
+                case ERROR -> Level.SEVERE;
+                case WARN -> Level.WARNING;
+                case INFO -> Level.INFO;
+                case DEBUG -> Level.FINE;
+            });
+        }
+    }
+}

@@ -1,0 +1,61 @@
+package io.openwit.config;
+
+import static io.openwit.gateway.rules.RuleSettings.HASH_KEY_FILE;
+import static io.openwit.gateway.rules.RuleSettings.REDACT_PATTERNS;
+import static io.openwit.gateway.rules.RuleSettings.REDACT_WITH;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.reload.InvalidConfigFileException;
+import io.openwit.base.reload.WatchedConfigFiles;
+import io.openwit.gateway.rules.RuleSettings;
+import io.openwit.wire.redact.SensitiveValueFinder;
+import io.openwit.wire.rules.TextHashes;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import javax.crypto.SecretKey;
+import javax.crypto.spec.SecretKeySpec;
+
+/// Checks `normalisation.redact`, and reads the key of hashes.
+public final class RedactConfigCheck {
+    private static final int MIN_KEY_BYTES = 16;
+
+    private RedactConfigCheck() {}
+
+    /// One line for each mistake. No file is read.
+    static List<String> mistakes(Config config) {
+        List<String> mistakes = new ArrayList<>();
+        if (config.get(REDACT_WITH) == RuleSettings.Replacement.HASH && config.get(HASH_KEY_FILE).isEmpty()) {
+            mistakes.add(config.about(REDACT_WITH) + " is hash, which needs " + HASH_KEY_FILE.name());
+        }
+        int count = 0;
+        for (String name : config.all(REDACT_PATTERNS).keySet()) {
+            String about = config.where(REDACT_PATTERNS, name) + "normalisation.redact.patterns";
+            if (!name.matches("[\\w-]{1,32}")) {
+                mistakes.add(about + ": a name has 1 to 32 characters of A-Z a-z 0-9 _ -");
+            }
+            if (++count == SensitiveValueFinder.MAX_PATTERNS + 1) {
+                mistakes.add(about + " has more than " + SensitiveValueFinder.MAX_PATTERNS + " entries");
+            }
+        }
+        return mistakes;
+    }
+
+    /// Reads the key, which only gateways need. What editors add around a line is no part of it.
+    public static Optional<SecretKey> readKey(Config config) throws InvalidConfigFileException {
+        Optional<Path> file = config.get(HASH_KEY_FILE);
+        if (file.isEmpty() || !config.get(NodeSettings.DEPLOYMENT_ROLE).hasGateway()) {
+            return Optional.empty();
+        }
+        String key =
+                new String(WatchedConfigFiles.read(file.get()), ISO_8859_1).replaceFirst("^\357\273\277", "").strip();
+        if (key.length() < MIN_KEY_BYTES) {
+            throw new InvalidConfigFileException(file.get() + ": the key has fewer than " + MIN_KEY_BYTES
+                    + " bytes; make one with `openssl rand -hex 32`");
+        }
+        return Optional.of(new SecretKeySpec(key.getBytes(ISO_8859_1), TextHashes.HMAC));
+    }
+}

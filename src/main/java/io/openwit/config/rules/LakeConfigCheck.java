@@ -1,0 +1,131 @@
+package io.openwit.config.rules;
+
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigException;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.ConfigMistake;
+import io.openwit.base.keys.HostPort;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.keys.Role;
+import io.openwit.base.objects.BucketConfig;
+import io.openwit.base.objects.ObjectSettings;
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.base.postgres.PostgresSettings;
+import io.openwit.config.ClusterSettings;
+import io.openwit.config.ConfigOverrides;
+import io.openwit.config.ConfigReader;
+import io.openwit.follower.archive.ArchiveSettings;
+import io.openwit.storage.config.LakeSettings;
+import io.openwit.storage.config.StorageSettings;
+import io.openwit.wal.ingest.IngestSettings;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Reads and checks the sections `object_store` and `lake`.
+public final class LakeConfigCheck {
+    /// What every engine takes as a name without quotes.
+    private static final String NAMESPACE = "[a-z_][a-z0-9_]{0,62}";
+
+    private LakeConfigCheck() {}
+
+    public static BucketConfig buckets(Config config) {
+        return new BucketConfig(
+                config.get(ObjectSettings.OBJECTS_ENDPOINT),
+                config.get(ObjectSettings.OBJECTS_REGION),
+                config.get(ObjectSettings.OBJECTS_PATH_STYLE),
+                config.get(ObjectSettings.OBJECTS_CREDENTIALS));
+    }
+
+    /// Reads only the section `object_store`, for a command on a machine that lacks the other files of the node.
+    public static BucketConfig buckets(Optional<Path> file, ConfigOverrides overrides) throws ConfigException {
+        return buckets(ConfigReader.read(file, overrides, System::getenv, _ -> List.of()));
+    }
+
+    /// Whether this node has a storage, and that uses the lake. The other roles may share the configuration.
+    public static boolean isOn(Config config) {
+        return config.get(LakeSettings.LAKE_WAREHOUSE).isPresent() && StorageEndpointsReader.isStorageInside(config);
+    }
+
+    /// Where the queries of other storage nodes reach this one. Port 0 stands for the port of the Flight server.
+    ///
+    /// @return empty if the server listens on all addresses, and no key names one
+    /// @throws IllegalArgumentException an address is neither HOST nor HOST:PORT
+    public static Optional<HostPort> advertised(Config config) {
+        String bound = config.get(StorageSettings.STORAGE_BIND).host();
+        return config.get(LakeSettings.LAKE_ADVERTISE).map(GossipConfigCheck::hostAndPort)
+                .or(() -> GossipConfigCheck.isAnyAddress(bound) ? Optional.empty()
+                        : Optional.of(new HostPort(bound, 0)))
+                .or(() -> config.get(ClusterSettings.ADVERTISE)
+                        .map(address -> new HostPort(GossipConfigCheck.hostAndPort(address).host(), 0)));
+    }
+
+    static List<ConfigMistake> mistakes(Config config) {
+        List<ConfigMistake> mistakes = new ArrayList<>();
+        try {
+            if (isOn(config)
+                    && advertised(config).filter(at -> GossipConfigCheck.isAnyAddress(at.host())).isPresent()) {
+                throw new IllegalArgumentException("all addresses");
+            }
+        } catch (IllegalArgumentException _) {
+            ConfigKey<?> key = config.get(LakeSettings.LAKE_ADVERTISE).isPresent()
+                    ? LakeSettings.LAKE_ADVERTISE
+                    : ClusterSettings.ADVERTISE;
+            mistakes.add(mistake(config, key, key.name() + " must be HOST or HOST:PORT of this machine"));
+        }
+        if (config.get(ArchiveSettings.ARCHIVE_URL).isPresent() && !config.get(ArchiveSettings.ARCHIVE_ENABLED)) {
+            mistakes.add(mistake(config, ArchiveSettings.ARCHIVE_URL,
+                    "archive.url needs archive.enabled, because the node copies its own archive there"));
+        }
+        mistakes.addAll(sharedWithCopy(config, ArchiveSettings.ARCHIVE_URL));
+        mistakes.addAll(sharedWithCopy(config, LakeSettings.LAKE_WAREHOUSE));
+        if (!config.get(LakeSettings.LAKE_NAMESPACE).matches(NAMESPACE)) {
+            mistakes.add(mistake(config, LakeSettings.LAKE_NAMESPACE,
+                    "lake.namespace may have only lower-case letters, digits and _, and must not begin with a digit"));
+        }
+        if (isOn(config) && config.get(NodeSettings.DEPLOYMENT_ROLE) == Role.STORAGE
+                && config.get(PostgresSettings.POSTGRES).isEmpty()) {
+            mistakes.add(mistake(config, LakeSettings.LAKE_WAREHOUSE, "lake.warehouse needs"
+                    + " metastore.postgres.connection_string for role storage, the same on all storage nodes"));
+        }
+        if (isOn(config)) {
+            mistakes.addAll(ConfigMistake.allOf(StorageSettings.STORAGE_MAX_BYTES.name(), sizeLimits(config)));
+        }
+        return mistakes;
+    }
+
+    static Optional<String> warning(Config config) {
+        return config.get(ObjectSettings.OBJECTS_ENDPOINT).filter(url -> !url.getRawPath().matches("/*"))
+                .map(url -> config.where(ObjectSettings.OBJECTS_ENDPOINT) + "object_store.endpoint has the path "
+                        + url.getRawPath() + "; if that is the name of a bucket, remove it, or listings find nothing");
+    }
+
+    /// Operators delete the directory of a node in the copy of the WAL as a whole, so nothing else may be there.
+    private static List<ConfigMistake> sharedWithCopy(Config config, ConfigKey<Optional<ObjectUrl>> other) {
+        return config.get(IngestSettings.WAL_COPY_URL).stream()
+                .filter(copy -> config.get(other).filter(url -> url.equals(copy) || copy.contains(url)).isPresent())
+                .map(copy -> mistake(config, IngestSettings.WAL_COPY_URL, "processing.wal.copy.url needs"
+                        + " a directory of its own, such as " + copy.resolve("wal") + ", because " + copy
+                        + " also has " + other.name()))
+                .toList();
+    }
+
+    private static ConfigMistake mistake(Config config, ConfigKey<?> key, String text) {
+        return new ConfigMistake(key.name(), config.where(key) + text);
+    }
+
+    private static List<String> sizeLimits(Config config) {
+        String advice = " cannot apply to a lake: remove it, and limit the days with storage_node.retention.days";
+        List<String> mistakes = new ArrayList<>();
+        if (config.get(StorageSettings.STORAGE_MAX_BYTES).isPresent()) {
+            mistakes.add(config.where(StorageSettings.STORAGE_MAX_BYTES) + StorageSettings.STORAGE_MAX_BYTES.name()
+                    + advice);
+        }
+        RetentionConfigCheck.maxBytesOfTenants(config).keySet().stream().sorted().forEach(tenant -> mistakes.add(
+                config.where(StorageSettings.STORAGE_TENANT_MAX_BYTES, tenant.value())
+                        + StorageSettings.STORAGE_TENANT_MAX_BYTES.name().replace("<tenant>", tenant.value())
+                        + advice));
+        return mistakes;
+    }
+}

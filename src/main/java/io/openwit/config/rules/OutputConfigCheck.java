@@ -1,0 +1,183 @@
+package io.openwit.config.rules;
+
+import static io.openwit.base.reload.InvalidConfigFileException.collect;
+import static io.openwit.follower.handoff.HandoffSettings.HANDOFF_ENABLED;
+import static io.openwit.follower.output.OutputKeys.FLIGHT_ENDPOINT;
+import static io.openwit.follower.output.OutputKeys.MAX_LAG;
+import static io.openwit.follower.output.OutputKeys.ON_LAG;
+import static io.openwit.follower.output.OutputKeys.OTLP_ACCESS;
+import static io.openwit.follower.output.OutputKeys.OTLP_ENDPOINT;
+import static io.openwit.follower.output.OutputKeys.OTLP_HEADERS;
+import static io.openwit.follower.output.OutputKeys.OTLP_HEADERS_FILE;
+import static io.openwit.follower.output.OutputKeys.OTLP_PATHS;
+import static io.openwit.follower.output.OutputKeys.OTLP_PROTOCOL;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.HostPort;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.base.reload.WatchedConfigFiles;
+import io.openwit.base.tls.TlsConfigKeys;
+import io.openwit.follower.archive.ArchiveConfig.OnLag;
+import io.openwit.follower.handoff.FlightEndpoint;
+import io.openwit.follower.handoff.otlp.HeaderSyntax;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint.Protocol;
+import io.openwit.follower.output.OtlpAddress;
+import io.openwit.follower.output.OtlpAddress.Scheme;
+import io.openwit.follower.output.OutputEntry;
+import io.openwit.follower.output.OutputHeaders;
+import io.openwit.follower.output.OutputSettings;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+
+/// Checks the keys of an output that depend on each other or on the node, and the files that they name.
+final class OutputConfigCheck {
+    private final Config config;
+    private final OutputEntry entry;
+    private final List<String> mistakes = new ArrayList<>();
+
+    private OutputConfigCheck(Config config, OutputEntry entry) {
+        this.config = config;
+        this.entry = entry;
+    }
+
+    /// All mistakes in the outputs of this node, one line each.
+    static List<String> mistakes(Config config) {
+        List<String> mistakes = new ArrayList<>();
+        if (config.get(NodeSettings.DEPLOYMENT_ROLE).hasIngest() && !config.get(HANDOFF_ENABLED)) {
+            withoutHandoff(config, mistakes);
+        }
+        OutputConfigs.entries(config).forEach(entry -> mistakes.addAll(mistakes(config, entry)));
+        return mistakes;
+    }
+
+    /// The mistakes in one output, one line each.
+    static List<String> mistakes(Config config, OutputEntry entry) {
+        OutputConfigCheck rules = new OutputConfigCheck(config, entry);
+        entry.get(OTLP_ENDPOINT).ifPresent(rules::otlp);
+        entry.get(FLIGHT_ENDPOINT).ifPresent(rules::flight);
+        rules.token();
+        rules.tls();
+        rules.lag();
+        return rules.mistakes;
+    }
+
+    /// The mistakes of an OTLP output if its file had headers with these names.
+    static List<String> headerMistakes(Config config, OutputEntry entry, Set<String> ofFile) {
+        OutputConfigCheck rules = new OutputConfigCheck(config, entry);
+        rules.headers(entry.get(OTLP_ENDPOINT).orElseThrow(), ofFile);
+        return rules.mistakes;
+    }
+
+    private static void withoutHandoff(Config config, List<String> mistakes) {
+        String place = config.where(HANDOFF_ENABLED) + "handoff.enabled is false, ";
+        if (config.get(OutputSettings.OUTPUTS).isEmpty()) {
+            mistakes.add(place + "so the rows would go nowhere: add an entry to outputs, or set it to true");
+        }
+        if (StorageEndpointsReader.areNamed(config)) {
+            mistakes.add(place + "but handoff.flight names a server: remove one of the two, or make that server an"
+                    + " output");
+        }
+    }
+
+    private void otlp(OtlpAddress address) {
+        Protocol protocol = OutputConfigs.protocol(entry, address);
+        if (protocol == Protocol.HTTP && address.scheme().namesGrpc()) {
+            wrong(OTLP_PROTOCOL, " is http, but otlp.endpoint is an address of gRPC: remove the protocol, or begin the"
+                    + " endpoint with http:// or https://");
+        }
+        if (protocol == Protocol.HTTP && address.scheme() == Scheme.NONE) {
+            wrong(OTLP_ENDPOINT, " must begin with http:// or https://, or for gRPC with grpc:// or grpc+tls://");
+        }
+        if (protocol == Protocol.GRPC && (!address.path().isEmpty() || address.query().isPresent())) {
+            wrong(OTLP_ENDPOINT, " has a path or a query, which gRPC cannot use: remove it, or use the protocol http");
+        }
+        if (protocol == Protocol.GRPC) {
+            OTLP_PATHS.values().stream().filter(key -> entry.get(key).isPresent()).forEach(
+                    key -> wrong(key, " is set, but gRPC cannot use a path: remove it, or use the protocol http"));
+        }
+        if (address.scheme() == Scheme.HTTP && OutputConfigs.usesTls(entry)) {
+            wrong(OTLP_ACCESS.tls().enabled(), " is true, but otlp.endpoint begins with http://: write https://");
+        }
+        ownPort(OTLP_ENDPOINT, new HostPort(address.host(), address.port()));
+        Optional<Map<String, String>> ofFile =
+                collect(() -> OutputConfigs.headersOfFile(entry), mistake -> wrong(OTLP_HEADERS_FILE, ": " + mistake));
+        headers(address, ofFile.orElse(Map.of()).keySet());
+    }
+
+    private void flight(FlightEndpoint endpoint) {
+        ownPort(FLIGHT_ENDPOINT, new HostPort(endpoint.host(), endpoint.port()));
+    }
+
+    private void ownPort(ConfigKey<?> endpoint, HostPort to) {
+        SelfAddressCheck.keyOf(config, to).ifPresent(port -> wrong(endpoint, " is this node's own port " + to.port()
+                + ", so the node would send its rows to itself: name another backend, or move the node's port with "
+                + port.name()));
+    }
+
+    /// Each header may come from one key only.
+    private void headers(OtlpAddress address, Set<String> ofFile) {
+        Protocol protocol = OutputConfigs.protocol(entry, address);
+        Map<String, ConfigKey<?>> sources = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        addHeaders(OTLP_HEADERS, entry.get(OTLP_HEADERS).keySet(), protocol, sources);
+        addHeaders(OTLP_HEADERS_FILE, ofFile, protocol, sources);
+        if (address.credentials().isPresent()) {
+            addHeaders(OTLP_ENDPOINT, Set.of(OutputConfigs.AUTHORIZATION), protocol, sources);
+        }
+        if (entry.get(OTLP_ACCESS.tokenFile()).isPresent()) {
+            addHeaders(OTLP_ACCESS.tokenFile(), Set.of(OutputConfigs.AUTHORIZATION), protocol, sources);
+        }
+    }
+
+    private void addHeaders(ConfigKey<?> key, Set<String> names, Protocol protocol, Map<String, ConfigKey<?>> sources) {
+        for (String name : names) {
+            ConfigKey<?> before = sources.putIfAbsent(name, key);
+            if (before != null) {
+                wrong(key, " and " + before.name() + " both set the header " + name + ": remove one of the two");
+            }
+            if (protocol == Protocol.GRPC) {
+                OutputHeaders.unfitForGrpc(name).ifPresent(why -> wrong(key, ": " + why));
+            }
+        }
+    }
+
+    private void token() {
+        ConfigKey<Optional<Path>> key = OutputConfigs.access(entry).tokenFile();
+        entry.get(key).ifPresent(file -> collect(() -> WatchedConfigFiles.read(file), why -> wrong(key, ": " + why))
+                .filter(content -> !HeaderSyntax.isValue(HeaderSyntax.tokenIn(new String(content, UTF_8))))
+                .ifPresent(_ -> wrong(
+                        key, ": " + file + ": must hold the token alone, as one line of printable ASCII")));
+    }
+
+    private void tls() {
+        TlsConfigKeys keys = OutputConfigs.access(entry).tls();
+        List<ConfigKey<Optional<Path>>> files = List.of(keys.certificate(), keys.key(), keys.authorities());
+        if (!OutputConfigs.usesTls(entry)) {
+            files.stream().filter(key -> entry.get(key).isPresent()).findFirst().ifPresent(key -> wrong(key,
+                    " is set, but the endpoint uses no TLS: begin it with "
+                            + (OutputConfigs.isOtlp(entry) ? "https://" : "grpc+tls://")));
+            return;
+        }
+        if (!entry.get(keys.enabled()).orElse(true)) {
+            wrong(keys.enabled(), " is false, but the endpoint asks for TLS: remove one of the two");
+        }
+        mistakes.addAll(TlsConfigCheck.clientMistakes(entry, keys));
+    }
+
+    private void lag() {
+        if (entry.get(ON_LAG) == OnLag.GAP) {
+            CrossKeyChecks.lagTooLarge(config, entry.get(MAX_LAG), "the output").ifPresent(why -> wrong(MAX_LAG, why));
+        }
+    }
+
+    /// @param rest what follows the name of the key
+    private void wrong(ConfigKey<?> key, String rest) {
+        mistakes.add(entry.about(key) + rest);
+    }
+}

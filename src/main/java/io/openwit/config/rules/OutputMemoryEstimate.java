@@ -1,0 +1,36 @@
+package io.openwit.config.rules;
+
+import io.openwit.base.keys.Config;
+import io.openwit.follower.handoff.otlp.OtlpEndpoint;
+import io.openwit.follower.output.OutputEntry;
+import io.openwit.follower.output.OutputKeys;
+import java.util.List;
+
+/// The part of the heap that the outputs of a node need when all their backends are slow.
+final class OutputMemoryEstimate {
+    private static final long MIB = 1L << 20;
+
+    /// What each output needs to open one batch, and to build and compress one request of the default size.
+    private static final long WORK_BYTES = 12 * MIB;
+
+    /// The windows of unanswered batches, which all outputs share. A batch takes about 500 bytes.
+    private static final long WINDOW_BYTES = 32 * MIB;
+
+    private OutputMemoryEstimate() {}
+
+    /// 0 without outputs.
+    static long heapBytes(Config config) {
+        List<OutputEntry> entries = OutputConfigs.entries(config);
+        return entries.isEmpty() ? 0 : WINDOW_BYTES + entries.stream().mapToLong(OutputMemoryEstimate::heapBytes).sum();
+    }
+
+    private static long heapBytes(OutputEntry entry) {
+        if (!OutputConfigs.isOtlp(entry)) {
+            return WORK_BYTES + entry.get(OutputKeys.FLIGHT_MAX_IN_FLIGHT);
+        }
+        long request = entry.get(OutputKeys.OTLP_MAX_REQUEST);
+        // A request exists twice while it is compressed, and one may be in flight whatever its size.
+        long largerRequest = 2 * Math.max(0, request - OtlpEndpoint.DEFAULT_MAX_REQUEST_BYTES);
+        return WORK_BYTES + largerRequest + Math.max(request, entry.get(OutputKeys.OTLP_MAX_IN_FLIGHT));
+    }
+}

@@ -1,0 +1,70 @@
+package io.openwit.config.rules;
+
+import static io.openwit.base.keys.NodeSettings.DEPLOYMENT_ROLE;
+import static io.openwit.follower.handoff.HandoffSettings.FLIGHT_ENDPOINT;
+import static io.openwit.follower.handoff.HandoffSettings.FLIGHT_ENDPOINTS;
+import static io.openwit.follower.handoff.HandoffSettings.FLIGHT_TLS;
+import static io.openwit.follower.handoff.HandoffSettings.HANDOFF_ENABLED;
+
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.Role;
+import io.openwit.follower.handoff.BatchDestinations;
+import io.openwit.follower.handoff.Destination;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/// Reads the storage endpoints. The configuration can name them in one of two ways.
+public final class StorageEndpointsReader {
+    private StorageEndpointsReader() {}
+
+    /// Whether this process runs its own storage.
+    public static boolean isStorageInside(Config config) {
+        Role role = config.get(DEPLOYMENT_ROLE);
+        return role == Role.STORAGE || (role == Role.STANDALONE && config.get(HANDOFF_ENABLED) && !areNamed(config));
+    }
+
+    static boolean areNamed(Config config) {
+        return config.get(FLIGHT_ENDPOINT).isPresent() || !config.get(FLIGHT_ENDPOINTS).isEmpty();
+    }
+
+    /// @return empty if none is named; batches then go to the storage of this process, if it has one
+    /// @throws IllegalArgumentException the configuration has a mistake; the message names the key
+    public static List<Destination> of(Config config) {
+        List<Destination> endpoints = new ArrayList<>();
+        config.get(FLIGHT_ENDPOINT)
+                .ifPresent(text -> endpoints.add(parse(FLIGHT_ENDPOINT, Destination.ONLY + "=" + text)));
+        List<String> several = config.get(FLIGHT_ENDPOINTS);
+        if (!several.isEmpty() && !endpoints.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "set either " + FLIGHT_ENDPOINT.name() + " or " + FLIGHT_ENDPOINTS.name() + ", not both");
+        }
+        Set<String> names = new HashSet<>();
+        for (String text : several) {
+            Destination endpoint = parse(FLIGHT_ENDPOINTS, text);
+            if (!names.add(endpoint.name())) {
+                throw new IllegalArgumentException(
+                        FLIGHT_ENDPOINTS.name() + " has two endpoints with the name " + endpoint.name());
+            }
+            endpoints.add(endpoint);
+        }
+        if (endpoints.size() > BatchDestinations.MAX_ENDPOINTS) {
+            throw new IllegalArgumentException(
+                    FLIGHT_ENDPOINTS.name() + " can have " + BatchDestinations.MAX_ENDPOINTS + " endpoints at most");
+        }
+        if (TlsConfigCheck.isEnabled(config, FLIGHT_TLS)) {
+            endpoints.replaceAll(of -> new Destination(of.name(), of.endpoint().withTls()));
+        }
+        return List.copyOf(endpoints);
+    }
+
+    private static Destination parse(ConfigKey<?> key, String text) {
+        try {
+            return Destination.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(key.name() + ": " + e.getMessage(), e);
+        }
+    }
+}

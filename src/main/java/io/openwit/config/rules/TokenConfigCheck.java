@@ -1,0 +1,46 @@
+package io.openwit.config.rules;
+
+import static io.openwit.base.reload.InvalidConfigFileException.collect;
+
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.NodeSettings;
+import io.openwit.gateway.access.AccessSettings;
+import io.openwit.gateway.access.TokenFile;
+import io.openwit.storage.config.StorageSettings;
+import io.openwit.wire.bulk.IngestLinkSettings;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Checks the tokens files that a configuration names.
+public final class TokenConfigCheck {
+    private TokenConfigCheck() {}
+
+    /// All mistakes in the tokens files that this node reads, one line each.
+    static List<String> mistakes(Config config) {
+        List<ConfigKey<Optional<Path>>> keys = new ArrayList<>(List.of(IngestLinkSettings.INGEST_TOKENS));
+        if (config.get(AccessSettings.AUTHENTICATION) || hasQuotas(config)) {
+            keys.add(AccessSettings.TOKENS_FILE);
+        }
+        if (StorageEndpointsReader.isStorageInside(config)) {
+            keys.add(StorageSettings.STORAGE_TOKENS);
+        }
+        List<String> mistakes = new ArrayList<>();
+        for (ConfigKey<Optional<Path>> key : keys) {
+            config.get(key).ifPresent(file -> collect(
+                    () -> TokenFile.read(file), mistake -> mistakes.add(config.about(key) + ": " + mistake)));
+        }
+        return mistakes;
+    }
+
+    /// Whether the tokens file of clients is read for its quotas. Without authentication it may be missing.
+    public static boolean hasQuotas(Config config) {
+        return config.get(NodeSettings.DEPLOYMENT_ROLE).hasGateway()
+                && config.get(AccessSettings.TOKENS_FILE)
+                        .filter(file -> config.get(AccessSettings.AUTHENTICATION) || Files.exists(file))
+                        .isPresent();
+    }
+}

@@ -1,0 +1,65 @@
+package io.openwit.config.rules;
+
+import static io.openwit.base.process.ProcessSettings.TRACING_AUTHORITIES;
+import static io.openwit.base.process.ProcessSettings.TRACING_ENDPOINT;
+import static io.openwit.base.process.ProcessSettings.TRACING_TOKEN_FILE;
+import static io.openwit.base.reload.InvalidConfigFileException.collect;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.base.keys.Config;
+import io.openwit.base.net.HostParser;
+import io.openwit.base.reload.InvalidConfigFileException;
+import io.openwit.base.reload.WatchedConfigFiles;
+import io.openwit.base.tls.TlsFiles;
+import io.openwit.follower.handoff.otlp.HeaderSyntax;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Reads and checks the files with which a node sends its spans.
+public final class TracingConfigCheck {
+    private TracingConfigCheck() {}
+
+    /// The token in the bytes of its file.
+    ///
+    /// @throws InvalidConfigFileException a header cannot carry the token; the message does not show it
+    public static String token(Path file, byte[] content) throws InvalidConfigFileException {
+        String token = HeaderSyntax.tokenIn(new String(content, UTF_8));
+        if (!HeaderSyntax.isValue(token)) {
+            throw new InvalidConfigFileException(file + ": has no token, which is one line of printable ASCII");
+        }
+        return token;
+    }
+
+    public static TlsFiles authorities(Config config) {
+        return new TlsFiles(Optional.empty(), Optional.empty(), config.get(TRACING_AUTHORITIES));
+    }
+
+    /// All mistakes in the endpoint and the files, one line each. Without an endpoint the files are not read.
+    static List<String> mistakes(Config config) {
+        Optional<String> endpoint = config.get(TRACING_ENDPOINT);
+        List<String> mistakes = new ArrayList<>();
+        if (endpoint.isEmpty()) {
+            return mistakes;
+        }
+        try {
+            URI uri = new URI(endpoint.get());
+            if (HostParser.of(uri) == null || !endpoint.get().matches("https?:.*")) {
+                mistakes.add(config.about(TRACING_ENDPOINT) + " must be a URL, such as http://127.0.0.1:4318");
+            }
+        } catch (URISyntaxException e) {
+            mistakes.add(config.about(TRACING_ENDPOINT) + ": " + e.getMessage());
+        }
+        config.get(TRACING_TOKEN_FILE).ifPresent(file -> collect(
+                () -> token(file, WatchedConfigFiles.read(file)),
+                mistake -> mistakes.add(config.about(TRACING_TOKEN_FILE) + ": " + mistake)));
+        if (config.get(TRACING_AUTHORITIES).isPresent() && !endpoint.get().startsWith("https:")) {
+            mistakes.add(config.about(TRACING_AUTHORITIES) + ": needs an endpoint that begins with https://");
+        }
+        authorities(config).mistakes().forEach(why -> mistakes.add(config.about(TRACING_AUTHORITIES) + ": " + why));
+        return mistakes;
+    }
+}

@@ -1,0 +1,81 @@
+package io.openwit.follower.archive;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.FailureText;
+import io.openwit.base.stepper.Backoff;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
+import java.util.random.RandomGenerator;
+
+/// Tracks the two reasons for which the archive takes no batches, with their alarms: its disk fails
+/// (`archive-failing`), or the current day alone has reached the size limit (`archive-full`).
+///
+/// Owned by the archive's thread, except for [#isStalled].
+final class ArchiveStallAlarms {
+    /// After this many consecutive failures the archive counts as stalled. The failures take some seconds.
+    private static final int FAILURES_FOR_STALL = 5;
+
+    private final ArchiveConfig config;
+    private final Clocks clocks;
+    private final RandomGenerator random;
+    private final Alarms alarms;
+
+    private volatile boolean full;
+    private volatile int failures;
+    private long retryAtNanos;
+
+    /// @param random randomizes the pauses after failures
+    ArchiveStallAlarms(ArchiveConfig config, Clocks clocks, RandomGenerator random, Alarms alarms) {
+        this.config = config;
+        this.clocks = clocks;
+        this.random = random;
+        this.alarms = alarms;
+        retryAtNanos = clocks.monotonicNanos();
+    }
+
+    /// Whether the archive is full or fails repeatedly. Thread-safe.
+    boolean isStalled() {
+        return full || failures >= FAILURES_FOR_STALL;
+    }
+
+    /// Whether the current day alone has reached the size limit. Until the next day the archive takes no batches.
+    boolean isFull() {
+        return full;
+    }
+
+    boolean isFailing() {
+        return failures > 0;
+    }
+
+    /// The rest of the pause after the last failure; 0 if the archive may work.
+    long pauseNanos(long now) {
+        return Math.max(0, retryAtNanos - now);
+    }
+
+    /// @param bytes size of the archive after retention has deleted all days that it may delete
+    void retained(long bytes) {
+        full = bytes > config.maxBytes();
+        if (full) {
+            alarms.raise(Alarm.ARCHIVE_FULL,
+                    "the current day alone has " + bytes + " bytes, and archive.retention.max_bytes is "
+                            + config.maxBytes() + ": the archive takes no more batches until the next UTC day");
+        } else {
+            alarms.clear(Alarm.ARCHIVE_FULL);
+        }
+    }
+
+    void failed(Throwable cause) {
+        int before = failures;
+        failures = before + 1;
+        retryAtNanos = clocks.monotonicNanos() + Backoff.USUAL.randomPauseNanos(before, random);
+        alarms.raise(Alarm.ARCHIVE_FAILING,
+                config.dir() + ": " + FailureText.of(cause) + "; batches stay in the WAL and are retried");
+    }
+
+    void succeeded() {
+        if (isFailing()) {
+            failures = 0;
+            alarms.clear(Alarm.ARCHIVE_FAILING);
+        }
+    }
+}

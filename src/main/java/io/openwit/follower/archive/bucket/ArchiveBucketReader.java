@@ -1,0 +1,224 @@
+package io.openwit.follower.archive.bucket;
+
+import io.openwit.base.model.BatchId;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.objects.ObjectStore;
+import io.openwit.base.objects.ObjectStore.Listed;
+import io.openwit.base.objects.ObjectUrl;
+import io.openwit.follower.archive.ArchiveDamage;
+import io.openwit.follower.archive.ArchiveSelection;
+import io.openwit.follower.archive.JoinedBatchSplitter;
+import io.openwit.follower.archive.bucket.ArchivePack.Entry;
+import io.openwit.follower.handoff.BatchIdSet;
+import io.openwit.follower.handoff.EndpointHistory;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/// Reads what one node, or all nodes below a URL, have uploaded. It changes nothing, and the nodes may be running.
+///
+/// It holds the names of one day's objects, the index of one pack, and one batch. Owned by one thread.
+public final class ArchiveBucketReader {
+    private final ObjectStore store;
+    private final ObjectUrl url;
+
+    /// The directories `URL/NODE` that have each day.
+    private final SortedMap<LocalDate, Set<ObjectUrl>> days = new TreeMap<>();
+
+    /// The summaries of each `URL/NODE`, in the order in which they were written.
+    private final Map<ObjectUrl, List<Listed>> summaries = new LinkedHashMap<>();
+
+    /// An object that is missing, or differs from what was written.
+    ///
+    /// @param rows number of lost rows; -1 if unknown
+    public record Damage(ObjectUrl object, long offset, long rows, String what) {}
+
+    /// A selected batch.
+    record Found(ArchiveObjectName name, ObjectUrl url, ArchivePack pack, Entry entry) {
+        JoinedBatchSplitter.Single read() throws IOException, MalformedBatchException {
+            return pack.single(entry);
+        }
+
+        Damage damage(String what) {
+            return new Damage(url, pack.carrier(entry).offset(), entry.batch().rows(),
+                    ArchiveDamage.wordsFor(entry.batch(), what));
+        }
+    }
+
+    interface Visitor {
+        /// @param isDuplicate whether an earlier copy of the batch was taken
+        /// @return whether this copy is taken
+        boolean visit(Found batch, boolean isDuplicate) throws IOException, InterruptedException;
+    }
+
+    /// Lists the objects.
+    ///
+    /// @param url `archive.url`, or the directory of one node below it
+    public ArchiveBucketReader(ObjectStore store, ObjectUrl url) throws IOException {
+        this.store = store;
+        this.url = url;
+        store.list(url, object -> ArchiveObjectName.parse(object.url()).filter(this::isBelow).ifPresent(name -> {
+            days.computeIfAbsent(name.day(), _ -> new HashSet<>()).add(name.folder());
+            List<Listed> ofNode = summaries.computeIfAbsent(name.folder(), _ -> new ArrayList<>());
+            if (!name.isPack()) {
+                ofNode.add(object);
+            }
+        }));
+        summaries.values().forEach(list -> list.sort(Comparator.comparing(Listed::modified)));
+    }
+
+    /// The archives in deeper directories belong to other installations.
+    private boolean isBelow(ArchiveObjectName name) {
+        return name.folder().equals(url) || name.folder().equals(url.resolve(name.folder().name()));
+    }
+
+    public ObjectUrl url() {
+        return url;
+    }
+
+    public boolean isEmpty() {
+        return days.isEmpty();
+    }
+
+    /// Which endpoint each batch belongs to, for each directory `URL/NODE`. Damage is left to the reading of the days.
+    public Map<ObjectUrl, EndpointHistory> endpoints() throws IOException {
+        Map<ObjectUrl, EndpointHistory> histories = new LinkedHashMap<>();
+        for (Map.Entry<ObjectUrl, List<Listed>> node : summaries.entrySet()) {
+            EndpointHistory history = EndpointHistory.NONE;
+            for (Listed object : node.getValue()) {
+                Optional<PackSeriesSummary> summary = summary(object.url(), _ -> {});
+                history = summary.isPresent() ? history.join(summary.get().endpoints()) : history;
+            }
+            histories.put(node.getKey(), history);
+        }
+        return histories;
+    }
+
+    /// Visits the selected batches. The packs of all nodes take turns, by the arrival of their first batch.
+    void visit(ArchiveSelection selection, Visitor visitor, Consumer<Damage> damages)
+            throws IOException, InterruptedException {
+        for (Map.Entry<LocalDate, Set<ObjectUrl>> day : days.entrySet()) {
+            if (selection.day().map(day.getKey()::equals).orElse(true)) {
+                List<UploadedPack> packs = new ArrayList<>();
+                for (ObjectUrl folder : day.getValue()) {
+                    packs.addAll(packsOf(folder, day.getKey(), damages));
+                }
+                packs.sort(Comparator.comparing(UploadedPack::time).thenComparingInt(pack -> pack.name.number()));
+                BatchIdSet taken = new BatchIdSet();
+                for (UploadedPack pack : packs) {
+                    visit(pack, selection, taken, visitor, damages);
+                }
+            }
+        }
+    }
+
+    private record UploadedPack(ArchiveObjectName name, Listed object) {
+        String time() {
+            return object.url().name().split("-", 2)[0];
+        }
+    }
+
+    /// Lists the packs of a node's day, and reports those that its series lack.
+    private List<UploadedPack> packsOf(ObjectUrl folder, LocalDate day, Consumer<Damage> damages) throws IOException {
+        // The summaries are read before the packs are listed, because a running node puts a pack before it counts it.
+        Map<ArchiveObjectName, Integer> counts = new HashMap<>();
+        for (Listed object : summaries.getOrDefault(folder, List.of())) {
+            ArchiveObjectName name = ArchiveObjectName.parse(object.url()).orElseThrow();
+            if (name.day().equals(day)) {
+                counts.put(name, summary(object.url(), damages).map(PackSeriesSummary::packs).orElse(0));
+            }
+        }
+        List<UploadedPack> packs = new ArrayList<>();
+        Map<ArchiveObjectName, NavigableSet<Integer>> numbers = new HashMap<>();
+        counts.keySet().forEach(series -> numbers.put(series, new TreeSet<>()));
+        store.list(ArchiveObjectName.dayOf(folder, day), object -> ArchiveObjectName.parse(object.url())
+                .filter(name -> name.isPack() && name.folder().equals(folder))
+                .ifPresent(name -> {
+                    packs.add(new UploadedPack(name, object));
+                    numbers.computeIfAbsent(name.withNumber(0), _ -> new TreeSet<>()).add(name.number());
+                }));
+        for (Map.Entry<ArchiveObjectName, NavigableSet<Integer>> series : numbers.entrySet()) {
+            Integer count = counts.get(series.getKey());
+            if (count == null) {
+                var _ = summary(series.getKey().summary(), damages);
+            }
+            reportMissing(series.getKey(), series.getValue(), count == null ? 0 : count, damages);
+        }
+        return packs;
+    }
+
+    private static void reportMissing(
+            ArchiveObjectName series, NavigableSet<Integer> numbers, int count, Consumer<Damage> damages) {
+        if (count > 0 && numbers.ceiling(count) == null) {
+            numbers.add(count + 1);
+        }
+        int expected = 1;
+        for (int number : numbers) {
+            if (number > expected) {
+                damages.accept(new Damage(series.withNumber(expected).pack("*"), 0, -1, "the object is missing"
+                        + (number > expected + 1 ? ", and so are the next " + (number - expected - 1) : "")));
+            }
+            expected = number + 1;
+        }
+    }
+
+    private Optional<PackSeriesSummary> summary(ObjectUrl object, Consumer<Damage> damages) throws IOException {
+        String what = "the object is damaged";
+        try {
+            Optional<PackSeriesSummary> summary = PackSeriesSummary.read(store, object);
+            if (summary.isPresent()) {
+                return summary;
+            }
+        } catch (NoSuchFileException _) {
+            what = "the object is missing";
+        }
+        damages.accept(new Damage(object, 0, -1, what + ", so the number of packs in its series is unknown"));
+        return Optional.empty();
+    }
+
+    private void visit(
+            UploadedPack uploaded, ArchiveSelection selection, BatchIdSet taken, Visitor visitor,
+            Consumer<Damage> damages)
+            throws IOException, InterruptedException {
+        ObjectUrl object = uploaded.object.url();
+        try (ArchivePack pack = new ArchivePack(store, uploaded.object)) {
+            List<Entry> entries;
+            try {
+                entries = pack.readIndex();
+            } catch (NoSuchFileException _) {
+                damages.accept(new Damage(object, 0, -1, "the object is missing"));
+                return;
+            } catch (MalformedBatchException e) {
+                damages.accept(new Damage(object, 0, -1, String.valueOf(e.getMessage())));
+                return;
+            }
+            // An erasure may have shortened the object since the listing.
+            long expected = pack.expectedBytes();
+            if (uploaded.object.bytes() != expected && store.size(object).orElse(expected) != expected) {
+                damages.accept(new Damage(object, Math.min(expected, uploaded.object.bytes()), -1,
+                        "the object has " + uploaded.object.bytes() + " bytes, but its index says " + expected));
+            }
+            for (Entry entry : entries) {
+                BatchId id = entry.batch().id();
+                if (selection.holds(entry.tenant(), entry.signal()) && selection.holds(entry.batch())
+                        && visitor.visit(new Found(uploaded.name, object, pack, entry), taken.contains(id))) {
+                    taken.add(id);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,149 @@
+package io.openwit.follower.handoff.otlp;
+
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.follower.handoff.otlp.RequestRows.Piece;
+import io.openwit.wire.columnar.read.SealedRows;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Fills the next request with the oldest rows of a [OutputRowQueue]. Owned by the sender's thread.
+final class OtlpRequestFiller implements AutoCloseable {
+    /// Batches that are opened for one request. It limits a step if the selection leaves out most rows.
+    private static final int MAX_BATCHES = 1024;
+
+    private final OtlpRequestWriter writer = new OtlpRequestWriter();
+
+    /// The batch that was opened last. The search for rejected rows sends the same batch many times.
+    private @Nullable Opened opened;
+
+    private record Opened(InFlightBatch inFlightBatch, SealedRows rows) {}
+
+    /// Takes rows out of the queue and writes them into [#request]. Rows that are sent again stay together as they
+    /// were, whatever `maxBytes` says, unless the queue's [RequestRowLimit] allows fewer.
+    ///
+    /// @return null if the batches that were looked at have no rows to send
+    /// @throws IOException a batch cannot be read; the queue still has all rows
+    @Nullable
+    RequestRows fill(OutputRowQueue queue, int maxBytes) throws IOException {
+        writer.begin();
+        queue.cutOldestRetry();
+        if (!queue.retries.isEmpty()) {
+            return fillAgain(queue);
+        }
+        RequestRows rows = fillFresh(queue, maxBytes);
+        if (rows == null || rows.rows() <= queue.rowLimit.maxRows()) {
+            return rows;
+        }
+        queue.retries.add(rows);
+        return fill(queue, maxBytes);
+    }
+
+    /// Valid until the next [#fill].
+    ByteBuffer request() {
+        return writer.request();
+    }
+
+    private @Nullable RequestRows fillAgain(OutputRowQueue queue) throws IOException {
+        RequestRows group = queue.retries.getFirst();
+        for (Piece piece : group.livePieces()) {
+            SealedRows rows = open(piece.inFlightBatch());
+            if (rows != null) {
+                append(piece.inFlightBatch(), rows, piece.rows(), Integer.MAX_VALUE);
+            }
+        }
+        queue.retries.removeFirst();
+        List<Piece> written = group.livePieces();
+        if (written.isEmpty()) {
+            queue.retries.addAll(group.represented());
+            return null;
+        }
+        return new RequestRows(written, group.represented());
+    }
+
+    private @Nullable RequestRows fillFresh(OutputRowQueue queue, int maxBytes) throws IOException {
+        List<Piece> pieces = new ArrayList<>();
+        try {
+            for (int i = 0; i < MAX_BATCHES && !queue.fresh.isEmpty(); i++) {
+                if (!appendUnsent(queue.fresh.getFirst(), maxBytes, pieces)) {
+                    break;
+                }
+                queue.fresh.removeFirst();
+            }
+        } catch (IOException e) {
+            if (!pieces.isEmpty()) {
+                queue.retries.add(new RequestRows(pieces));
+            }
+            throw e;
+        }
+        return pieces.isEmpty() ? null : new RequestRows(pieces);
+    }
+
+    /// @return whether the batch has no unsent rows left
+    private boolean appendUnsent(InFlightBatch inFlightBatch, int maxBytes, List<Piece> pieces) throws IOException {
+        SealedRows rows = inFlightBatch.isWithdrawn() ? null : open(inFlightBatch);
+        if (rows == null) {
+            return true;
+        }
+        BitSet unsent = inFlightBatch.unsent(rows);
+        int end = unsent.isEmpty() ? 0 : append(inFlightBatch, rows, unsent, maxBytes);
+        int bytes = writer.request().remaining();
+        boolean isOversize = end > 0 && bytes > maxBytes;
+        if (isOversize && inFlightBatch.wasOversize) {
+            // The rows probably share a resource that exceeds the limit, and each request would repeat it for one row.
+            writer.begin();
+            end = append(inFlightBatch, rows, unsent, bytes + maxBytes / 2);
+        }
+        if (end > 0) {
+            inFlightBatch.wasOversize = isOversize;
+            pieces.add(new Piece(inFlightBatch, unsent.get(0, end)));
+            unsent.clear(0, end);
+        }
+        return unsent.isEmpty() || inFlightBatch.isWithdrawn();
+    }
+
+    /// @return null if the rows are lost or damaged; the batch is withdrawn then
+    private @Nullable SealedRows open(InFlightBatch inFlightBatch) throws IOException {
+        Opened last = opened;
+        if (last != null && last.inFlightBatch.equals(inFlightBatch)) {
+            return last.rows;
+        }
+        opened = null;
+        ByteBuffer sealed = inFlightBatch.sealed();
+        if (sealed == null) {
+            inFlightBatch.withdraw();
+            return null;
+        }
+        try {
+            SealedRows rows = writer.open(inFlightBatch.signal, sealed);
+            opened = new Opened(inFlightBatch, rows);
+            return rows;
+        } catch (MalformedBatchException e) {
+            giveUp(inFlightBatch, e);
+            return null;
+        }
+    }
+
+    /// @return as [OtlpRequestWriter#append]; 0 if the rows are damaged, and the batch is withdrawn then
+    private int append(InFlightBatch inFlightBatch, SealedRows rows, BitSet wanted, int maxBytes) {
+        try {
+            return writer.append(rows, wanted, maxBytes);
+        } catch (MalformedBatchException e) {
+            giveUp(inFlightBatch, e);
+            return 0;
+        }
+    }
+
+    private static void giveUp(InFlightBatch inFlightBatch, MalformedBatchException cause) {
+        inFlightBatch.withdraw();
+        inFlightBatch.unreadable("its rows cannot be opened, and were not sent: " + cause.getMessage());
+    }
+
+    @Override
+    public void close() {
+        writer.close();
+    }
+}

@@ -1,0 +1,149 @@
+package io.openwit.follower.handoff.otlp;
+
+import io.openwit.base.model.Signal;
+import io.openwit.base.model.TenantId;
+import io.openwit.base.stepper.Backoff;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// The rows that may share requests, and that pause together: those of one signal, and of one tenant if a header names
+/// it. They leave oldest first. Times are those of the monotonic clock.
+///
+/// Owned by the sender's thread.
+final class OutputRowQueue {
+    /// Requests of logs or spans that may be in flight. Metrics get one, because backends reject a point that is older
+    /// than the last one of its series. Old rows get one too, because Loki rejects a line that is far behind the newest
+    /// one of its stream.
+    private static final int MAX_IN_FLIGHT = 4;
+
+    record Key(TenantId tenant, Signal signal) {}
+
+    private record Cut(RequestRows whole, RequestRows rest) {}
+
+    final Key key;
+
+    /// Batches with rows that were in no request yet, the oldest first.
+    final ArrayDeque<InFlightBatch> fresh = new ArrayDeque<>();
+
+    /// Rows that have to be sent again. They are older than those of [#fresh].
+    final TreeSet<RequestRows> retries = new TreeSet<>(RequestRows.OLDEST_FIRST);
+
+    /// Single rows that the backend has rejected since it last took a request.
+    int rejectedInARow;
+
+    final RequestRowLimit rowLimit = new RequestRowLimit();
+    final MisconfigurationCheck setUp = new MisconfigurationCheck();
+
+    /// Null unless the [#rowLimit] has cut the last request out of a group. No other request is in flight beside it.
+    private @Nullable Cut cut;
+
+    private int inFlight;
+    private boolean hasOldRowsInFlight;
+    private int failures;
+    private long failedAtNanos;
+    private long retryAtNanos;
+
+    OutputRowQueue(Key key, long now) {
+        this.key = key;
+        failedAtNanos = now;
+        retryAtNanos = now;
+    }
+
+    /// The oldest batch with rows that wait; null if there is none.
+    @Nullable
+    InFlightBatch oldest() {
+        while (!fresh.isEmpty() && fresh.getFirst().isWithdrawn()) {
+            fresh.removeFirst();
+        }
+        while (!retries.isEmpty()) {
+            for (RequestRows.Piece piece : retries.getFirst().pieces()) {
+                if (!piece.inFlightBatch().isWithdrawn()) {
+                    return piece.inFlightBatch();
+                }
+            }
+            retries.addAll(retries.removeFirst().represented());
+        }
+        return fresh.peekFirst();
+    }
+
+    boolean isIdle() {
+        return inFlight == 0 && oldest() == null;
+    }
+
+    /// When the next request may leave; `Long.MAX_VALUE` if no rows wait, or if an answer has to come first.
+    long nanosUntilDue(long now) {
+        boolean isSerial = key.signal == Signal.METRICS || hasOldRowsInFlight || isFailing() || rowLimit.isLimiting();
+        int limit = isSerial ? 1 : MAX_IN_FLIGHT;
+        return inFlight >= limit || oldest() == null ? Long.MAX_VALUE : Math.max(0, retryAtNanos - now);
+    }
+
+    boolean hasRequests() {
+        return inFlight > 0;
+    }
+
+    /// Cuts the oldest group of [#retries] to the rows that the [#rowLimit] allows. Called before each request.
+    void cutOldestRetry() {
+        cut = null;
+        if (!retries.isEmpty() && retries.getFirst().rows() > rowLimit.maxRows()) {
+            RequestRows whole = retries.removeFirst();
+            List<RequestRows> parts = whole.cutAt(rowLimit.maxRows());
+            retries.addAll(parts);
+            cut = new Cut(whole, parts.getLast());
+        }
+    }
+
+    /// Takes the rows of a failed request back. They join the rest of their group, so that requests can grow again.
+    void putBack(RequestRows rows) {
+        if (cut != null) {
+            retries.remove(cut.rest);
+        }
+        retries.add(cut == null ? rows : cut.whole);
+    }
+
+    void requestBegan(boolean hasOldRows) {
+        hasOldRowsInFlight = hasOldRows || (hasOldRowsInFlight && inFlight > 0);
+        inFlight++;
+    }
+
+    void requestEnded() {
+        inFlight--;
+    }
+
+    /// Begins a pause, which is longer after each failure. Requests that were in flight together fail as one.
+    ///
+    /// @param reply its delay is the least pause
+    void failed(long sentAtNanos, int rows, BackendReply.Failed reply, long now, RandomGenerator random) {
+        if (failures == 0 || sentAtNanos - failedAtNanos >= 0) {
+            failures++;
+            failedAtNanos = now;
+            if (reply.isThrottled()) {
+                rowLimit.throttled(rows);
+            }
+        }
+        Duration delay = reply.delay().orElse(Duration.ZERO);
+        long pause = Math.max(delay.toNanos(), Backoff.USUAL.randomPauseNanos(failures - 1, random));
+        retryAtNanos = now + Math.max(pause, retryAtNanos - now);
+    }
+
+    /// Notes that the backend works. A pause that it has asked for goes on.
+    void recovered() {
+        failures = 0;
+    }
+
+    boolean isFailing() {
+        return failures > 0;
+    }
+
+    /// Whether the last failure is worth an alarm: it has recurred, or it costs more time than the longest usual pause.
+    boolean isStalled(long sentAtNanos) {
+        return failures > 1 || retryAtNanos - sentAtNanos > Backoff.USUAL.longest().toNanos();
+    }
+
+    boolean isPausing(long now) {
+        return retryAtNanos - now > 0;
+    }
+}

@@ -1,0 +1,225 @@
+package io.openwit.follower.output;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.model.WalEpochStart;
+import io.openwit.base.process.CommandException;
+import io.openwit.follower.handoff.Destination;
+import io.openwit.follower.handoff.WalRange;
+import io.openwit.follower.handoff.otlp.OutputProgressFile;
+import io.openwit.follower.metastore.OutputGapSource;
+import io.openwit.wal.FollowerCursors;
+import io.openwit.wal.Wal;
+import io.openwit.wal.WalPosition;
+import io.openwit.wal.WalVerifier;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.logging.Logger;
+import java.util.stream.LongStream;
+
+/// Compares the configured outputs with those of the last start, before their followers are opened.
+///
+/// | an output | then |
+/// |---|---|
+/// | is new | it begins at the end of the WAL |
+/// | has a new name, and the [OutputConfig#identity] of one that is gone | it takes over position, gaps and dead letters |
+/// | is gone, and has undelivered batches | these become a gap; without the archive, the node does not start |
+///
+/// A crash between two steps may leave a gap of batches that were delivered, but never loses a batch.
+public final class OutputChangeDetector {
+    private static final Logger LOG = Logger.getLogger(OutputChangeDetector.class.getName());
+
+    private final Disk disk;
+    private final Path data;
+    private final Wal wal;
+    private final FollowerCursors followers;
+
+    /// @param data the data directory, which has the WAL
+    public OutputChangeDetector(Disk disk, Path data, Wal wal) {
+        this.disk = disk;
+        this.data = data;
+        this.wal = wal;
+        followers = wal.followers();
+    }
+
+    /// @param hasArchive whether the archive is enabled
+    /// @throws CommandException the start would lose rows of an output that is gone; nothing was deleted
+    public void apply(List<OutputConfig> outputs, boolean hasArchive) throws IOException, CommandException {
+        Set<OutputDirectory> gone = new LinkedHashSet<>(OutputDirectory.all(disk, data));
+        for (String follower : followers.positions().keySet()) {
+            if (follower.startsWith(OutputDirectory.FOLLOWER_PREFIX)) {
+                gone.add(directory(follower.substring(OutputDirectory.FOLLOWER_PREFIX.length())));
+            }
+        }
+        outputs.forEach(output -> gone.remove(directory(output.name())));
+        // Another output may have taken the name of one that is renamed.
+        Set<OutputDirectory> left = new LinkedHashSet<>(gone);
+        for (OutputConfig output : outputs) {
+            if (hasChanged(output)) {
+                left.add(directory(output.name()));
+            }
+        }
+        for (OutputConfig output : outputs) {
+            Optional<OutputDirectory> former = formerOf(output, left);
+            if (former.isPresent()) {
+                rename(former.get(), directory(output.name()));
+                gone.remove(former.get());
+            }
+        }
+        for (OutputDirectory output : gone) {
+            remove(output, hasArchive);
+        }
+        for (OutputConfig output : outputs) {
+            resume(output);
+        }
+    }
+
+    /// Lets the WAL keep nothing for storage, for `handoff.enabled: false`.
+    ///
+    /// @throws CommandException storage has undelivered batches
+    public void releaseHandoff() throws IOException, CommandException {
+        List<String> handoffs = followers.positions().keySet().stream().filter(Destination::isFollower).toList();
+        for (String handoff : handoffs) {
+            if (followers.hasUndelivered(handoff, wal.durable())) {
+                throw CommandException.usage("handoff.enabled is false, but the WAL has batches that storage has not"
+                        + " answered: run the node with it enabled until `openwit drain` ends, or use another"
+                        + " node.data_dir; to give these batches up, delete " + followers.path(handoff));
+            }
+        }
+        for (String handoff : handoffs) {
+            followers.release(handoff);
+        }
+    }
+
+    private OutputDirectory directory(String name) {
+        return OutputDirectory.of(disk, data, name);
+    }
+
+    /// The only output that is gone and had the identity of this new one.
+    private Optional<OutputDirectory> formerOf(OutputConfig output, Set<OutputDirectory> gone) throws IOException {
+        List<OutputDirectory> found = new ArrayList<>();
+        for (OutputDirectory each : gone) {
+            if (each.identity().equals(Optional.of(output.identity()))) {
+                found.add(each);
+            }
+        }
+        boolean isNew = !disk.exists(directory(output.name()).path());
+        return isNew && found.size() == 1 ? Optional.of(found.getFirst()) : Optional.empty();
+    }
+
+    private void rename(OutputDirectory from, OutputDirectory to) throws IOException {
+        followers.begin(to.follower(), followers.positions().getOrDefault(from.follower(), WalPosition.BEGINNING));
+        from.renameTo(to);
+        followers.forget(from.follower());
+        LOG.info("output goes on under a new name, because all else is the same: from=" + from.name() + " to="
+                + to.name());
+    }
+
+    private void remove(OutputDirectory output, boolean hasArchive) throws IOException, CommandException {
+        WalPosition position = followers.positions().get(output.follower());
+        if (position != null && followers.hasUndelivered(output.follower(), wal.durable())) {
+            if (!hasArchive) {
+                throw CommandException.usage("output " + output.name()
+                        + " is not configured any more, but has not sent "
+                        + (wal.durable().bytes() - position.bytes()) + " bytes of the WAL, and there is no archive to"
+                        + " keep them: configure it again until it has caught up; to give these rows up, delete "
+                        + followers.path(output.follower()));
+            }
+            removeUnusedGaps(output, position);
+            List<WalRange> undelivered = List.of(new WalRange(position.bytes(), wal.durable().bytes()));
+            WalRange backlog = OutputGap.fromFirstBatch(new WalVerifier(disk, data), undelivered).getFirst();
+            try (OutputProgressFile progress = new OutputProgressFile(disk, output.progress())) {
+                OutputGap.leave(output, wal.start(), progress.withoutDone(backlog));
+            }
+        }
+        if (position != null) {
+            LOG.info("output was removed: name=" + output.name());
+        }
+        // The directory goes first: one that is in use, and has no position, would begin at the oldest segment.
+        output.retire();
+        followers.forget(output.follower());
+    }
+
+    private boolean hasChanged(OutputConfig output) throws IOException {
+        return directory(output.name()).identity().filter(before -> !before.equals(output.identity())).isPresent();
+    }
+
+    private void resume(OutputConfig config) throws IOException {
+        OutputDirectory output = directory(config.name());
+        WalPosition position = followers.positions().get(output.follower());
+        if (position != null) {
+            removeUnusedGaps(output, position);
+            if (hasChanged(config) && followers.hasUndelivered(output.follower(), wal.durable())) {
+                LOG.warning("output has a new address, account or selection, which apply to its backlog too: name="
+                        + output.name() + " lag_bytes=" + (wal.durable().bytes() - position.bytes()));
+            }
+        } else if (output.isInUse()) {
+            LOG.warning("output has lost its position, and gets all that the WAL has: name=" + output.name());
+            followers.begin(output.follower(), WalPosition.BEGINNING);
+        } else {
+            LOG.info("output is new, and begins at the end of the WAL: name=" + output.name());
+            followers.begin(output.follower(), wal.durable());
+        }
+        output.use(config.identity());
+    }
+
+    /// A crash can leave the file of a gap that the position has not passed. The WAL still has these batches.
+    private void removeUnusedGaps(OutputDirectory output, WalPosition position) throws IOException {
+        long kept = Math.max(position.bytes(), wal.oldest().bytes());
+        for (OutputGap gap : OutputGap.list(output)) {
+            if (gap.span().first() >= kept && gap.span().end() <= wal.durable().bytes() && !isOfLostWal(gap)) {
+                gap.remove(disk);
+            }
+        }
+    }
+
+    /// The gaps of these outputs that lie in the present WAL, for the metastore.
+    public OutputGapSource gapsOf(List<OutputDirectory> outputs) throws IOException {
+        Set<OutputGap> ofLostWal = new HashSet<>();
+        for (OutputDirectory output : outputs) {
+            for (OutputGap gap : OutputGap.list(output)) {
+                if (isOfLostWal(gap)) {
+                    ofLostWal.add(gap);
+                }
+            }
+        }
+        return new GapFiles(outputs, ofLostWal);
+    }
+
+    private boolean isOfLostWal(OutputGap gap) throws IOException {
+        Optional<WalEpochStart> start = gap.start(disk);
+        return start.isPresent() && new WalVerifier(disk, data).isReplaced(start.get(), gap.span().end());
+    }
+
+    /// Shows the metastore the gaps that outputs have on the disk.
+    ///
+    /// @param ofLostWal are left out, because other batches have their positions
+    private record GapFiles(List<OutputDirectory> outputs, Set<OutputGap> ofLostWal) implements OutputGapSource {
+        @Override
+        public List<Gap> list() throws IOException {
+            List<Gap> gaps = new ArrayList<>();
+            for (OutputDirectory output : outputs) {
+                for (OutputGap gap : OutputGap.list(output)) {
+                    if (!ofLostWal.contains(gap)) {
+                        gaps.add(new Gap(output.name(), gap.span().first(), gap.span().end(),
+                                () -> bounds(output, gap)));
+                    }
+                }
+            }
+            return gaps;
+        }
+
+        /// A file that was deleted since it was listed stands for its whole span.
+        private static long[] bounds(OutputDirectory output, OutputGap gap) throws IOException {
+            List<WalRange> ranges = gap.ranges(output.disk());
+            return (ranges.isEmpty() ? List.of(gap.span()) : ranges).stream()
+                    .flatMapToLong(range -> LongStream.of(range.first(), range.end()))
+                    .toArray();
+        }
+    }
+}

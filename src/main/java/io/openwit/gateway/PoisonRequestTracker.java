@@ -1,0 +1,100 @@
+package io.openwit.gateway;
+
+import io.openwit.base.model.FailureText;
+import io.openwit.base.model.Outcome;
+import io.openwit.base.model.Outcome.Refusal;
+import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Unavailable;
+import io.openwit.gateway.limits.RequestBody;
+import java.util.Arrays;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.SequencedSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.zip.CRC32C;
+
+/// Ends the retries of requests on which OpenWit's own code fails. Thread-safe.
+///
+/// After the first failure the client may try again, because another request in the same batch may be the cause. The
+/// second time the request gets batches of its own. If it fails again, it is kept as a dead letter, and its client is
+/// told so.
+final class PoisonRequestTracker {
+    /// Most remembered failures; beyond it, the oldest one is forgotten. Each takes about 100 bytes.
+    static final int MAX_REMEMBERED = 1 << 14;
+
+    /// Larger requests are not kept, because a dead letter takes several times its size on the heap. Their clients
+    /// continue to get *Unavailable*.
+    static final int MAX_KEPT_BYTES = 16 << 20;
+
+    /// Bytes at each end of a request that are checksummed. They contain times of rows, so they differ among requests.
+    private static final int CHECKED_BYTES = 16 << 10;
+
+    private final RejectedRowSink rejects;
+
+    /// The contents of failed requests, oldest first.
+    private final SequencedSet<Long> contents = new LinkedHashSet<>();
+
+    private volatile boolean empty = true;
+
+    /// Set while a request is being kept. Only one is kept at a time, to limit the memory for copies.
+    private final AtomicBoolean keeping = new AtomicBoolean();
+
+    PoisonRequestTracker(RejectedRowSink rejects) {
+        this.rejects = rejects;
+    }
+
+    /// A number that stands for the content of a request, made from its length and both its ends. If two contents have
+    /// the same number, one of them may be kept at its first failure.
+    static long contentOf(RequestBody body) {
+        int head = Math.min(body.length(), CHECKED_BYTES);
+        int tail = Math.min(body.length() - head, CHECKED_BYTES);
+        CRC32C checksum = new CRC32C();
+        checksum.update(body.array(), 0, head);
+        checksum.update(body.array(), body.length() - tail, tail);
+        return checksum.getValue() << 32 | body.length();
+    }
+
+    boolean hasFailed(long content) {
+        return !empty && contains(content);
+    }
+
+    private synchronized boolean contains(long content) {
+        return contents.contains(content);
+    }
+
+    private synchronized void add(long content) {
+        contents.add(content);
+        if (contents.size() > MAX_REMEMBERED) {
+            contents.removeFirst();
+        }
+        empty = false;
+    }
+
+    /// Turns the outcome of a request into the answer for its client.
+    ///
+    /// @param again whether the same content had failed before; then the request's body still has its bytes
+    CompletableFuture<Outcome> answer(ExportRequest request, long content, boolean again, Outcome outcome) {
+        if (!(outcome instanceof Unavailable(_, Throwable mistake)) || mistake == null) {
+            return CompletableFuture.completedFuture(outcome);
+        }
+        if (!again) {
+            add(content);
+            return CompletableFuture.completedFuture(outcome);
+        }
+        if (request.body().length() > MAX_KEPT_BYTES || !keeping.compareAndSet(false, true)) {
+            return CompletableFuture.completedFuture(outcome);
+        }
+        String reason = "internal error in OpenWit: " + FailureText.of(mistake);
+        byte[] value = Arrays.copyOf(request.body().array(), request.body().length());
+        RejectedRowSink.Rows whole = new RejectedRowSink.Rows(0, reason, request.encoding(), value);
+        // Called from a stage, so that an exception also reaches the next one.
+        return CompletableFuture.completedFuture(List.of(whole))
+                .thenCompose(rows -> rejects.keep(request, rows))
+                .whenComplete((_, _) -> keeping.set(false))
+                .thenApply(kept -> kept
+                        ? new Rejected(
+                                Refusal.MALFORMED, "OpenWit failed on this request twice and keeps it as a dead letter")
+                        : outcome);
+    }
+}

@@ -1,0 +1,128 @@
+package io.openwit.gateway;
+
+import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
+import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpTags;
+import io.openwit.wire.otlp.RejectedRowCopier;
+import io.openwit.wire.otlp.answer.EmptyRequestExplainer;
+import io.openwit.wire.otlp.json.JsonTranscoder;
+import io.openwit.wire.rules.DamagedProtobufRedactor;
+import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RowRules;
+import io.openwit.wire.rules.SecretKeyRules;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.zip.GZIPInputStream;
+
+/// The value of a rejected Kafka record without the secrets of the operator's rules.
+///
+/// A record is often rejected because its topic is configured for another format or signal, so only its content tells
+/// what it is.
+///
+/// @param value empty if it exceeds [#MAX_BYTES], [#MAX_CONTENT_BYTES] or [#MAX_LAYERS], or cannot be searched
+@SuppressWarnings("ArrayRecordComponent") // never compared
+public record RedactedKafkaRecord(Encoding encoding, byte[] value) {
+    /// Longest redacted value. Hashes can be longer than the values that they replace.
+    static final int MAX_BYTES = 16 << 20;
+
+    /// A compressed value with more content is not kept, because it cannot be searched within bounded memory.
+    private static final int MAX_CONTENT_BYTES = 4 << 20;
+
+    // As at the sources, which take no value with more layers of compression or a larger window of zstd.
+    private static final int MAX_LAYERS = 3;
+    private static final int MAX_WINDOW_LOG = 23;
+
+    private static final int PIECE_BYTES = 8 << 10;
+
+    /// Removes the secrets from a value.
+    ///
+    /// @param keepsHashes whether the value may have hashes already
+    /// @return empty if the value can be kept as it is
+    static Optional<RedactedKafkaRecord> of(byte[] value, RowRules rules, ReaderLimits limits, boolean keepsHashes) {
+        if (!rules.normalisation().hasSecrets() && !rules.normalisation().redaction().isOn()) {
+            return Optional.empty();
+        }
+        byte[] content = value;
+        for (int layers = 0; layers <= MAX_LAYERS && content.length <= MAX_CONTENT_BYTES; layers++) {
+            byte[] inner = uncompressed(content);
+            if (inner.length == 0) {
+                return ofContent(content, rules, limits, keepsHashes);
+            }
+            content = inner;
+        }
+        return Optional.of(new RedactedKafkaRecord(Encoding.NDJSON_REDACTED, new byte[0]));
+    }
+
+    /// The content of a value in gzip or zstd, up to its first damage and to a little more than [#MAX_CONTENT_BYTES].
+    /// Empty for any other value.
+    private static byte[] uncompressed(byte[] value) {
+        ByteArrayOutputStream content = new ByteArrayOutputStream();
+        InputStream packed = new ByteArrayInputStream(value);
+        boolean isGzip = value.length > 0 && value[0] == (byte) GZIPInputStream.GZIP_MAGIC;
+        try (InputStream in = isGzip
+                ? new GZIPInputStream(packed)
+                : new ZstdInputStreamNoFinalizer(packed).setLongMax(MAX_WINDOW_LOG)) {
+            byte[] piece = new byte[PIECE_BYTES];
+            int read = in.read(piece);
+            while (read >= 0 && content.size() <= MAX_CONTENT_BYTES) {
+                content.write(piece, 0, read);
+                read = in.read(piece);
+            }
+            return content.toByteArray();
+        } catch (IOException _) {
+            return content.toByteArray();
+        }
+    }
+
+    private static Optional<RedactedKafkaRecord> ofContent(
+            byte[] value, RowRules rules, ReaderLimits limits, boolean keepsHashes) {
+        // A schema does not count, because tenant and signal may be unknown or wrong.
+        RowRules secrets = new RowRules(Optional.empty(), false, rules.normalisation());
+        RejectedRowCopier copies = new RejectedRowCopier(limits);
+        copies.rules(secrets, keepsHashes);
+        Optional<byte[]> request = ofProtobuf(Arrays.copyOf(value, value.length + Bytes.SLACK), value.length, copies)
+                .or(() -> ofJson(value, copies));
+        if (request.isPresent()) {
+            return request.map(copy -> new RedactedKafkaRecord(Encoding.PROTOBUF_REDACTED, copy));
+        }
+        // In damaged protobuf, tags and lengths look like letters and digits of the texts beside them.
+        if (rules.normalisation().redaction().isOn()
+                && IntStream.range(0, value.length).anyMatch(i -> value[i] == OtlpTags.KeyValueTag.VALUE)) {
+            return Optional.of(new RedactedKafkaRecord(Encoding.NDJSON_REDACTED, new byte[0]));
+        }
+        copies.rules(secrets.forLines(), keepsHashes);
+        byte[] lines =
+                copies.text(DamagedProtobufRedactor.withoutSecrets(value, new SecretKeyRules(secrets)), MAX_BYTES);
+        return Arrays.equals(lines, value)
+                ? Optional.empty()
+                : Optional.of(new RedactedKafkaRecord(Encoding.NDJSON_REDACTED, lines));
+    }
+
+    private static Optional<byte[]> ofProtobuf(byte[] body, int length, RejectedRowCopier copies) {
+        return new EmptyRequestExplainer()
+                .findSignal(body, length)
+                .map(signal -> copies.whole(signal, body, length, MAX_BYTES));
+    }
+
+    private static Optional<byte[]> ofJson(byte[] text, RejectedRowCopier copies) {
+        for (Signal signal : Signal.values()) {
+            ByteSink request = new ByteSink(MAX_BYTES);
+            try {
+                if (new JsonTranscoder().toProtobuf(signal, text, 0, text.length, request) > 0) {
+                    return Optional.of(copies.whole(signal, request.array(), request.length(), MAX_BYTES));
+                }
+            } catch (MalformedRequestException _) {
+                return Optional.empty(); // not a request, so the caller searches it as a text
+            }
+        }
+        return Optional.empty();
+    }
+}

@@ -1,0 +1,120 @@
+package io.openwit.node;
+
+import io.openwit.base.keys.HostPort;
+import io.openwit.base.model.ClusterView;
+import io.openwit.base.model.FingerprintKey;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.RoutingTable;
+import io.openwit.base.process.CommandException;
+import io.openwit.base.process.Wiring;
+import io.openwit.cluster.ClusterRoutes;
+import io.openwit.cluster.DirectConnection;
+import io.openwit.cluster.StandaloneRoutes;
+import io.openwit.cluster.control.RoutingPlanner;
+import io.openwit.config.rules.StandaloneConfigCheck;
+import io.openwit.gateway.Routes;
+import io.openwit.wal.ingest.IngestNode;
+import io.openwit.wire.bulk.IngestClient;
+import io.openwit.wire.bulk.IngestLinkSettings;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// The ingest nodes of a gateway: those that `gateway.ingest_nodes` lists, all of the cluster, or the one in its own
+/// process.
+///
+/// @param key computes the fingerprints of all rows
+/// @param clockSuspect whether the WAL of this process casts doubt on the wall clock
+/// @param outOfReach the ingest nodes of the cluster that get no rows from here because of how they are set up
+/// @param closing ends the connections
+record GatewayIngestNodes(
+        Supplier<Routes> routes,
+        FingerprintKey key,
+        BooleanSupplier clockSuspect,
+        Predicate<NodeId> outOfReach,
+        Runnable closing) {
+    private static final Logger LOG = Logger.getLogger(GatewayIngestNodes.class.getName());
+
+    /// After this time a gateway says that it waits for an ingest node.
+    private static final Duration SILENT_WAIT = Duration.ofMillis(500);
+
+    /// How long the start of a standalone member waits at most for its first connections. Rows that arrive before a
+    /// connection is open stay here, and not on the node that gets their retries.
+    private static final Duration FIRST_CONNECTIONS = Duration.ofSeconds(2);
+
+    /// The ingest nodes of a standalone node. Call this when the Arrow API for gateways is open.
+    ///
+    /// @param cluster the members that gossip knows; empty if this node belongs to no cluster
+    static GatewayIngestNodes ofStandalone(Wiring wiring, IngestNode own, Optional<Supplier<ClusterView>> cluster)
+            throws InterruptedException {
+        BooleanSupplier clockSuspect = own.wal().clock()::suspect;
+        if (cluster.isEmpty() || !StandaloneConfigCheck.routesByResource(wiring.config())) {
+            String name = own.node().value();
+            Routes routes = cluster.isEmpty()
+                    ? Routes.lone(name, own)
+                    : Routes.fixed(new RoutingTable(List.of(name)), List.of(own));
+            return new GatewayIngestNodes(
+                    () -> routes, own.fingerprintKey(), clockSuspect, node -> !node.equals(own.node()), () -> {});
+        }
+        IngestConnections links = new IngestConnections(wiring);
+        HostPort address =
+                HostPort.parse(Objects.requireNonNull(wiring.ports().addresses().get(RoutingPlanner.PORT_NAME)));
+        StandaloneRoutes routes = new StandaloneRoutes(
+                new StandaloneRoutes.Own(own.node(), address, new DirectConnection(own), own.fencing()::hasEnded),
+                links, cluster.get(), wiring.clocks(), wiring.telemetry());
+        links.follow(routes);
+        links.await(routes::hasTriedAll, FIRST_CONNECTIONS.toMillis());
+        return new GatewayIngestNodes(routes::current, own.fingerprintKey(), clockSuspect, routes::isOutOfReach,
+                links::close);
+    }
+
+    /// Connects, and waits until an ingest node has told the key.
+    ///
+    /// @param cluster the members that gossip knows; empty if this node belongs to no cluster
+    static GatewayIngestNodes open(Wiring wiring, Optional<Supplier<ClusterView>> cluster)
+            throws CommandException, InterruptedException {
+        List<HostPort> listed = wiring.get(IngestLinkSettings.INGEST_NODES);
+        if (listed.isEmpty() && cluster.isEmpty()) {
+            throw CommandException.usage("gateway.ingest_nodes is required, because this node belongs to no cluster");
+        }
+        IngestConnections links = new IngestConnections(wiring);
+        links.checkToken();
+        if (listed.isEmpty()) {
+            ClusterRoutes routes = new ClusterRoutes(links, cluster.get(), wiring.clocks(), wiring.telemetry());
+            links.follow(routes);
+            return await(links, routes::current, () -> Optional.ofNullable(routes.key()), " of the cluster");
+        }
+        try {
+            List<IngestClient> clients = listed.stream().map(links::open).toList();
+            Routes routes = Routes.fixed(new RoutingTable(listed.stream().map(HostPort::toString).toList()), clients);
+            return await(
+                    links, () -> routes,
+                    () -> clients.stream().flatMap(its -> its.fingerprintKey().stream()).findFirst(),
+                    ": nodes=" + clients.size());
+        } catch (RuntimeException e) {
+            links.close();
+            throw e;
+        }
+    }
+
+    /// Waits as long as it takes for routes and for the key.
+    private static GatewayIngestNodes await(
+            IngestConnections links, Supplier<@Nullable Routes> routes, Supplier<Optional<FingerprintKey>> key,
+            String which)
+            throws InterruptedException {
+        BooleanSupplier isKnown = () -> routes.get() != null && key.get().isPresent();
+        if (!links.await(isKnown, SILENT_WAIT.toMillis())) {
+            LOG.warning("the gateway waits for an ingest node" + which);
+            links.await(isKnown, Long.MAX_VALUE);
+        }
+        return new GatewayIngestNodes(
+                () -> Objects.requireNonNull(routes.get()), key.get().orElseThrow(), () -> false, _ -> false,
+                links::close);
+    }
+}

@@ -1,0 +1,240 @@
+package io.openwit.source.kafka;
+
+import static java.util.stream.Collectors.toMap;
+import static java.util.stream.Collectors.toSet;
+
+import io.openwit.base.model.FailureText;
+import io.openwit.source.kafka.KafkaClient.TopicId;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.logging.Logger;
+import java.util.regex.Pattern;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.clients.admin.DescribeConsumerGroupsOptions;
+import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.clients.admin.ListOffsetsOptions;
+import org.apache.kafka.clients.admin.ListOffsetsResult;
+import org.apache.kafka.clients.admin.ListTopicsOptions;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.jspecify.annotations.Nullable;
+
+/// Asks the brokers what a consumer cannot ask: the ids of topics, whether the node may see them, high watermarks, and
+/// the assignments of the group.
+///
+/// It uses Apache's admin client, which connects with the first query. Not thread-safe.
+final class KafkaAdminQueries implements AutoCloseable {
+    private static final Logger LOG = Logger.getLogger(KafkaAdminQueries.class.getName());
+
+    /// The admin client logs each attempt to connect, and the source reports the trouble already.
+    private static final String MAX_RECONNECT_MILLIS = "60000";
+
+    /// Limits a lookup of offsets. It is short, because one deleted topic delays the answer for all partitions this
+    /// long.
+    private static final int OFFSETS_LIMIT_MILLIS = 3_000;
+
+    /// Limits each of the other requests of a survey.
+    private static final int SURVEY_LIMIT_MILLIS = 5_000;
+
+    private static final Duration CLOSE_LIMIT = Duration.ofMillis(1);
+
+    private final Map<String, String> properties;
+
+    /// Null until the first query.
+    private @Nullable Admin admin;
+
+    private boolean hasComplained;
+
+    /// Set when a query for ids had no answer. The next query opens a new admin client, in case the brokers have
+    /// moved.
+    private volatile boolean isStale;
+
+    /// @param properties in librdkafka's names
+    KafkaAdminQueries(Map<String, String> properties) {
+        this.properties = properties;
+    }
+
+    /// Answers [KafkaClient#topicIds].
+    CompletableFuture<Map<String, TopicId>> topicIds(Set<String> topics) {
+        Admin admin = admin();
+        if (admin == null) {
+            return CompletableFuture.completedFuture(Map.of());
+        }
+        CompletableFuture<String> cluster =
+                admin.describeCluster().clusterId().toCompletionStage().toCompletableFuture();
+        // Brokers before 2.8 have no topic ids.
+        return gather(topics, admin.describeTopics(topics).topicNameValues()::get,
+                (topic, _) -> topic.map(TopicDescription::topicId).filter(id -> !id.equals(Uuid.ZERO_UUID)))
+                .thenCombine(cluster, KafkaAdminQueries::together)
+                .exceptionally(_ -> {
+                    isStale = true;
+                    return Map.of();
+                });
+    }
+
+    /// Answers [KafkaClient#hidden].
+    CompletableFuture<Set<String>> hidden(Set<String> topics) {
+        Admin admin = admin();
+        if (admin == null) {
+            return CompletableFuture.completedFuture(Set.of());
+        }
+        return gather(topics, admin.describeTopics(topics).topicNameValues()::get,
+                (_, failure) -> failure.filter(TopicAuthorizationException.class::isInstance))
+                .thenApply(Map::keySet);
+    }
+
+    /// Asks for the high watermark of each partition. Does not wait.
+    ///
+    /// @return completes without the partitions whose leader gave no answer
+    CompletableFuture<Map<Partition, Long>> highWatermarks(Collection<Partition> partitions) {
+        Admin admin = admin();
+        return admin == null ? CompletableFuture.completedFuture(Map.of()) : highWatermarks(admin, partitions);
+    }
+
+    private static CompletableFuture<Map<Partition, Long>> highWatermarks(
+            Admin admin, Collection<Partition> partitions) {
+        if (partitions.isEmpty()) {
+            return CompletableFuture.completedFuture(Map.of());
+        }
+        ListOffsetsResult answer = admin.listOffsets(
+                partitions.stream().collect(toMap(JavaKafkaClient::theirs, _ -> OffsetSpec.latest())),
+                new ListOffsetsOptions(IsolationLevel.READ_UNCOMMITTED).timeoutMs(OFFSETS_LIMIT_MILLIS));
+        return gather(partitions, each -> answer.partitionResult(JavaKafkaClient.theirs(each)),
+                (end, _) -> end.map(its -> its.offset()));
+    }
+
+    /// Answers [KafkaClient#survey]. The later steps run on the admin client's thread.
+    CompletableFuture<BrokerSurvey> survey(Pattern subscription, Set<Partition> own) {
+        Admin admin = admin();
+        if (admin == null) {
+            return CompletableFuture.completedFuture(BrokerSurvey.NONE);
+        }
+        CompletableFuture<Predicate<Partition>> isUnassigned = unassigned(admin);
+        return admin.listTopics(new ListTopicsOptions().timeoutMs(SURVEY_LIMIT_MILLIS)).names()
+                .toCompletionStage().toCompletableFuture()
+                .thenCompose(names -> describe(admin, names.stream().filter(subscription.asMatchPredicate()).toList()))
+                .thenCompose(topics -> {
+                    Map<String, String> ids = new HashMap<>();
+                    topics.forEach((name, topic) -> ids.put(name, topic.topicId().toString()));
+                    Map<Partition, Optional<String>> leaders = leaders(topics.values());
+                    // A partition without a leader would delay the answers for the others.
+                    List<Partition> led =
+                            own.stream().filter(its -> leaders.getOrDefault(its, Optional.empty()).isPresent())
+                                    .toList();
+                    return highWatermarks(admin, led).thenCombine(isUnassigned, (ends, test) -> new BrokerSurvey(
+                            ids, leaders, ends, leaders.keySet().stream().filter(test).collect(toSet())));
+                })
+                .exceptionally(_ -> BrokerSurvey.NONE);
+    }
+
+    /// Completes with a test for partitions that no member of the group has. No partition passes if the group's
+    /// coordinator gives no answer.
+    private CompletableFuture<Predicate<Partition>> unassigned(Admin admin) {
+        String group = properties.getOrDefault("group.id", "");
+        return admin
+                .describeConsumerGroups(
+                        List.of(group), new DescribeConsumerGroupsOptions().timeoutMs(SURVEY_LIMIT_MILLIS))
+                .all().toCompletionStage().toCompletableFuture()
+                .<Predicate<Partition>>thenApply(groups -> {
+                    Set<TopicPartition> assigned = groups.values().stream()
+                            .flatMap(its -> its.members().stream())
+                            .flatMap(member -> member.assignment().topicPartitions().stream())
+                            .collect(toSet());
+                    return partition -> !assigned.contains(JavaKafkaClient.theirs(partition));
+                })
+                .exceptionally(_ -> _ -> false);
+    }
+
+    private static CompletableFuture<Map<String, TopicDescription>> describe(Admin admin, List<String> topics) {
+        DescribeTopicsOptions options = new DescribeTopicsOptions().timeoutMs(SURVEY_LIMIT_MILLIS);
+        return gather(topics, admin.describeTopics(topics, options).topicNameValues()::get, (topic, _) -> topic);
+    }
+
+    private static Map<Partition, Optional<String>> leaders(Collection<TopicDescription> topics) {
+        Map<Partition, Optional<String>> leaders = new HashMap<>();
+        topics.forEach(topic -> topic.partitions().forEach(partition -> leaders.put(
+                new Partition(topic.name(), partition.partition()),
+                Optional.ofNullable(partition.leader())
+                        .filter(leader -> !leader.isEmpty())
+                        .map(leader -> "broker " + leader.id() + " at " + leader.host() + ":" + leader.port()))));
+        return leaders;
+    }
+
+    private @Nullable Admin admin() {
+        if (isStale) {
+            isStale = false;
+            close();
+            admin = null;
+        }
+        if (admin == null) {
+            admin = open();
+        }
+        return admin;
+    }
+
+    private @Nullable Admin open() {
+        Map<String, String> theirs = new HashMap<>(properties);
+        theirs.keySet().removeIf(name -> !JavaClientProperties.isKnown(name)); // most of these say how records are fetched
+        Properties all = new Properties();
+        try {
+            all.putAll(JavaClientProperties.of(theirs));
+            all.keySet().retainAll(AdminClientConfig.configNames());
+            all.putIfAbsent(AdminClientConfig.RECONNECT_BACKOFF_MAX_MS_CONFIG, MAX_RECONNECT_MILLIS);
+            // With the default strategy, versions up to 4.4 bootstrap thousands of times a second while no broker
+            // answers.
+            all.put(AdminClientConfig.METADATA_RECOVERY_STRATEGY_CONFIG, "none");
+            return Admin.create(all);
+        } catch (KafkaFailure | KafkaException e) {
+            if (!hasComplained) {
+                hasComplained = true;
+                String what = "topic ids cannot be looked up, so a recreated topic is noticed only by its end";
+                LOG.warning(what + ": " + FailureText.of(e));
+            }
+            return null;
+        }
+    }
+
+    /// Completes when each query has an answer or a failure, with what `read` makes of them.
+    private static <K, A, V> CompletableFuture<Map<K, V>> gather(
+            Collection<K> asked, Function<K, KafkaFuture<A>> answers,
+            BiFunction<Optional<A>, Optional<Throwable>, Optional<V>> read) {
+        Map<K, V> found = new ConcurrentHashMap<>();
+        CompletableFuture<?>[] all = asked.stream()
+                .map(key -> answers.apply(key).toCompletionStage().toCompletableFuture()
+                        .handle((answer, e) -> read.apply(Optional.ofNullable(answer), Optional.ofNullable(e)))
+                        .thenAccept(value -> value.ifPresent(its -> found.put(key, its))))
+                .toArray(CompletableFuture<?>[]::new);
+        return CompletableFuture.allOf(all).thenApply(_ -> found);
+    }
+
+    private static Map<String, TopicId> together(Map<String, Uuid> ids, @Nullable String cluster) {
+        String name = String.valueOf(cluster);
+        return ids.entrySet().stream()
+                .collect(toMap(Map.Entry::getKey, each -> new TopicId(name, each.getValue().toString())));
+    }
+
+    @Override
+    public void close() {
+        if (admin != null) {
+            admin.close(CLOSE_LIMIT);
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package io.openwit.source.kafka;
+
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
+import io.openwit.source.kafka.KafkaClient.Range;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// Reports records that will never be read: in an alarm that stands until the node restarts, in the log, and in a
+/// metric. Not thread-safe.
+final class LostRecordAlarm {
+    private static final Logger LOG = Logger.getLogger(LostRecordAlarm.class.getName());
+
+    private final Telemetry telemetry;
+
+    /// The last loss of each partition.
+    private final Map<Partition, Range> losses = new HashMap<>();
+
+    LostRecordAlarm(Telemetry telemetry) {
+        this.telemetry = telemetry;
+    }
+
+    /// Reports lost records. If they directly follow the last loss of the partition, they extend it.
+    ///
+    /// @param last inclusive
+    void add(Partition partition, long first, long last, String why) {
+        Range loss = losses.merge(partition, new Range(first, last + 1),
+                (before, now) -> before.end() == first ? new Range(before.first(), now.end()) : now);
+        telemetry.metrics().kafkaRecordsLost.labelValues(partition.topic()).inc(last - first + 1);
+        // Every loss is logged here. The alarm shows only the last one, and is logged only once.
+        LOG.log(Level.WARNING, "records lost: partition={0} first={1} last={2}: {3}", new Object[] {
+            partition, Long.toString(first), Long.toString(last), why
+        });
+        String detail = partition + ": offsets " + loss.first() + " to " + last + " are lost: " + why;
+        telemetry.alarms().raise(Alarm.KAFKA_RECORDS_LOST, partition.toString(), detail);
+    }
+
+    /// Reports that records of a topic may be lost whose offsets are not known. The metric cannot count them.
+    ///
+    /// @param event what has happened to the topic
+    void addUnknown(String topic, String event) {
+        String detail = "topic " + topic + " " + event + ": any records that the group had not read are lost";
+        telemetry.alarms().raise(Alarm.KAFKA_RECORDS_LOST, topic, detail);
+    }
+}

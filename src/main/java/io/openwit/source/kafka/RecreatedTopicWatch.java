@@ -1,0 +1,179 @@
+package io.openwit.source.kafka;
+
+import io.openwit.source.kafka.KafkaClient.Range;
+import io.openwit.source.kafka.KafkaClient.TopicId;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Notices topics that were deleted and created again under the same name, and reads them from their beginning. Kafka
+/// does not tell consumers about this. They would go on at the old offset, in the middle of other records. Not
+/// thread-safe.
+final class RecreatedTopicWatch {
+    private static final long LOOK_NANOS = 5_000_000_000L;
+
+    private final KafkaClient client;
+    private final AssignedPartitions partitions;
+    private final StartOffsetChooser startOffsets;
+    private final TopicIdFile knownTopics;
+    private final LostRecordAlarm lost;
+
+    /// The topic's id for each assigned partition, once the brokers have given it.
+    private final Map<Partition, Known> ids = new HashMap<>();
+
+    /// Ids that the brokers have given once, although the group has committed another id.
+    private final Map<Partition, TopicId> doubtful = new HashMap<>();
+
+    /// Partitions that were restarted because their end showed that the topic is another one. They stay here until the
+    /// brokers have confirmed it.
+    private final Set<Partition> readAnew = new HashSet<>();
+
+    /// The partitions of [#readAnew] when the ids were asked for.
+    private Set<Partition> readAnewBefore = Set.of();
+
+    /// The unread records of each partition when the ids were asked for.
+    private Map<Partition, Range> asked = Map.of();
+
+    /// The unread records of each partition when the last answered query was asked.
+    private Map<Partition, Range> known = Map.of();
+
+    /// The pending answer; null if no query is open.
+    private @Nullable CompletableFuture<Map<String, TopicId>> answer;
+
+    private long nextNanos;
+
+    /// @param now the topic's id
+    /// @param before its id before it was created again; a broker that lags behind may still give it
+    private record Known(TopicId now, @Nullable TopicId before) {}
+
+    RecreatedTopicWatch(
+            KafkaClient client, AssignedPartitions partitions, StartOffsetChooser startOffsets, TopicIdFile knownTopics,
+            LostRecordAlarm lost,
+            long now) {
+        this.client = client;
+        this.partitions = partitions;
+        this.startOffsets = startOffsets;
+        this.knownTopics = knownTopics;
+        this.lost = lost;
+        nextNanos = now;
+    }
+
+    /// Forgets partitions that were revoked. Another member may read them before they come back.
+    void forget(Collection<Partition> gone) {
+        gone.forEach(ids::remove);
+        gone.forEach(doubtful::remove);
+        gone.forEach(readAnew::remove);
+    }
+
+    /// Asks for the ids from time to time, and handles the answers.
+    ///
+    /// @throws KafkaFailure the new offset cannot be committed; it is committed when the partition is read again
+    void look(long now) throws KafkaFailure {
+        if (answer == null && now - nextNanos >= 0) {
+            ask(now);
+        } else if (answer != null && answer.isDone()) {
+            Map<String, TopicId> theirs = answer.join();
+            answer = null;
+            hear(theirs);
+        }
+    }
+
+    private Set<Partition> assigned() {
+        Set<Partition> all = new HashSet<>(startOffsets.unplaced());
+        partitions.all().forEach(reader -> all.add(reader.partition()));
+        return all;
+    }
+
+    private void ask(long now) {
+        Set<String> topics = assigned().stream().map(Partition::topic).collect(Collectors.toSet());
+        if (topics.isEmpty()) {
+            return;
+        }
+        nextNanos = now + LOOK_NANOS;
+        readAnew.addAll(startOffsets.takeReadAnew());
+        readAnewBefore = Set.copyOf(readAnew);
+        asked = new HashMap<>();
+        partitions.all().forEach(reader -> reader.unread().ifPresent(range -> asked.put(reader.partition(), range)));
+        answer = client.topicIds(topics);
+    }
+
+    private void hear(Map<String, TopicId> theirs) throws KafkaFailure {
+        readAnew.addAll(startOffsets.takeReadAnew());
+        compareWithLastRun(theirs);
+        Map<Partition, CommittedProgress> restarted = new HashMap<>();
+        for (Partition partition : assigned()) {
+            TopicId id = theirs.get(partition.topic());
+            if (id == null) {
+                continue;
+            }
+            PartitionReader reader = partitions.find(partition);
+            Known its = lastKnown(partition, reader, id);
+            if (its == null) {
+                continue;
+            }
+            if (id.equals(its.now) || id.equals(its.before)) {
+                if (readAnewBefore.contains(partition)) {
+                    readAnew.remove(partition);
+                }
+            } else {
+                boolean isElsewhere = !id.cluster().equals(its.now.cluster());
+                its = new Known(id, its.now);
+                if (!readAnew.remove(partition) && !isElsewhere) {
+                    restart(partition, known.get(partition));
+                    restarted.put(partition, new CommittedProgress(0, "").in(id));
+                }
+            }
+            ids.put(partition, its);
+            if (reader != null) {
+                reader.topic(its.now);
+            }
+        }
+        known = asked;
+        if (!restarted.isEmpty()) {
+            // Commits at once. Another member that gets a partition before it is read again would go on at the old
+            // offset.
+            client.commit(restarted, false);
+        }
+    }
+
+    /// Reports the topics that were recreated while the node was down, unless the group has committed the new id. In
+    /// that case another member has seen the change.
+    private void compareWithLastRun(Map<String, TopicId> theirs) {
+        partitions.all().stream().collect(Collectors.groupingBy(reader -> reader.partition().topic()))
+                .forEach((topic, readers) -> {
+                    TopicId id = theirs.get(topic);
+                    if (id != null && knownTopics.update(topic, id)
+                            && readers.stream().noneMatch(reader -> id.equals(reader.topic()))) {
+                        lost.addUnknown(topic, "was deleted and created again while this node did not read it");
+                        readers.stream().map(PartitionReader::partition).filter(startOffsets::hasSkipped)
+                                .forEach(partition -> restart(partition, null));
+                    }
+                });
+        knownTopics.save();
+    }
+
+    private void restart(Partition partition, @Nullable Range unread) {
+        client.pause(partition);
+        partitions.remove(partition);
+        startOffsets.restart(partition, unread);
+    }
+
+    /// The id that was known until now. For a partition that was just assigned, it is the id that the previous member
+    /// committed. Null if the brokers contradict that id for the first time, because a broker may lag behind.
+    private @Nullable Known lastKnown(Partition partition, @Nullable PartitionReader reader, TopicId id) {
+        Known its = ids.get(partition);
+        TopicId said = reader == null ? null : reader.topic();
+        if (said == null || its != null && (said.equals(its.now) || said.equals(its.before))) {
+            return its == null ? new Known(id, null) : its;
+        }
+        if (id.equals(said)) {
+            return new Known(said, doubtful.get(partition));
+        }
+        return id.equals(doubtful.put(partition, id)) ? new Known(said, null) : null;
+    }
+}

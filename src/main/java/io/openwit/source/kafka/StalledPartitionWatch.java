@@ -1,0 +1,220 @@
+package io.openwit.source.kafka;
+
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Telemetry;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Shows the lag of each partition, and raises an alarm for each partition that is not being read. Not thread-safe.
+///
+/// Both clients retry most faults in silence, so this class asks for evidence instead of waiting for errors. A
+/// partition is being read if its first unsettled record advances, or if it is at an end that its leader has just told.
+/// The rule applies to the partitions of this node, and to those that no member of the group has.
+///
+/// An end comes from a fetch or from a [BrokerSurvey], and expires. Without an end, a partition has no lag.
+final class StalledPartitionWatch {
+    /// How long an end is valid, and how long a partition may lack evidence that it is being read.
+    private static final long LIMIT_NANOS = 60_000_000_000L;
+
+    private static final long SURVEY_NANOS = 10_000_000_000L;
+
+    /// After this time without an end, a partition is fetched anew, so that librdkafka reports its end again. An idle
+    /// partition needs that if there are no surveys, because Apache's client cannot log in with the properties.
+    private static final long FETCH_AGAIN_NANOS = 20_000_000_000L;
+
+    /// Limits the lines of the alarm, and the partitions that one line names.
+    private static final int MAX_NAMED = 10;
+
+    /// Alarms that name a partition together with a more exact cause.
+    private static final List<Alarm> MORE_EXACT =
+            List.of(Alarm.KAFKA_PARTITION_STOPPED, Alarm.KAFKA_PARTITION_UNREADABLE, Alarm.KAFKA_DEAD_LETTERS_FULL);
+
+    private final KafkaClient client;
+    private final AssignedPartitions partitions;
+    private final Telemetry telemetry;
+
+    /// All partitions of this node, including those that it has not begun to read.
+    private final Set<Partition> assigned = new HashSet<>();
+
+    private final Map<Partition, Evidence> watched = new TreeMap<>();
+
+    /// The last survey; [BrokerSurvey#NONE] when it has expired.
+    private BrokerSurvey survey = BrokerSurvey.NONE;
+
+    private long surveyNanos;
+    private long nextSurveyNanos;
+
+    /// Set when a partition is assigned, whose lag should not wait for the next regular survey.
+    private boolean needsSurvey = true;
+
+    /// The pending survey; null if there is none.
+    private @Nullable CompletableFuture<BrokerSurvey> answer;
+
+    /// What is known of one partition. All times are monotonic.
+    private static final class Evidence {
+        /// When the partition was last known to be read.
+        private long readNanos;
+
+        /// The state in which the partition was read at the last look; null before it has begun.
+        private @Nullable PartitionReader reader;
+
+        /// The first unsettled record at the last look.
+        private long next = -1;
+
+        /// The end that the last fetch gave; negative if there is none, or if it has expired.
+        private long fetchedEnd = -1;
+
+        private long fetchedNanos;
+
+        /// When an end came last, or was asked for by a new fetch.
+        private long quietSinceNanos;
+
+        private Evidence(long now) {
+            readNanos = now;
+            quietSinceNanos = now;
+        }
+    }
+
+    StalledPartitionWatch(KafkaClient client, AssignedPartitions partitions, Telemetry telemetry) {
+        this.client = client;
+        this.partitions = partitions;
+        this.telemetry = telemetry;
+    }
+
+    void assigned(Partition partition) {
+        assigned.add(partition);
+        needsSurvey = true;
+    }
+
+    void revoked(Collection<Partition> gone) {
+        gone.forEach(assigned::remove);
+    }
+
+    /// The partition's high watermark; empty if its leader has not told it lately.
+    OptionalLong end(Partition partition) {
+        Evidence evidence = watched.get(partition);
+        long end = Math.max(survey.ends().getOrDefault(partition, -1L), evidence == null ? -1 : evidence.fetchedEnd);
+        return end < 0 ? OptionalLong.empty() : OptionalLong.of(end);
+    }
+
+    /// Updates the lag and the alarm. Call this about once a second, also while the client fails.
+    void look(long now) {
+        updateSurvey(now);
+        Set<Partition> wanted = new HashSet<>(assigned);
+        wanted.addAll(survey.unassigned());
+        watched.keySet().retainAll(wanted);
+        wanted.forEach(partition -> watched.computeIfAbsent(partition, _ -> new Evidence(now)));
+
+        Map<String, List<Partition>> stalled = new LinkedHashMap<>();
+        watched.forEach((partition, evidence) -> {
+            PartitionReader reader = partitions.find(partition);
+            if (now - evidence.fetchedNanos >= LIMIT_NANOS) {
+                evidence.fetchedEnd = -1;
+            }
+            if (reader != null) {
+                gather(reader, evidence, now);
+                partitions.showLag(reader, end(partition));
+            }
+            if (now - evidence.readNanos >= LIMIT_NANOS && !hasOtherAlarm(partition)) {
+                stalled.computeIfAbsent(cause(partition, reader), _ -> new ArrayList<>()).add(partition);
+            }
+        });
+        telemetry.alarms().set(Alarm.KAFKA_PARTITION_STALLED, "", describe(stalled));
+    }
+
+    private boolean hasOtherAlarm(Partition partition) {
+        return telemetry.alarms().isRaised(Alarm.KAFKA_UNREACHABLE, "")
+                || MORE_EXACT.stream().anyMatch(its -> telemetry.alarms().isRaised(its, partition.toString()));
+    }
+
+    private void updateSurvey(long now) {
+        if (answer != null && answer.isDone()) {
+            survey = answer.join();
+            surveyNanos = now;
+            answer = null;
+        } else if (now - surveyNanos >= LIMIT_NANOS) {
+            survey = BrokerSurvey.NONE;
+        }
+        if (answer == null && (needsSurvey || now - nextSurveyNanos >= 0)) {
+            needsSurvey = false;
+            nextSurveyNanos = now + SURVEY_NANOS;
+            answer = client.survey(Set.copyOf(assigned));
+        }
+    }
+
+    private void gather(PartitionReader reader, Evidence evidence, long now) {
+        Partition partition = reader.partition();
+        if (evidence.reader != null && evidence.reader != reader) {
+            // The topic was recreated or the partition truncated, so the known ends are wrong.
+            evidence.fetchedEnd = -1;
+            survey = BrokerSurvey.NONE;
+            needsSurvey = true;
+        }
+        evidence.reader = reader;
+        OptionalLong fetched = client.end(partition);
+        fetched.ifPresent(reader::sawEnd);
+        boolean hasFetchedEnd = reader.takeFetched() && fetched.isPresent();
+        if (hasFetchedEnd) {
+            evidence.fetchedEnd = fetched.getAsLong();
+            evidence.fetchedNanos = now;
+        }
+        boolean hasNewEnd = hasFetchedEnd || (surveyNanos == now && survey.ends().containsKey(partition));
+        if (reader.next() != evidence.next || (hasNewEnd && reader.next() >= end(partition).orElseThrow())) {
+            evidence.next = reader.next();
+            evidence.readNanos = now;
+        }
+        if (hasNewEnd) {
+            evidence.quietSinceNanos = now;
+        } else if (now - evidence.quietSinceNanos >= FETCH_AGAIN_NANOS) {
+            evidence.quietSinceNanos = now;
+            partitions.fetchAgain(reader);
+        }
+    }
+
+    private String cause(Partition partition, @Nullable PartitionReader reader) {
+        if (!assigned.contains(partition)) {
+            return "not assigned to any member of the group";
+        }
+        Optional<String> leader = survey.leaders().getOrDefault(partition, Optional.of("unknown"));
+        if (end(partition).isEmpty()) {
+            return leader.map(its -> "no answer from the leader (" + its + ")").orElse("no leader");
+        }
+        if (reader == null) {
+            return "not begun; the log says why";
+        }
+        return reader.status(OptionalLong.empty()).pause()
+                .map(pause -> "paused: " + pause.why())
+                .orElse(reader.bytesInFlight() > 0
+                        ? "records wait for the WAL"
+                        : "no records come from the leader (" + leader.orElse("none") + "); a transaction may be open");
+    }
+
+    /// One line for each cause; empty if no partition is stalled.
+    private static Optional<String> describe(Map<String, List<Partition>> stalled) {
+        return stalled.entrySet().stream()
+                .limit(MAX_NAMED)
+                .map(line -> names(line.getValue()) + ": not read for a minute or longer: " + line.getKey())
+                .reduce((above, below) -> above + "\n" + below);
+    }
+
+    private static String names(List<Partition> all) {
+        return all.stream().limit(MAX_NAMED).map(Partition::toString).collect(Collectors.joining(", "))
+                + (all.size() > MAX_NAMED ? " and " + (all.size() - MAX_NAMED) + " more" : "");
+    }
+
+    /// Ends the alarm, because other members take over the partitions.
+    void close() {
+        telemetry.alarms().clear(Alarm.KAFKA_PARTITION_STALLED);
+    }
+}

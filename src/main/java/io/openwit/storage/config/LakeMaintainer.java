@@ -1,9 +1,0 @@
-package io.openwit.storage.config;
-
-/// What merges the files of the lake, expires its snapshots and deletes its orphans.
-public enum LakeMaintainer {
-    /// The storage node that commits.
-    INTERNAL,
-    /// A catalog or another engine.
-    EXTERNAL
-}

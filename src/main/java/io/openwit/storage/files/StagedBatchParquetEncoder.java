@@ -1,0 +1,148 @@
+package io.openwit.storage.files;
+
+import io.openwit.base.disk.Disk;
+import io.openwit.base.model.FailureText;
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.Signal;
+import io.openwit.storage.parquet.ExpandedSize;
+import io.openwit.storage.parquet.ParquetFooter;
+import io.openwit.storage.parquet.ParquetSchema;
+import io.openwit.storage.parquet.ParquetWriter;
+import io.openwit.storage.parquet.RowGroupPlanner;
+import io.openwit.storage.parquet.RowGroupPlanner.Guard;
+import io.openwit.wire.columnar.read.IpcCheck;
+import io.openwit.wire.columnar.read.SealedColumnReader;
+import io.openwit.wire.columnar.read.SealedMessages;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// Writes batches of a staging file as a Parquet file. It keeps the memory of its largest column, so
+/// an idle owner drops it. Not thread-safe.
+public final class StagedBatchParquetEncoder {
+    private static final Logger LOG = Logger.getLogger(StagedBatchParquetEncoder.class.getName());
+
+    /// After a batch with more bytes, which only other programs send, the memory is released and not used again.
+    private static final long LARGE_BATCH_BYTES = 8L << 20;
+
+    private ParquetWriter.Memory columns = new ParquetWriter.Memory();
+    private ExpandedSize.Meter meter = new ExpandedSize.Meter();
+    private boolean hadLargeBatch;
+
+    private final Disk disk;
+    private final Guard guard;
+
+    public StagedBatchParquetEncoder(Disk disk, Guard guard) {
+        this.disk = disk;
+        this.guard = guard;
+    }
+
+    /// Supplies the path for each attempt to write a file. An attempt that fails deletes its path.
+    public interface Target {
+        Path prepare() throws IOException;
+    }
+
+    /// A complete file, and the batches in it.
+    public record Encoded(ParquetFooter footer, BatchIdRanges batches) {}
+
+    /// Takes a batch that cannot be written.
+    public interface RejectedBatches {
+        void take(StagedBatch batch, Exception cause) throws IOException;
+    }
+
+    /// Writes the batches that can be written, and reports the others. The caller must force the file.
+    ///
+    /// @param staged the staging file with the batches
+    /// @param batches of the schema's signal
+    /// @return empty if no batch can be written; then there is no file
+    /// @throws IOException the staging file cannot be read, or the new file cannot be written
+    public Optional<Encoded> write(Target target, ParquetSchema schema, StagedRowReader staged,
+            List<StagedBatch> batches,
+            RejectedBatches rejected)
+            throws IOException {
+        try {
+            return encode(target, schema, staged, batches);
+        } catch (MalformedBatchException | RuntimeException e) {
+            LOG.log(Level.FINE, "a batch cannot be written as Parquet: {0}", FailureText.of(e));
+        }
+        List<StagedBatch> good = new ArrayList<>();
+        for (StagedBatch batch : batches) {
+            try {
+                encode(target, schema, staged, List.of(batch));
+                good.add(batch);
+            } catch (MalformedBatchException | RuntimeException e) {
+                rejected.take(batch, e);
+            }
+        }
+        try {
+            return encode(target, schema, staged, good);
+        } catch (MalformedBatchException | RuntimeException e) {
+            throw new IOException("batches can be written alone, but not together: " + FailureText.of(e), e);
+        }
+    }
+
+    private Optional<Encoded> encode(
+            Target target, ParquetSchema schema, StagedRowReader staged, List<StagedBatch> batches)
+            throws IOException, MalformedBatchException {
+        if (batches.isEmpty()) {
+            return Optional.empty();
+        }
+        Signal signal = schema.signal();
+        BatchIdRanges ids = new BatchIdRanges();
+        try (ParquetWriter out = new ParquetWriter(disk, target.prepare(), schema, columns)) {
+            RowGroupPlanner groups = new RowGroupPlanner(out, guard);
+            for (StagedBatch batch : batches) {
+                batch.names().forEach(ids::add);
+                add(signal, staged, batch, groups);
+            }
+            groups.write();
+            return Optional.of(new Encoded(out.finish(ParquetFile.metadata(signal, ids)), ids));
+        } finally {
+            staged.clear();
+            if (hadLargeBatch) {
+                columns = new ParquetWriter.Memory();
+                meter = new ExpandedSize.Meter();
+                hadLargeBatch = false;
+            }
+        }
+    }
+
+    private void add(Signal signal, StagedRowReader staged, StagedBatch batch, RowGroupPlanner groups)
+            throws IOException, MalformedBatchException {
+        ParquetWriter.Batch rows = read(signal, staged, batch);
+        if (!groups.hasRoomFor(rows)) {
+            groups.write();
+            staged.clear();
+            // Clearing has given up the memory of this batch too.
+            rows = read(signal, staged, batch);
+        }
+        groups.add(rows, batch.sealedBytes());
+        if (groups.isFull()) {
+            groups.write();
+            staged.clear();
+        }
+    }
+
+    private ParquetWriter.Batch read(Signal signal, StagedRowReader staged, StagedBatch batch)
+            throws IOException, MalformedBatchException {
+        SealedMessages sealed = SealedMessages.of(staged.read(batch));
+        long opened = IpcCheck.openedBytes(sealed);
+        hadLargeBatch |= opened > LARGE_BATCH_BYTES;
+        SealedColumnReader rows = columns(signal, batch, sealed);
+        return new ParquetWriter.Batch(
+                batch.id(), StagedBatch.dayOf(batch.newestNanos()), rows, meter.measure(signal, rows, opened));
+    }
+
+    private static SealedColumnReader columns(Signal signal, StagedBatch batch, SealedMessages sealed)
+            throws MalformedBatchException {
+        SealedColumnReader columns = new SealedColumnReader(signal, sealed);
+        if (columns.rows() != batch.rows()) {
+            throw new MalformedBatchException("it has " + columns.rows() + " rows, expected " + batch.rows());
+        }
+        return columns;
+    }
+}

@@ -1,0 +1,25 @@
+package io.openwit.storage.files;
+
+import io.openwit.base.disk.ChecksummedText;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/// A small [ChecksummedText] in the data directory, which is replaced as a whole.
+public record StorageStateFile(StorageState store, String name, String kind) {
+    public Path path() {
+        return store.layout.root().resolve(name);
+    }
+
+    /// See [StorageQuarantine#readOrKeep].
+    public <T> Optional<T> read(Function<List<String>, T> parser, String consequence) throws IOException {
+        return store.quarantine.readOrKeep(path(), kind, parser, consequence);
+    }
+
+    /// The lines are on disk when this returns.
+    public void write(List<String> lines) throws IOException {
+        store.layout.disk().replace(path(), ChecksummedText.encode(kind, lines));
+    }
+}

@@ -1,0 +1,51 @@
+package io.openwit.storage.lake.ledger;
+
+import io.openwit.base.model.NodeId;
+import io.openwit.base.postgres.SqlWithParameters;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+
+/// The table `openwit_lake_peers`: the storage nodes that may have staged rows, and how a query reaches them.
+/// Thread-safe.
+public record StoragePeerTable(PostgresLedger ledger) {
+    /// One start of a storage node.
+    ///
+    /// @param port 0 while the node has none
+    /// @param secret lets its holder read the node's staged rows
+    public record Peer(NodeId node, String host, int port, boolean tls, String secret) {
+        @Override
+        public String toString() {
+            return node + " at " + (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
+        }
+    }
+
+    /// Enters a node in place of its earlier start, and notes that it is alive.
+    public void announce(Peer peer) throws IOException {
+        ledger.update("""
+                insert into openwit_lake_peers values (?, ?, ?, ?, ?, clock_timestamp())
+                on conflict (node) do update set host = excluded.host, port = excluded.port, tls = excluded.tls,
+                    secret = excluded.secret, seen_at = excluded.seen_at""",
+                peer.node.toString(), peer.host, peer.port, peer.tls, peer.secret);
+    }
+
+    /// Removes a node, unless a later start has taken its place.
+    public void withdraw(Peer peer) throws IOException {
+        ledger.update(
+                "delete from openwit_lake_peers where node = ? and secret = ?", peer.node.toString(), peer.secret);
+    }
+
+    /// Removes the nodes that have not announced themselves for this long.
+    public void forget(Duration silence) throws IOException {
+        ledger.update(
+                "delete from openwit_lake_peers where 1000 * abs(extract(epoch from clock_timestamp() - seen_at)) >= ?",
+                silence.toMillis());
+    }
+
+    /// In the order of their names.
+    public List<Peer> all() throws IOException {
+        String select = "select node, host, port, tls, secret from openwit_lake_peers order by node";
+        return ledger.transaction(connection -> SqlWithParameters.of(connection, select).list(row -> new Peer(
+                new NodeId(row.getString(1)), row.getString(2), row.getInt(3), row.getBoolean(4), row.getString(5))));
+    }
+}

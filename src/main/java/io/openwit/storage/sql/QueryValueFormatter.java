@@ -1,0 +1,115 @@
+package io.openwit.storage.sql;
+
+import io.openwit.storage.sql.QueryResultSink.Timestamp;
+import java.math.BigDecimal;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// Formats the values of a query result as text: timestamps as RFC 3339 with nine digits and `Z`, local times the same
+/// without `Z`, ids and bytes as lower-case hex, nested values as JSON.
+final class QueryValueFormatter {
+    private static final DateTimeFormatter LOCAL = DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSSSSS");
+
+    private QueryValueFormatter() {}
+
+    /// The value without quotes; an empty string for null.
+    static String plain(@Nullable Object value) {
+        return switch (value) {
+            case null -> "";
+            case String text -> text;
+            case Timestamp timestamp -> timestamp(timestamp);
+            case LocalDateTime local -> LOCAL.format(local);
+            case byte[] bytes -> HexFormat.of().formatHex(bytes);
+            case List<?> list -> json(list);
+            case Map<?, ?> map -> json(map);
+            default -> number(value);
+        };
+    }
+
+    /// The end of a result that people read.
+    static String lastLine(long rows) {
+        return "(" + rows + (rows == 1 ? " row)\n" : " rows)\n");
+    }
+
+    static String json(@Nullable Object value) {
+        StringBuilder out = new StringBuilder();
+        appendJson(value, out);
+        return out.toString();
+    }
+
+    /// NaN and infinities are written as strings, because JSON has no such numbers.
+    static void appendJson(@Nullable Object value, StringBuilder out) {
+        switch (value) {
+            case null -> out.append("null");
+            case Boolean truth -> out.append(truth);
+            case Double number when number.isNaN() || number.isInfinite() -> appendString(number.toString(), out);
+            case Number number -> out.append(number(number));
+            case List<?> list -> {
+                out.append('[');
+                String separator = "";
+                for (Object item : list) {
+                    out.append(separator);
+                    appendJson(item, out);
+                    separator = ",";
+                }
+                out.append(']');
+            }
+            case Map<?, ?> map -> {
+                out.append('{');
+                String separator = "";
+                for (Map.Entry<?, ?> member : map.entrySet()) {
+                    out.append(separator);
+                    appendString(String.valueOf(member.getKey()), out);
+                    out.append(':');
+                    appendJson(member.getValue(), out);
+                    separator = ",";
+                }
+                out.append('}');
+            }
+            default -> appendString(plain(value), out);
+        }
+    }
+
+    static void appendString(String text, StringBuilder out) {
+        out.append('"');
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            switch (c) {
+                case '"' -> out.append("\\\"");
+                case '\\' -> out.append("\\\\");
+                case '\n' -> out.append("\\n");
+                case '\r' -> out.append("\\r");
+                case '\t' -> out.append("\\t");
+                default -> {
+                    if (c < 0x20) {
+                        out.append("\\u00").append(HexFormat.of().toHexDigits((byte) c));
+                    } else {
+                        out.append(c);
+                    }
+                }
+            }
+        }
+        out.append('"');
+    }
+
+    private static String number(Object value) {
+        return value instanceof BigDecimal decimal ? decimal.toPlainString() : String.valueOf(value);
+    }
+
+    private static String timestamp(Timestamp timestamp) {
+        long nanos = timestamp.nanos();
+        if (nanos == Long.MAX_VALUE) {
+            return "infinity";
+        }
+        if (nanos == -Long.MAX_VALUE || nanos == Long.MIN_VALUE) {
+            return "-infinity";
+        }
+        return LOCAL.format(Instant.ofEpochSecond(0, nanos).atOffset(ZoneOffset.UTC)) + "Z";
+    }
+}

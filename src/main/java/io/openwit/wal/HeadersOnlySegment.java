@@ -1,0 +1,66 @@
+package io.openwit.wal;
+
+import io.openwit.base.disk.BlockAppender;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.disk.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+
+/// Writes a segment without its rows. The dedup windows and the metastore still need this after the segment was
+/// recycled.
+///
+/// Groups and frames have the same layout as in a segment, but there are no gaps between groups and no end marks. The
+/// file is written under another name, forced, and then renamed, so a file with the name of a heads file is complete.
+final class HeadersOnlySegment {
+    private HeadersOnlySegment() {}
+
+    /// Writes the heads file of a closed segment, from its draft if there is one, or else from the segment file.
+    /// Damaged parts of the segment file are left out and reported.
+    ///
+    /// @return size of the heads file in bytes
+    static long write(Disk disk, Path directory, Segment segment, WalQuarantine quarantine) throws IOException {
+        Path made = directory.resolve("heads.tmp");
+        try (DiskFile out = disk.create(made)) {
+            // The draft can be taken only once. If writing it fails, the next attempt reads the segment.
+            HeadsFileBuilder draft = segment.takeDraft();
+            if (draft != null && !disk.exists(segment.path())) {
+                draft.giveUp(); // reading the segment reports what is lost
+            }
+            SegmentHeader.Summary summary = draft == null || draft.givenUp()
+                    ? copy(disk, segment, out, quarantine)
+                    : draft.write(out, segment.end());
+            out.write(new ByteBuffer[] {segment.header().asHeads(summary).encode()}, 1, 0);
+            out.force();
+            disk.rename(made, segment.headsPath());
+            disk.syncDirectory(directory);
+            segment.headsWritten(summary);
+            return out.size();
+        }
+    }
+
+    /// Copies the heads out of a segment file.
+    private static SegmentHeader.Summary copy(Disk disk, Segment segment, DiskFile out, WalQuarantine quarantine)
+            throws IOException {
+        BlockAppender groups = new BlockAppender(out, SegmentHeader.BLOCK_BYTES);
+        // The offset is not needed, because the groups come in order and without gaps.
+        WalGroupWriter.Target target = (pieces, count, _) -> groups.append(pieces, count);
+        HeadersOnlySegmentWriter heads =
+                new HeadersOnlySegmentWriter(new WalGroupWriter(), target, segment.header().nonce());
+        FrameIterator.Skipped damage = (from, to, what) -> quarantine.add(
+                segment.first() + from, segment.first() + to, segment.path() + ": " + what + " at offset " + from);
+        long limit = segment.end() - segment.first();
+        try (FrameIterator in = FrameIterator.overHeads(disk, segment.path())) {
+            WalGroupHeader last = in.eachGroup(limit, damage, group -> {
+                if (group.count() > 0) {
+                    heads.begin(group.first(), group.logAge());
+                    in.eachFrame(limit, damage, heads::add);
+                    WalClock.Stamp stamp = new WalClock.Stamp(group.arrival(), group.logAge());
+                    heads.end(group.kind(), group.epoch(), group.sequence(), stamp);
+                }
+            });
+            groups.flush();
+            return heads.finish(out, segment.end(), last == null ? 0 : last.crc());
+        }
+    }
+}

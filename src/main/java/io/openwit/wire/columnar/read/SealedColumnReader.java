@@ -1,0 +1,228 @@
+package io.openwit.wire.columnar.read;
+
+import static java.util.Objects.requireNonNull;
+
+import io.openwit.base.model.MalformedBatchException;
+import io.openwit.base.model.Signal;
+import io.openwit.wire.columnar.ArrowSchemas;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.LittleEndian;
+import io.openwit.wire.columnar.read.SealedMessages.Message;
+import java.nio.ByteBuffer;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.apache.arrow.vector.types.pojo.ArrowType;
+import org.apache.arrow.vector.types.pojo.Field;
+
+/// Reads single columns of sealed rows. It decompresses only the buffers that are asked for.
+///
+/// The sealed rows must have been checked, also by [#check], or come from a `Sealer`. Other rows can lead to exceptions
+/// or wrong values, but never to reads outside of arrays.
+public final class SealedColumnReader {
+    private static final Map<Signal, Map<Field, Place>> PLACES = new EnumMap<>(Signal.class);
+
+    /// For each signal: the place after its last field.
+    private static final Map<Signal, Place> ENDS = new EnumMap<>(Signal.class);
+
+    static {
+        for (Signal signal : Signal.values()) {
+            Map<Field, Place> places = new IdentityHashMap<>();
+            Place next = new Place(0, 0);
+            for (Field field : ArrowSchemas.of(signal).getFields()) {
+                next = place(field, next, places);
+            }
+            PLACES.put(signal, places);
+            ENDS.put(signal, next);
+        }
+    }
+
+    private final Signal signal;
+    private final Map<Field, Place> places;
+    private final Message rows;
+    private final Map<Long, Message> dictionaries = new HashMap<>();
+
+    /// Where a field begins in a record batch. Its members follow it.
+    private record Place(int node, int buffer) {}
+
+    /// Finds the columns in sealed rows.
+    ///
+    /// @param sealed dictionaries and a record batch, from position to limit; borrowed
+    public static SealedColumnReader of(Signal signal, ByteBuffer sealed) throws MalformedBatchException {
+        return new SealedColumnReader(signal, SealedMessages.of(sealed));
+    }
+
+    public SealedColumnReader(Signal signal, SealedMessages messages) {
+        this.signal = signal;
+        places = requireNonNull(PLACES.get(signal));
+        rows = messages.record();
+        for (Message message : messages) {
+            if (message.kind() == SealedMessages.Kind.DICTIONARY) {
+                dictionaries.put(message.dictionaryId(), message);
+            }
+        }
+    }
+
+    private static Place place(Field field, Place here, Map<Field, Place> places) {
+        places.put(field, here);
+        Place next = new Place(here.node + 1, here.buffer + buffers(field));
+        for (Field member : field.getChildren()) {
+            next = place(member, next, places);
+        }
+        return next;
+    }
+
+    private static int buffers(Field field) {
+        return switch (field.getType()) {
+            case ArrowType.Struct _ -> 1;
+            case ArrowType.Utf8 _ -> field.getDictionary() == null ? 3 : 2;
+            default -> 2;
+        };
+    }
+
+    /// Checks that the record batch has as many columns and buffers as the schema of the signal.
+    ///
+    /// @throws IllegalArgumentException the numbers differ
+    void checkLayout() {
+        Place end = new Place(rows.batch().nodesLength(), rows.batch().buffersLength());
+        if (!end.equals(ENDS.get(signal))) {
+            throw new IllegalArgumentException("its " + end.node + " columns are not those of " + signal.schema());
+        }
+    }
+
+    /// Checks that no buffer lacks values that a column, a list or a text refers to. Arrow's reader would add zeros to
+    /// it, but [#read] returns it as it is.
+    ///
+    /// @throws IllegalArgumentException a buffer is too short
+    public void check() {
+        for (Field field : ArrowSchemas.of(signal).getFields()) {
+            check(field, rows());
+        }
+    }
+
+    private void check(Field field, int count) {
+        if (count == 0) {
+            return;
+        }
+        require(field, values(field), count);
+        int validity = place(field).buffer;
+        int content = validity + 1;
+        if (rows.bytes(validity) > 0) {
+            require(field, rows.bytes(validity), count + 7 >>> 3);
+        }
+        if (!(field.getType() instanceof ArrowType.Struct) && rows.bytes(content) == 0 && areAllNull(field)) {
+            return;
+        }
+        switch (field.getType()) {
+            case ArrowType.Struct _ -> field.getChildren().forEach(member -> check(member, count));
+            case ArrowType.Map _ -> check(field.getChildren().getFirst(), last(field, rows, content, count));
+            case ArrowType.List _ -> check(field.getChildren().getFirst(), last(field, rows, content, count));
+            case ArrowType.Utf8 _ when field.getDictionary() == null ->
+                require(field, rows.bytes(content + 1), last(field, rows, content, count));
+            case ArrowType.Utf8 _ -> {
+                require(field, rows.bytes(content), (long) count * Integer.BYTES);
+                Message dictionary = dictionaries.get(field.getDictionary().getId());
+                if (dictionary != null && dictionary.rows() > 0) {
+                    require(field, dictionary.bytes(2), last(field, dictionary, 1, texts(field)));
+                }
+            }
+            case ArrowType.Bool _ -> require(field, rows.bytes(content), count + 7 >>> 3);
+            case ArrowType.FixedSizeBinary id ->
+                require(field, rows.bytes(content), (long) count * id.getByteWidth());
+            case ArrowType.Int number ->
+                require(field, rows.bytes(content), (long) count * number.getBitWidth() / Byte.SIZE);
+            default -> require(field, rows.bytes(content), (long) count * Long.BYTES);
+        }
+    }
+
+    private boolean areAllNull(Field field) {
+        Bytes validity = new Bytes(0);
+        return readValidity(field, validity)
+                && IntStream.range(0, validity.size).allMatch(i -> validity.array[i] == 0);
+    }
+
+    /// The last of `count + 1` offsets.
+    private static int last(Field field, Message part, int buffer, int count) {
+        require(field, part.bytes(buffer), (count + 1L) * Integer.BYTES);
+        Bytes offsets = new Bytes(0);
+        part.read(buffer, offsets);
+        return LittleEndian.getInt(offsets.array, count * Integer.BYTES);
+    }
+
+    private static void require(Field field, long present, long needed) {
+        if (present < needed) {
+            throw new IllegalArgumentException(
+                    "column " + field.getName() + " has a buffer of " + present + ", expected at least " + needed);
+        }
+    }
+
+    public int rows() {
+        return Math.toIntExact(rows.rows());
+    }
+
+    /// Number of values of a field of the signal's schema, nulls included.
+    public int values(Field field) {
+        return Math.toIntExact(rows.batch().nodes(place(field).node).length());
+    }
+
+    boolean hasNulls(Field field) {
+        return rows.batch().nodes(place(field).node).nullCount() > 0;
+    }
+
+    private Place place(Field field) {
+        return requireNonNull(places.get(field), "a field of another schema");
+    }
+
+    /// Reads a bit for each value, which is 0 for a null.
+    ///
+    /// @param into is overwritten
+    /// @return whether there are such bits; if not, no value is null
+    public boolean readValidity(Field field, Bytes into) {
+        read(field, 0, into);
+        if (into.size == 0 && hasNulls(field)) {
+            // Other programs may leave the bits out if all values are null.
+            into.putZeros(values(field) + 7 >>> 3);
+        }
+        return into.size > 0;
+    }
+
+    /// Size of one of the field's buffers after decompression.
+    long bytes(Field field, int buffer) {
+        return rows.bytes(place(field).buffer + buffer);
+    }
+
+    /// Reads one of the field's buffers: 1 has the values or offsets, and 2 the texts.
+    ///
+    /// @param into is overwritten
+    public void read(Field field, int buffer, Bytes into) {
+        rows.read(place(field).buffer + buffer, into);
+    }
+
+    /// Number of texts in the dictionary of a field.
+    public int texts(Field field) {
+        return Math.toIntExact(dictionary(field).rows());
+    }
+
+    /// Size of one of the buffers of a field's dictionary after decompression; 0 if the rows have no such dictionary.
+    public long dictionaryBytes(Field field, int buffer) {
+        Message dictionary = dictionaries.get(requireNonNull(field.getDictionary()).getId());
+        return dictionary == null ? 0 : dictionary.bytes(buffer);
+    }
+
+    /// Reads one of the buffers of a field's dictionary: 1 has the offsets and 2 the texts.
+    ///
+    /// @param into is overwritten
+    public void readDictionary(Field field, int buffer, Bytes into) {
+        dictionary(field).read(buffer, into);
+    }
+
+    private Message dictionary(Field field) {
+        Message dictionary = dictionaries.get(requireNonNull(field.getDictionary()).getId());
+        if (dictionary == null) {
+            throw new IllegalArgumentException("column " + field.getName() + " has no dictionary");
+        }
+        return dictionary;
+    }
+}

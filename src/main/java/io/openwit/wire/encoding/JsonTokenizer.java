@@ -1,0 +1,553 @@
+package io.openwit.wire.encoding;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.openwit.wire.columnar.bytes.LittleEndian;
+import io.openwit.wire.columnar.bytes.Slice;
+import java.util.Arrays;
+
+/// Reads one JSON text strictly, token by token, from a borrowed array. Reused; not thread-safe.
+///
+/// Design note: this class replaces the reader of jackson-core, which converts a string to chars and then to a
+/// `String`. That takes five times the bytes of the body in addition to the body. It also caches every name. This class
+/// copies the bytes of a string once and caches nothing. Tests compare both readers over a corpus of texts.
+///
+/// Invalid UTF-8 in a string is copied as it is, and half of a surrogate pair becomes an invalid byte. The columns
+/// replace both by U+FFFD and count the row as corrected, as they do for requests in protobuf.
+///
+/// Source: RFC 8259.
+public final class JsonTokenizer {
+    /// Result of [#next] at the end of the text.
+    static final int END = -1;
+
+    private static final long ONES = 0x0101010101010101L;
+    private static final long HIGH_BITS = 0x8080808080808080L;
+    private static final long SPACES = ' ' * ONES;
+    private static final long QUOTES = '"' * ONES;
+    private static final long BACKSLASHES = '\\' * ONES;
+
+    /// Stands for half of a surrogate pair. No character in UTF-8 contains this byte.
+    private static final int INVALID_BYTE = 0xFF;
+
+    private static final byte[] HEX_DIGITS = hexDigits();
+
+    /// A sequence of tokens without white space between them, for [#take].
+    ///
+    /// @param words the tokens, eight bytes a word, padded with zeros
+    /// @param length number of bytes of the tokens
+    public record Tokens(long[] words, int length) {
+        public static Tokens of(String ascii) {
+            byte[] padded = Arrays.copyOf(ascii.getBytes(US_ASCII), ascii.length() + 7 & -8);
+            long[] words = new long[padded.length / 8];
+            Arrays.setAll(words, i -> LittleEndian.getLong(padded, 8 * i));
+            return new Tokens(words, ascii.length());
+        }
+    }
+
+    private final boolean lenient;
+
+    private byte[] bytes = {};
+    private int start;
+    private int at;
+    private int end;
+
+    /// Creates a reader of strict JSON.
+    public JsonTokenizer() {
+        this(false);
+    }
+
+    private JsonTokenizer(boolean lenient) {
+        this.lenient = lenient;
+    }
+
+    /// Creates a reader for log lines. Their strings may also contain control characters, except for the end of a line,
+    /// and bytes written as `\x22`, as nginx and Apache do.
+    public static JsonTokenizer ofLogLines() {
+        return new JsonTokenizer(true);
+    }
+
+    /// Begins a text. `json` is borrowed until the next call or [#close].
+    public void open(byte[] json, int offset, int length) {
+        bytes = json;
+        start = offset;
+        at = offset;
+        end = offset + length;
+    }
+
+    /// Releases the borrowed array.
+    public void close() {
+        bytes = new byte[0];
+        at = 0;
+        end = 0;
+    }
+
+    /// Skips white space and returns the first byte of the next token without reading it, or [#END].
+    public int next() {
+        if (at < end && bytes[at] > ' ') {
+            return bytes[at];
+        }
+        return nextBehindSpace();
+    }
+
+    private int nextBehindSpace() {
+        while (at < end) {
+            byte b = bytes[at];
+            if (b != ' ' && b != '\n' && b != '\r' && b != '\t') {
+                return b & 0xFF;
+            }
+            at++;
+        }
+        return END;
+    }
+
+    /// Reads the next token if it is `token`.
+    public boolean take(char token) {
+        if (next() == token) {
+            at++;
+            return true;
+        }
+        return false;
+    }
+
+    public void expect(char token) throws MalformedRequestException {
+        if (!take(token)) {
+            throw malformed("expected '" + token + "'");
+        }
+    }
+
+    /// Reads the opening bracket of an array or object, and the closing one if it follows at once.
+    ///
+    /// @return whether an element or member comes next
+    public boolean begins(char opening, char closing) throws MalformedRequestException {
+        expect(opening);
+        return !take(closing);
+    }
+
+    /// Reads the comma or the closing bracket after an element or member.
+    ///
+    /// @return whether another one comes next
+    public boolean continues(char closing) throws MalformedRequestException {
+        if (take(',')) {
+            return true;
+        }
+        expect(closing);
+        return false;
+    }
+
+    public void expectEnd() throws MalformedRequestException {
+        if (next() != END) {
+            throw malformed("unexpected text after the end");
+        }
+    }
+
+    /// Reads `null` if it is the next token.
+    public boolean takeNull() throws MalformedRequestException {
+        if (next() != 'n') {
+            return false;
+        }
+        literal("null");
+        return true;
+    }
+
+    public boolean bool() throws MalformedRequestException {
+        if (next() == 't') {
+            literal("true");
+            return true;
+        }
+        if (next() == 'f') {
+            literal("false");
+            return false;
+        }
+        throw malformed("expected true or false");
+    }
+
+    private void literal(String word) throws MalformedRequestException {
+        if (!takeWord(word)) {
+            throw malformed("expected " + word);
+        }
+    }
+
+    private boolean takeWord(String word) {
+        if (end - at < word.length()) {
+            return false;
+        }
+        for (int i = 0; i < word.length(); i++) {
+            if (bytes[at + i] != word.charAt(i)) {
+                return false;
+            }
+        }
+        at += word.length();
+        return true;
+    }
+
+    /// The position of the next byte to be read, for [#goTo].
+    public int position() {
+        return at;
+    }
+
+    /// Continues reading at another [#position].
+    public void goTo(int position) {
+        at = position;
+    }
+
+    /// Reads a sequence of tokens, such as a member's name and its colon, if the text continues with exactly these
+    /// bytes.
+    public boolean take(Tokens tokens) {
+        next();
+        long[] words = tokens.words;
+        int last = words.length - 1;
+        if (at > end - 8 * words.length) {
+            return false;
+        }
+        for (int i = 0; i < last; i++) {
+            if (LittleEndian.getLong(bytes, at + 8 * i) != words[i]) {
+                return false;
+            }
+        }
+        long difference = LittleEndian.getLong(bytes, at + 8 * last) ^ words[last];
+        if (difference << 8 * (8 * words.length - tokens.length) != 0) {
+            return false;
+        }
+        at += tokens.length;
+        return true;
+    }
+
+    // --- strings ---
+
+    /// Reads a string without copying it, if it has only ASCII characters and no escapes. Otherwise reads only its
+    /// opening quote; [#restOfString] reads the rest.
+    ///
+    /// @return a [Slice] of [#bytes], or -1
+    long plainString() throws MalformedRequestException {
+        expect('"');
+        int from = at;
+        int to = plainEnd(from);
+        if (to == end || bytes[to] != '"') {
+            return -1;
+        }
+        at = to + 1;
+        return Slice.of(from, to - from);
+    }
+
+    /// The borrowed array with the text.
+    public byte[] bytes() {
+        return bytes;
+    }
+
+    /// Reads a string and appends its content in UTF-8.
+    public void string(ByteSink out) throws MalformedRequestException {
+        expect('"');
+        // Copies while it scans, as long as the sink has room. Most strings are short, so a second loop would cost as
+        // much as the first.
+        byte[] target = out.array();
+        int from = at;
+        int to = out.length();
+        int last = Math.min(end - 8, from + target.length - ByteSink.SLACK_BYTES - 8 - to);
+        int i = from;
+        while (i <= last) {
+            long word = LittleEndian.getLong(bytes, i);
+            LittleEndian.putLong(target, to, word);
+            long special = special(word);
+            if (special != 0) {
+                int plain = Long.numberOfTrailingZeros(special) >>> 3;
+                i += plain;
+                to += plain;
+                break;
+            }
+            i += 8;
+            to += 8;
+        }
+        out.written(to);
+        at = i;
+        if (i < end && bytes[i] == '"') {
+            at = i + 1;
+        } else {
+            restOfString(out, Integer.MAX_VALUE);
+        }
+    }
+
+    /// Reads the rest of a string after its opening quote, with any characters and escapes.
+    void restOfString(ByteSink out, int maxBytes) throws MalformedRequestException {
+        int written = out.length();
+        int run = at;
+        while (true) {
+            at = plainEnd(at);
+            while (at < end && bytes[at] < 0) {
+                at++;
+            }
+            if (at == end) {
+                throw malformed("a string is not closed");
+            }
+            byte b = bytes[at];
+            if (b >= ' ' && b != '"' && b != '\\') {
+                continue;
+            }
+            if (lenient && b < ' ' && b != '\n') {
+                at++;
+                continue;
+            }
+            if (out.length() - written + at - run > maxBytes) {
+                throw malformed("a name has more than " + maxBytes + " bytes");
+            }
+            out.put(bytes, run, at - run);
+            if (b == '"') {
+                at++;
+                return;
+            }
+            if (b != '\\') {
+                throw malformed("a string contains a control character");
+            }
+            escape(out);
+            run = at;
+        }
+    }
+
+    /// Returns the position of the first byte from `from` on that is not a plain ASCII character: a quote, a backslash,
+    /// a control character or part of a multi-byte character. Returns the end if there is none.
+    private int plainEnd(int from) {
+        int i = from;
+        for (; i <= end - 8; i += 8) {
+            long word = LittleEndian.getLong(bytes, i);
+            long special = special(word);
+            if (special != 0) {
+                return i + (Long.numberOfTrailingZeros(special) >>> 3);
+            }
+        }
+        while (i < end && bytes[i] >= ' ' && bytes[i] != '"' && bytes[i] != '\\') {
+            i++;
+        }
+        return i;
+    }
+
+    /// The position of the next line feed from `from` on, or `end`.
+    public static int endOfLine(byte[] text, int from, int end) {
+        int i = from;
+        for (; i <= end - 8; i += 8) {
+            long others = LittleEndian.getLong(text, i) ^ '\n' * ONES;
+            long feeds = others - ONES & ~others & HIGH_BITS;
+            if (feeds != 0) {
+                return i + (Long.numberOfTrailingZeros(feeds) >>> 3);
+            }
+        }
+        while (i < end && text[i] != '\n') {
+            i++;
+        }
+        return i;
+    }
+
+    /// Marks the bytes of a word that are not plain characters by their highest bit. Only the lowest mark is exact: a
+    /// borrow can set further marks above it.
+    ///
+    /// Source: Hacker's Delight, "Find First 0-Byte".
+    private static long special(long word) {
+        long quotes = word ^ QUOTES;
+        long backslashes = word ^ BACKSLASHES;
+        return (quotes - ONES & ~quotes | backslashes - ONES & ~backslashes | word - SPACES & ~word | word) & HIGH_BITS;
+    }
+
+    private void escape(ByteSink out) throws MalformedRequestException {
+        if (at + 1 >= end) {
+            throw malformed("a string is not closed");
+        }
+        int letter = bytes[at + 1];
+        at += 2;
+        switch (letter) {
+            case '"', '\\', '/' -> out.put(letter);
+            case 'b' -> out.put('\b');
+            case 'f' -> out.put('\f');
+            case 'n' -> out.put('\n');
+            case 'r' -> out.put('\r');
+            case 't' -> out.put('\t');
+            case 'u' -> codePoint(out);
+            default -> {
+                if (!lenient || letter != 'x') {
+                    throw malformed("a string contains an unknown escape");
+                }
+                out.put(hexNumber(2));
+            }
+        }
+    }
+
+    private void codePoint(ByteSink out) throws MalformedRequestException {
+        int c = hexNumber(4);
+        if (c < 0x80) {
+            out.put(c);
+        } else if (c < 0x800) {
+            out.put(0xC0 | c >> 6);
+            out.put(0x80 | c & 0x3F);
+        } else if (!Character.isSurrogate((char) c)) {
+            out.put(0xE0 | c >> 12);
+            out.put(0x80 | c >> 6 & 0x3F);
+            out.put(0x80 | c & 0x3F);
+        } else {
+            int low = Character.isHighSurrogate((char) c) ? lowSurrogate() : -1;
+            if (low < 0) {
+                out.put(INVALID_BYTE);
+                return;
+            }
+            int point = Character.toCodePoint((char) c, (char) low);
+            out.put(0xF0 | point >> 18);
+            out.put(0x80 | point >> 12 & 0x3F);
+            out.put(0x80 | point >> 6 & 0x3F);
+            out.put(0x80 | point & 0x3F);
+        }
+    }
+
+    /// Reads the escape of a low surrogate. Returns -1, and reads nothing, if something else comes next.
+    private int lowSurrogate() throws MalformedRequestException {
+        int from = at;
+        if (at + 1 < end && bytes[at] == '\\' && bytes[at + 1] == 'u') {
+            at += 2;
+            int low = hexNumber(4);
+            if (Character.isLowSurrogate((char) low)) {
+                return low;
+            }
+            at = from;
+        }
+        return -1;
+    }
+
+    private int hexNumber(int digits) throws MalformedRequestException {
+        int value = 0;
+        for (int i = 0; i < digits; i++) {
+            int digit = at < end ? hexDigit(bytes[at]) : -1;
+            if (digit < 0) {
+                throw malformed("a string contains an escape without its hex digits");
+            }
+            value = value << 4 | digit;
+            at++;
+        }
+        return value;
+    }
+
+    /// The value of a hex digit in either case, 0 to 15, or -1.
+    public static int hexDigit(byte b) {
+        return HEX_DIGITS[b & 0xFF];
+    }
+
+    private static byte[] hexDigits() {
+        byte[] digits = new byte[256];
+        for (int i = 0; i < digits.length; i++) {
+            digits[i] = (byte) (i < 128 ? Character.digit(i, 16) : -1);
+        }
+        return digits;
+    }
+
+    // --- numbers ---
+
+    /// Reads an integer of 64 bits, written bare or as a string.
+    ///
+    /// @param scratch holds the content of a string temporarily
+    /// @throws MalformedRequestException the next token is not a number, has a fraction, or does not fit
+    public long integer(boolean signed, ByteSink scratch) throws MalformedRequestException {
+        try {
+            if (next() == '"') {
+                int to = JsonNumber.end(bytes, at + 1, end);
+                if (to >= 0 && to < end && bytes[to] == '"') {
+                    long value = JsonNumber.integer(bytes, at + 1, to, signed);
+                    at = to + 1;
+                    return value;
+                }
+            } else {
+                int from = at;
+                skipNumber();
+                return JsonNumber.integer(bytes, from, at, signed);
+            }
+            int from = numberInString(scratch);
+            long value = JsonNumber.integer(scratch.array(), from, scratch.length(), signed);
+            scratch.truncate(from);
+            return value;
+        } catch (ArithmeticException e) {
+            throw malformed(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /// Reads a number, written bare or as a string. The strings `NaN`, `Infinity` and `-Infinity` are numbers too.
+    ///
+    /// @param scratch holds the content of a string temporarily
+    /// @throws MalformedRequestException the next token is not a number, or is beyond the largest double
+    public double number(ByteSink scratch) throws MalformedRequestException {
+        try {
+            if (next() != '"') {
+                int from = at;
+                skipNumber();
+                return JsonNumber.decimal(bytes, from, at);
+            }
+            // A number in a string may contain escapes, so the string is copied. This is rare: usually only integers
+            // are written as strings.
+            if (takeWord("\"NaN\"")) {
+                return Double.NaN;
+            }
+            if (takeWord("\"Infinity\"")) {
+                return Double.POSITIVE_INFINITY;
+            }
+            if (takeWord("\"-Infinity\"")) {
+                return Double.NEGATIVE_INFINITY;
+            }
+            int from = numberInString(scratch);
+            double value = JsonNumber.decimal(scratch.array(), from, scratch.length());
+            scratch.truncate(from);
+            return value;
+        } catch (ArithmeticException e) {
+            throw malformed(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /// Reads `NaN`, `Infinity` or `-Infinity`, which are not JSON but what Python's `json` writes.
+    ///
+    /// @return 0 if another token comes next; nothing has been read then
+    public double nonFinite() {
+        next();
+        return takeWord("NaN") ? Double.NaN
+                : takeWord("Infinity") ? Double.POSITIVE_INFINITY
+                        : takeWord("-Infinity") ? Double.NEGATIVE_INFINITY
+                                : 0;
+    }
+
+    /// Reads a bare number, and returns it as it is written.
+    public String numberText() throws MalformedRequestException {
+        next();
+        int from = at;
+        skipNumber();
+        return new String(bytes, from, at - from, US_ASCII);
+    }
+
+    /// Whether the next token is a bare number without a fraction and without an exponent.
+    public boolean wholeNext() {
+        next();
+        int i = at;
+        while (i < end && (bytes[i] == '-' || bytes[i] >= '0' && bytes[i] <= '9')) {
+            i++;
+        }
+        return i > at && (i == end || bytes[i] != '.' && bytes[i] != 'e' && bytes[i] != 'E');
+    }
+
+    /// Skips a bare number.
+    void skipNumber() throws MalformedRequestException {
+        int numberEnd = JsonNumber.end(bytes, at, end);
+        if (numberEnd < 0) {
+            if (nonFinite() != 0) {
+                throw malformed("NaN and infinities must be written as strings");
+            }
+            throw malformed("expected a number of at most " + JsonNumber.MAX_BYTES + " characters");
+        }
+        at = numberEnd;
+    }
+
+    /// Reads a string that contains only a number.
+    ///
+    /// @return where the number begins in `scratch`; it ends at the end of `scratch`
+    private int numberInString(ByteSink scratch) throws MalformedRequestException {
+        int from = scratch.length();
+        string(scratch);
+        if (JsonNumber.end(scratch.array(), from, scratch.length()) != scratch.length()) {
+            throw malformed("a string is not a number of at most " + JsonNumber.MAX_BYTES + " characters");
+        }
+        return from;
+    }
+
+    /// Creates an exception that names the current position.
+    public MalformedRequestException malformed(String what) {
+        return new MalformedRequestException("malformed JSON at byte " + (at - start) + ": " + what);
+    }
+}

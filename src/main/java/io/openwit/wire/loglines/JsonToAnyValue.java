@@ -1,0 +1,152 @@
+package io.openwit.wire.loglines;
+
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.JsonTokenizer;
+import io.openwit.wire.encoding.LargeRequestException;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpTags.ArrayTag;
+import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
+import io.openwit.wire.encoding.OtlpTags.KvlistTag;
+import io.openwit.wire.encoding.OtlpTags.ValueTag;
+import io.openwit.wire.otlp.json.JsonTranscoder;
+
+/// Converts any JSON value to an AnyValue of OTLP without loss. It also reads `NaN`, `Infinity` and `-Infinity`, which
+/// Python writes. Not thread-safe.
+public final class JsonToAnyValue {
+    private final JsonTokenizer json;
+    private boolean bytesAreText;
+
+    /// @param json the text to read; its owner opens and closes it
+    public JsonToAnyValue(JsonTokenizer json) {
+        this.json = json;
+    }
+
+    /// Sets whether an array of numbers up to 255 is a text. journald writes a text so if it has control characters or
+    /// invalid UTF-8. Source: systemd, "Journal JSON Format".
+    void bytesAreText(boolean areText) {
+        bytesAreText = areText;
+    }
+
+    /// Reads a value and writes it as the content of an AnyValue.
+    public void write(ByteSink out) throws MalformedRequestException {
+        value(out, 1);
+    }
+
+    /// Skips a value.
+    ///
+    /// @param scratch holds the value temporarily
+    public void skip(ByteSink scratch) throws MalformedRequestException {
+        int from = scratch.length();
+        write(scratch);
+        scratch.truncate(from);
+    }
+
+    /// Reads an object and writes its members as GeneratedAttributes.
+    ///
+    /// @param tag the tag to write before each KeyValue
+    void writeEntries(int tag, ByteSink out) throws MalformedRequestException {
+        entries(tag, out, 1);
+    }
+
+    private void value(ByteSink out, int depth) throws MalformedRequestException {
+        if (depth > JsonTranscoder.MAX_DEPTH) {
+            throw json.malformed("a value is nested deeper than " + JsonTranscoder.MAX_DEPTH);
+        }
+        if (bytesAreText && takeBytes(out)) {
+            return;
+        }
+        switch (json.next()) {
+            case '"' -> {
+                int start = out.openShort(ValueTag.STRING_VALUE);
+                json.string(out);
+                out.closeShort(start);
+            }
+            case '{' -> {
+                int start = out.openMessage(ValueTag.KVLIST_VALUE);
+                entries(KvlistTag.VALUES, out, depth + 1);
+                out.closeMessage(start);
+            }
+            case '[' -> {
+                int start = out.openMessage(ValueTag.ARRAY_VALUE);
+                elements(out, depth + 1);
+                out.closeMessage(start);
+            }
+            case 't', 'f' -> {
+                out.putTag(ValueTag.BOOL_VALUE);
+                out.put(json.bool() ? 1 : 0);
+            }
+            case 'n' -> {
+                if (!json.takeNull()) {
+                    throw json.malformed("expected a value");
+                }
+            }
+            default -> number(out);
+        }
+    }
+
+    /// Reads an array of bytes and writes it as a text. Returns false, and reads nothing, if another value comes next.
+    private boolean takeBytes(ByteSink out) throws MalformedRequestException {
+        int at = json.position();
+        int before = out.length();
+        int start = out.openShort(ValueTag.STRING_VALUE);
+        boolean goesOn = json.take('[');
+        while (goesOn && json.next() >= '0' && json.next() <= '9') {
+            double number = json.number(out);
+            if (number != ((int) number & 0xFF)) {
+                break;
+            }
+            out.put((int) number);
+            if (json.take(']')) {
+                out.closeShort(start);
+                return true;
+            }
+            goesOn = json.take(',');
+        }
+        json.goTo(at);
+        out.truncate(before);
+        return false;
+    }
+
+    /// Converts an integer that fits in 64 bits to an int, and any other number to a double.
+    private void number(ByteSink out) throws MalformedRequestException {
+        if (json.wholeNext()) {
+            int at = json.position();
+            try {
+                long number = json.integer(true, out);
+                out.putTag(ValueTag.INT_VALUE);
+                out.putVarint(number);
+                return;
+            } catch (LargeRequestException e) {
+                throw e;
+            } catch (MalformedRequestException e) {
+                json.goTo(at); // does not fit in 64 bits
+            }
+        }
+        double special = json.nonFinite();
+        double number = special != 0 ? special : json.number(out);
+        out.putTag(ValueTag.DOUBLE_VALUE);
+        out.putFixed64(Double.doubleToRawLongBits(number));
+    }
+
+    private void elements(ByteSink out, int depth) throws MalformedRequestException {
+        for (boolean more = json.begins('[', ']'); more; more = json.continues(']')) {
+            int start = out.openMessage(ArrayTag.VALUES);
+            value(out, depth);
+            out.closeMessage(start);
+        }
+    }
+
+    private void entries(int tag, ByteSink out, int depth) throws MalformedRequestException {
+        for (boolean more = json.begins('{', '}'); more; more = json.continues('}')) {
+            int entry = out.openMessage(tag);
+            int key = out.openShort(KeyValueTag.KEY);
+            json.string(out);
+            out.closeShort(key);
+            json.expect(':');
+            int value = out.openMessage(KeyValueTag.VALUE);
+            value(out, depth);
+            out.closeMessage(value);
+            out.closeMessage(entry);
+        }
+    }
+}

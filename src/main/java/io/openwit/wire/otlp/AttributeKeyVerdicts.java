@@ -1,0 +1,193 @@
+package io.openwit.wire.otlp;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.otlp.answer.RejectReason;
+import io.openwit.wire.rules.AttributeKeyRule;
+import io.openwit.wire.rules.AttributeKeyRules;
+import io.openwit.wire.rules.AttributeTypeNames;
+import io.openwit.wire.rules.RowSchema;
+import io.openwit.wire.rules.RowSchema.Declared;
+import io.openwit.wire.rules.RowSchema.Type;
+import io.openwit.wire.rules.RowSchema.Unknown;
+import io.openwit.wire.rules.SeenKeys;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// What the operator's rules say of the keys in one attribute list of a row. It is computed once for all rows with
+/// these keys. Not thread-safe.
+///
+/// All arrays are in the order received.
+final class AttributeKeyVerdicts {
+    /// Longest part of a key in a message.
+    private static final int MAX_SHOWN = 100;
+
+    private final AttributeKeyRules rules;
+    private final SeenKeys seen;
+    private final AttributeKeyCounter keyCounter;
+    private final String[] keys;
+
+    /// Null for a key that is not declared.
+    private final @Nullable Declared[] declared;
+
+    /// The type letter that the values must have, or be converted to; 0 if any type fits.
+    private final byte[] expected;
+
+    /// The only texts that are allowed, each followed by [Bytes#SLACK] bytes; empty if all are.
+    private final byte[][][] allowed;
+
+    /// Why no row with these keys fits, whatever its values; null if some fit.
+    private final @Nullable RejectReason fault;
+
+    /// The message for [#fault].
+    private final String faultText;
+
+    /// Whether all rows with the types in [#keyCounter] fit.
+    private boolean allFit;
+
+    AttributeKeyVerdicts(AttributeKeyList list, AttributeKeyRules rules, SeenKeys seen) {
+        this.rules = rules;
+        this.seen = seen;
+        int count = list.count();
+        keys = list.texts();
+        declared = new @Nullable Declared[count];
+        expected = new byte[count];
+        allowed = new byte[count][][];
+        RowSchema schema = rules.schema();
+        for (int i = 0; i < count; i++) {
+            Declared declaration = schema == null ? null : schema.attributes().get(keys[i]);
+            declared[i] = declaration;
+            expected[i] = declaration == null ? 0 : AttributeKeyRule.letter(declaration);
+            allowed[i] = declaration == null ? new byte[0][] : texts(declaration);
+        }
+        keyCounter = new AttributeKeyCounter(keys, seen);
+        String missing = schema == null ? "" : missing(schema);
+        String unknown = schema == null ? "" : unknown(schema);
+        fault = !missing.isEmpty()
+                ? RejectReason.ATTRIBUTE_MISSING
+                : !unknown.isEmpty() ? RejectReason.ATTRIBUTE_UNKNOWN : null;
+        faultText = !missing.isEmpty() ? missing : unknown;
+        checkTypes();
+    }
+
+    /// The allowed values as they are stored.
+    private static byte[][] texts(Declared declaration) {
+        return declaration.values().stream()
+                .map(value -> declaration.type() == Type.DOUBLE ? doubleText(value) : value)
+                .map(value -> value.getBytes(UTF_8))
+                .map(text -> Arrays.copyOf(text, text.length + Bytes.SLACK))
+                .toArray(byte[][]::new);
+    }
+
+    private static String doubleText(String value) {
+        try {
+            return Double.toString(Double.parseDouble(value));
+        } catch (NumberFormatException _) {
+            return value; // it is not the text of any double, so it allows nothing
+        }
+    }
+
+    private String missing(RowSchema schema) {
+        List<String> present = List.of(keys);
+        return schema.attributes().entrySet().stream()
+                .filter(entry -> entry.getValue().required() && !present.contains(entry.getKey()))
+                .sorted(Map.Entry.comparingByKey())
+                .findFirst()
+                .map(entry -> "attribute " + shown(entry.getKey()) + ": expected "
+                        + AttributeTypeNames.of(AttributeKeyRule.letter(entry.getValue())) + ", found none")
+                .orElse("");
+    }
+
+    private String unknown(RowSchema schema) {
+        for (int i = 0; i < keys.length && schema.unknown() == Unknown.REJECT; i++) {
+            if (declared[i] == null && !keys[i].isEmpty()) {
+                return "attribute " + shown(keys[i]) + ": not declared in the schema";
+            }
+        }
+        return "";
+    }
+
+    /// A key in a message: without control characters, and not longer than [#MAX_SHOWN].
+    private static String shown(String key) {
+        String start = key.length() > MAX_SHOWN ? key.substring(0, MAX_SHOWN) + "…" : key;
+        return start.replaceAll("\\p{Cntrl}", "?");
+    }
+
+    /// Whether these checks were made for the same rules and counters.
+    boolean areFor(AttributeKeyRules currentRules, SeenKeys currentSeen) {
+        return rules == currentRules && seen == currentSeen;
+    }
+
+    int count() {
+        return keys.length;
+    }
+
+    AttributeKeyCounter keyCounter() {
+        return keyCounter;
+    }
+
+    @Nullable
+    RejectReason fault() {
+        return fault;
+    }
+
+    String faultText() {
+        return faultText;
+    }
+
+    /// Whether all rows with the types in [#keyCounter] fit, so that their values need not be checked.
+    boolean allFit() {
+        return allFit;
+    }
+
+    /// Computes [#allFit]. Call it when the types in [#keyCounter] have changed.
+    void checkTypes() {
+        allFit = fault == null;
+        for (int i = 0; i < keys.length; i++) {
+            allFit &= fits(i, keyCounter.letter(i));
+        }
+    }
+
+    /// Whether all values of a type fit the `i`th key.
+    boolean fits(int i, byte letter) {
+        Declared declaration = declared[i];
+        if (declaration != null) {
+            return letter == expected[i] && allowed[i].length == 0 || letter == 'n' && !declaration.required();
+        }
+        return !rules.rejectsConflicts() || letter == 'n' || keyCounter.firstType(i, letter) == letter;
+    }
+
+    /// The type letter that the `i`th value must have, or be converted to; 0 if the key is not declared.
+    byte expected(int i) {
+        return expected[i];
+    }
+
+    /// Whether the values of the `i`th key are stored as hashes.
+    boolean isHashed(int i) {
+        return !rules.isPlain() && rules.of(keys[i]).isHashed();
+    }
+
+    /// The only texts that are allowed for the `i`th key, each followed by [Bytes#SLACK] bytes; empty if all are.
+    byte[][] allowed(int i) {
+        return allowed[i];
+    }
+
+    /// Says what was expected of the `i`th key and what was found. The value itself does not appear, because it may be
+    /// one that must not be stored.
+    String message(int i, RejectReason reason, byte found) {
+        Declared declaration = declared[i];
+        String expectation =
+                switch (reason) {
+                    case ATTRIBUTE_VALUE -> "one of "
+                            + shown(String.join(", ", declaration == null ? List.of() : declaration.values()));
+                    case TYPE_CONFLICT -> AttributeTypeNames.of(keyCounter.firstType(i, found)) + " as before";
+                    default -> AttributeTypeNames.of(expected[i]);
+                };
+        String another = reason == RejectReason.ATTRIBUTE_VALUE ? "another " : "";
+        return "attribute " + shown(keys[i]) + ": expected " + expectation + ", found " + another
+                + AttributeTypeNames.of(found);
+    }
+}

@@ -1,0 +1,203 @@
+package io.openwit.wire.otlp;
+
+import io.openwit.base.model.FingerprintKey;
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpMessageSchemas;
+import io.openwit.wire.encoding.OtlpMessageSchemas.Field;
+import io.openwit.wire.encoding.OtlpMessageSchemas.MessageType;
+import io.openwit.wire.encoding.OtlpTags.StatusTag;
+import io.openwit.wire.encoding.ProtobufReader;
+import io.openwit.wire.redact.SecretKeyHint;
+import io.openwit.wire.rules.AttributeKeyRule;
+import io.openwit.wire.rules.AttributeKeyRules;
+import io.openwit.wire.rules.ReaderLimits;
+import io.openwit.wire.rules.RedactedJson;
+import io.openwit.wire.rules.RowRules;
+import io.openwit.wire.rules.SecretKeyRules;
+import io.openwit.wire.rules.SecretKeyRules.Verdict;
+import java.io.ByteArrayOutputStream;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Copies parts of a request without the values that the operator's rules keep out of storage: it leaves out
+/// dropped attributes, and replaces hashed values by their hash. Everything else stays as received. Not thread-safe.
+final class RedactingRequestCopier {
+    /// Reads values as the reader of the request did. Its fingerprints are not used.
+    private final RequestReaderState row;
+
+    private final RedactingValueCopier values;
+    private final AttributeKeySorter keys = new AttributeKeySorter(64);
+
+    /// @param limits of the reader, because they determine the text that is hashed
+    RedactingRequestCopier(ReaderLimits limits) {
+        row = new RequestReaderState(limits, new FingerprintKey(0, 1));
+        values = new RedactingValueCopier(row);
+    }
+
+    /// The wire from which the parts are copied.
+    ProtobufReader protobuf() {
+        return row.protobuf;
+    }
+
+    void rules(RowRules next, boolean keepsHashes) {
+        row.rules(next);
+        row.hashedValues.hashes.keepHashes(keepsHashes);
+    }
+
+    /// Whether the copy differs from the request.
+    boolean isNeeded() {
+        return row.rules.ofRows().removesValues();
+    }
+
+    /// Copies a field with a row. The schema applies only to the attributes of the row itself.
+    void row(MessageType type, int from, int end, ByteSink out) throws MalformedRequestException {
+        field(type, from, end, row.rules.ofRows(), out);
+    }
+
+    /// Copies a field of a resource, scope or metric.
+    ///
+    /// @param type type of the message that contains the field
+    /// @param from where the field begins
+    /// @param end where it ends
+    void field(MessageType type, int from, int end, ByteSink out) throws MalformedRequestException {
+        field(type, from, end, row.rules.ofOthers(), out);
+    }
+
+    /// Copies a line that is not valid JSON. The secrets are removed as far as their keys can be recognised.
+    void line(byte[] text, long line, int maxBytes, ByteArrayOutputStream out) {
+        SecretKeyRules secrets = row.rules.secrets();
+        Bytes rest = !secrets.searchesRejectedInput()
+                ? null
+                : RedactedJson.ofRejected(
+                        secrets, row.hashedValues.hashes, text, Slice.at(line), Slice.end(line), maxBytes);
+        row.redactor.clear();
+        Bytes redacted = row.redacted(text, line, rest, SecretKeyHint.NONE, maxBytes);
+        if (redacted == null) {
+            out.write(text, Slice.at(line), Slice.length(line));
+        } else {
+            out.write(redacted.array(), 0, redacted.size());
+        }
+    }
+
+    /// @param inside rules for the attributes directly inside the field
+    private void field(MessageType type, int from, int end, AttributeKeyRules inside, ByteSink out)
+            throws MalformedRequestException {
+        ProtobufReader protobuf = row.protobuf;
+        long head = protobuf.head(from, end);
+        int tag = ProtobufReader.tag(head);
+        MessageType message = isNeeded() ? messageOf(type, tag) : null;
+        Verdict ofBody = row.rules.secrets().insideBody();
+        if (type == OtlpMessageSchemas.STATUS && tag == StatusTag.MESSAGE && row.rules.secrets().reachesIntoValues()) {
+            values.text(tag, protobuf.slice(ProtobufReader.behind(head), end), SecretKeyRules.KEPT, out);
+            return;
+        }
+        if (row.redactor.isOn() && message == null && (tag & 7) == 2) {
+            name(type, tag, protobuf.slice(ProtobufReader.behind(head), end), out);
+            return;
+        }
+        if (message == null || (message == OtlpMessageSchemas.ANY_VALUE && ofBody == null)) {
+            out.put(protobuf.bytes(), from, end - from);
+            return;
+        }
+        long content = protobuf.slice(ProtobufReader.behind(head), end);
+        if (message == OtlpMessageSchemas.KEY_VALUE) {
+            attribute(tag, from, end, content, verdicts(List.of(content), row.rules.ofOthers())[0], out);
+        } else if (message == OtlpMessageSchemas.ANY_VALUE && ofBody != null) {
+            row.values.open(content, 1);
+            values.value(tag, ofBody, 1, out);
+        } else {
+            int start = out.openMessage(tag);
+            message(message, content, inside, out);
+            out.closeMessage(start);
+        }
+    }
+
+    /// Copies a field that has a length and is not a message. An unknown one is left out, as it may be a text.
+    private void name(MessageType type, int tag, long content, ByteSink out) throws MalformedRequestException {
+        Field field = type.field(tag >>> 3);
+        if (field != null) {
+            SecretKeyHint hint = field.kind() == OtlpMessageSchemas.Kind.STRING ? SecretKeyHint.of(field.name())
+                    : SecretKeyHint.EXCEPTED;
+            values.put(tag, content, row.redactor.of(row.protobuf.bytes(), content, hint, ByteSink.MAX_BYTES), out);
+        }
+    }
+
+    private static @Nullable MessageType messageOf(MessageType type, int tag) {
+        Field field = type.field(tag >>> 3);
+        return field == null || (tag & 7) != 2 ? null : field.message();
+    }
+
+    private void message(MessageType type, long content, AttributeKeyRules rules, ByteSink out)
+            throws MalformedRequestException {
+        ProtobufReader protobuf = row.protobuf;
+        int end = Slice.end(content);
+        List<Long> entries = new ArrayList<>();
+        for (int at = Slice.at(content); at < end; at = protobuf.skip(protobuf.head(at, end), end)) {
+            long head = protobuf.head(at, end);
+            if (messageOf(type, ProtobufReader.tag(head)) == OtlpMessageSchemas.KEY_VALUE) {
+                entries.add(protobuf.slice(ProtobufReader.behind(head), end));
+            }
+        }
+        Verdict[] verdicts = verdicts(entries, rules);
+        int entry = 0;
+        int at = Slice.at(content);
+        while (at < end) {
+            long head = protobuf.head(at, end);
+            int next = protobuf.skip(head, end);
+            if (messageOf(type, ProtobufReader.tag(head)) == OtlpMessageSchemas.KEY_VALUE) {
+                attribute(ProtobufReader.tag(head), at, next, entries.get(entry), verdicts[entry], out);
+                entry++;
+            } else {
+                field(type, at, next, row.rules.ofOthers(), out);
+            }
+            at = next;
+        }
+    }
+
+    /// Checks the attributes of a list together, because a rule can name the number that a repeated key gets.
+    private Verdict[] verdicts(List<Long> entries, AttributeKeyRules rules) throws MalformedRequestException {
+        keys.clear();
+        SecretKeyHint ofNames = SecretKeyHint.NONE;
+        for (long entry : entries) {
+            row.values.openEntry(entry, 1);
+            keys.add(row.values.key);
+            ofNames = ofNames.or(row.secretMasker.hintOfOpenEntry());
+        }
+        byte[] bytes = row.protobuf.bytes();
+        boolean repeats = keys.sort(bytes);
+        StoredKeyNames names =
+                StoredKeyNames.of(keys, bytes, repeats, new BitSet(), entries.size(), rules, (_, _) -> false);
+        Verdict[] verdicts = new Verdict[entries.size()];
+        for (int place = 0; place < verdicts.length; place++) {
+            String key = StoredKeyNames.text(bytes, keys.key(keys.at(place)));
+            Verdict verdict = key.isEmpty()
+                    ? new Verdict(rules.of(key).isDropped(), rules.of(key).isHashed(), List.of())
+                    : new Verdict(
+                            names.entry(place) == AttributeKeyList.LEFT_OUT,
+                            AttributeKeyRule.isHashed(names.target(place)),
+                            rules.secrets().of(key).paths(),
+                            rules.secrets().of(key).hint());
+            verdicts[keys.at(place)] = row.secretMasker.ofEntry(verdict, keys.key(keys.at(place)), ofNames);
+        }
+        return verdicts;
+    }
+
+    /// Copies a KeyValue, unless it is dropped.
+    private void attribute(int tag, int from, int end, long entry, Verdict verdict, ByteSink out)
+            throws MalformedRequestException {
+        if (verdict.isDropped()) {
+            return;
+        }
+        if (verdict.isHashed() || row.rules.secrets().reachesIntoValues()) {
+            row.values.openEntry(entry, 1);
+            values.entry(tag, verdict, 1, out);
+        } else {
+            out.put(row.protobuf.bytes(), from, end - from);
+        }
+    }
+}

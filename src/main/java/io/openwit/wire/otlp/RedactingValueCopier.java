@@ -1,0 +1,133 @@
+package io.openwit.wire.otlp;
+
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpTags.ArrayTag;
+import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
+import io.openwit.wire.encoding.OtlpTags.KvlistTag;
+import io.openwit.wire.encoding.OtlpTags.ValueTag;
+import io.openwit.wire.encoding.ProtobufReader;
+import io.openwit.wire.redact.SecretKeyHint;
+import io.openwit.wire.rules.SecretKeyRules.Verdict;
+import io.openwit.wire.rules.TextHashes;
+import org.jspecify.annotations.Nullable;
+
+/// Copies AnyValues in protobuf without the secrets in them, for [RedactingRequestCopier]. Not thread-safe.
+final class RedactingValueCopier {
+    private final RequestReaderState row;
+    private final ProtobufReader protobuf;
+    private final AnyValues values;
+    private final Bytes texts = new Bytes(256);
+
+    RedactingValueCopier(RequestReaderState row) {
+        this.row = row;
+        protobuf = row.protobuf;
+        values = row.values;
+    }
+
+    /// Writes the KeyValue that [AnyValues#openEntry] has opened.
+    ///
+    /// @param verdict on its key; it is not dropped
+    void entry(int tag, Verdict verdict, int depth, ByteSink out) throws MalformedRequestException {
+        int start = out.openShort(tag);
+        SecretKeyHint ofKey =
+                depth == 1 || verdict.hint() == SecretKeyHint.EXCEPTED ? SecretKeyHint.EXCEPTED : SecretKeyHint.NONE;
+        put(KeyValueTag.KEY, values.key, row.redactor.of(protobuf.bytes(), values.key, ofKey, ByteSink.MAX_BYTES), out);
+        if (verdict.isHashed() && values.letter != 'n') {
+            hash(out);
+        } else {
+            value(KeyValueTag.VALUE, verdict, depth, out);
+        }
+        out.closeShort(start);
+    }
+
+    private void hash(ByteSink out) throws MalformedRequestException {
+        byte letter = values.letter;
+        long content =
+                AnyValues.isNested(letter) ? values.rendered(letter, values.content, texts, null) : values.content;
+        byte[] hash = row.hashedValues.of(letter, content, texts);
+        texts.truncate(0);
+        int start = out.openShort(KeyValueTag.VALUE);
+        out.putField(ValueTag.STRING_VALUE, hash, Slice.of(0, TextHashes.LENGTH));
+        out.closeShort(start);
+    }
+
+    /// Writes the AnyValue that [AnyValues#open] has opened.
+    void value(int tag, Verdict owner, int depth, ByteSink out) throws MalformedRequestException {
+        long content = values.content;
+        int start = out.openShort(tag);
+        Bytes masked = values.letter == 's' ? null : row.secretMasker.masked(values.letter, content, owner);
+        if (masked != null) {
+            put(ValueTag.STRING_VALUE, content, masked, out);
+            out.closeShort(start);
+            return;
+        }
+        switch (values.letter) {
+            case 's' -> text(ValueTag.STRING_VALUE, content, owner, out);
+            case 'x' -> out.putField(ValueTag.BYTES_VALUE, protobuf.bytes(), content);
+            case 'a' -> elements(content, owner, depth + 1, out);
+            case 'k' -> entries(content, owner, depth + 1, out);
+            case 'b', 'i' -> {
+                out.putTag(values.letter == 'b' ? ValueTag.BOOL_VALUE : ValueTag.INT_VALUE);
+                out.putVarint(content);
+            }
+            case 'd' -> {
+                out.putTag(ValueTag.DOUBLE_VALUE);
+                out.putFixed64(content);
+            }
+            default -> {
+            }
+        }
+        out.closeShort(start);
+    }
+
+    /// Writes a field with a string.
+    void text(int tag, long content, Verdict owner, ByteSink out) throws MalformedRequestException {
+        put(tag, content, row.redacted(content, owner, ByteSink.MAX_BYTES), out);
+    }
+
+    /// Writes a field with its redacted content, if there is one.
+    void put(int tag, long content, @Nullable Bytes redacted, ByteSink out) throws MalformedRequestException {
+        row.redactor.checkGrowth();
+        if (redacted == null) {
+            out.putField(tag, protobuf.bytes(), content);
+        } else {
+            out.putField(tag, redacted.array(), Slice.of(0, redacted.size()));
+        }
+    }
+
+    private void elements(long array, Verdict owner, int depth, ByteSink out) throws MalformedRequestException {
+        int start = out.openShort(ValueTag.ARRAY_VALUE);
+        long previous = 0;
+        int count = 0;
+        for (long element = protobuf.first(ArrayTag.VALUES, array), next; element != 0; element = next) {
+            next = protobuf.after(element, ArrayTag.VALUES, array);
+            boolean isPair = ++count == 2 && next == 0;
+            Verdict verdict = row.secretMasker.ofElement(owner, previous, isPair);
+            values.open(element, depth);
+            previous = values.letter == 's' ? values.content : 0;
+            value(ArrayTag.VALUES, verdict, depth, out);
+        }
+        out.closeShort(start);
+    }
+
+    private void entries(long kvlist, Verdict owner, int depth, ByteSink out) throws MalformedRequestException {
+        int tag = KvlistTag.VALUES;
+        SecretKeyHint ofNames = SecretKeyHint.NONE;
+        for (long entry = protobuf.first(tag, kvlist); entry != 0; entry = protobuf.after(entry, tag, kvlist)) {
+            values.openEntry(entry, depth);
+            ofNames = ofNames.or(row.secretMasker.hintOfOpenEntry());
+        }
+        int start = out.openShort(ValueTag.KVLIST_VALUE);
+        for (long entry = protobuf.first(tag, kvlist); entry != 0; entry = protobuf.after(entry, tag, kvlist)) {
+            values.openEntry(entry, depth);
+            Verdict verdict = values.ofMember(owner, values.key, ofNames);
+            if (!verdict.isDropped()) {
+                entry(tag, verdict, depth, out);
+            }
+        }
+        out.closeShort(start);
+    }
+}

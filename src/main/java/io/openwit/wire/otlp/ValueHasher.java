@@ -1,0 +1,39 @@
+package io.openwit.wire.otlp;
+
+import io.openwit.wire.columnar.bytes.Bytes;
+import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.rules.TextHashes;
+import java.util.Arrays;
+
+/// Replaces the values of a request by the hashes of their texts. Not thread-safe.
+final class ValueHasher {
+    final TextHashes hashes = new TextHashes();
+
+    private final RequestReaderState row;
+
+    ValueHasher(RequestReaderState row) {
+        this.row = row;
+    }
+
+    /// Whether a value is a hash that is kept.
+    boolean isKept(byte letter, long content) {
+        return letter == 's' && hashes.isKept(row.protobuf.bytes(), content);
+    }
+
+    /// Returns the hash of a value's text, as it would be stored without the rule.
+    ///
+    /// @param letter with `content`: the value, as in [AttributeValues]; it is not unset
+    /// @param texts holds the JSON of nested values; also used as scratch space
+    /// @return [TextHashes#LENGTH] digits, followed by [Bytes#SLACK] bytes; must not be changed
+    byte[] of(byte letter, long content, Bytes texts) {
+        if (isKept(letter, content)) {
+            int at = Slice.at(content);
+            return Arrays.copyOfRange(row.protobuf.bytes(), at, at + TextHashes.LENGTH + Bytes.SLACK);
+        }
+        if (letter == 's') {
+            return hashes.of(row.protobuf.bytes(), Slice.at(content), row.kept(letter, content));
+        }
+        long text = row.storedText(letter, content, texts);
+        return hashes.of(texts.array(), Slice.at(text), Slice.length(text));
+    }
+}

@@ -1,0 +1,167 @@
+package io.openwit.wire.redact;
+
+import static io.openwit.wire.redact.SearchTrigger.NOT_FOUND;
+import static io.openwit.wire.redact.SearchedText.QUOTES;
+import static io.openwit.wire.redact.SearchedText.WHITE_SPACE;
+
+import java.util.regex.Pattern;
+
+/// Marks the secrets that their name gives away. Each method returns as [SearchTrigger#follow] does.
+final class NamedSecretFinder {
+    private static final String BLANKS = " \t" + SearchedText.COLOUR;
+
+    /// The parameters that sign a URL, such as `sig` and `X-Amz-Signature`, have no shorter values.
+    private static final Pattern SIGNATURE_IN_QUERY = Pattern.compile("[^\\s&\"']{6}");
+
+    /// Matches the noun in prose such as `the --password option`, which is not the option's value.
+    private static final Pattern NOUN_FOR_OPTION = Pattern.compile(" (?:option|flag|argument)\\.?(?:[\\s\"]|$)");
+
+    private NamedSecretFinder() {}
+
+    static int afterSign(SearchedText text, int sign) {
+        if (text.at(sign) == '>') {
+            return inXmlElement(text, sign);
+        }
+        int tokenEnd = text.isDigit(sign - 1) ? UrlSecretFinder.botToken(text, sign) : NOT_FOUND;
+        return tokenEnd != NOT_FOUND ? tokenEnd : assigned(text, sign);
+    }
+
+    /// Marks the value of `password=x`, `"api_key": "x"` or `name=password value=x`.
+    private static int assigned(SearchedText text, int sign) {
+        if (followsNumberAlone(text, sign)) {
+            return NOT_FOUND;
+        }
+        int nameEnd = SecretNames.endOfName(text, sign, BLANKS + QUOTES + "]");
+        SecretKeyHint ofName = hintOfName(text, nameEnd, sign);
+        boolean isValueOfRecord = !ofName.namesSecret() && NameValuePairs.isValueKey(text, nameEnd);
+        SecretKeyHint hint = isValueOfRecord ? NameValuePairs.hintOfRecord(text, sign) : ofName;
+        if (!hint.namesSecret() || onlyResemblesAssignment(text, sign) || isEmptyBeforeNextPair(text, sign)) {
+            return NOT_FOUND;
+        }
+        boolean hasLongSign = text.has(sign, "=>") || text.has(sign, "== ");
+        int value = text.after(hasLongSign ? sign + 2 : sign + 1, BLANKS);
+        boolean isFieldOfGoStruct = isValueOfRecord && text.at(sign) == ':' && value == sign + 1;
+        return SecretValueBounds.mark(text, sign, value, hint, hasQuotedName(text, sign) || isFieldOfGoStruct);
+    }
+
+    /// Recognises most colons of times, which are frequent.
+    private static boolean followsNumberAlone(SearchedText text, int sign) {
+        int beforeNumber = text.startOfDigits(sign) - 1;
+        return beforeNumber < sign - 1 && (text.at(beforeNumber) == ':' || text.isBlankOrControl(beforeNumber));
+    }
+
+    private static SecretKeyHint hintOfName(SearchedText text, int nameEnd, int sign) {
+        SecretKeyHint hint = SecretNames.hint(text, nameEnd);
+        if (!hint.namesSecret()) {
+            boolean mayBeKey = text.at(sign) == '='
+                    && (isQueryParameter(text, sign, "key") || isQueryParameter(text, sign, "code"));
+            return mayBeKey ? SecretKeyHint.SIGNATURE : hint;
+        }
+        boolean isBeforeSentence = text.has(sign, ": ") && text.isLetter(sign + 2);
+        if (isBeforeSentence && isPlural(text, nameEnd)) {
+            return SecretKeyHint.SIGNATURE;
+        }
+        if (isBeforeSentence && hint == SecretKeyHint.PASSWORD
+                && (isPasswdFile(text, sign) || isNounSecret(text, sign))) {
+            return SecretKeyHint.TOKEN;
+        }
+        return hint == SecretKeyHint.SIGNATURE && signsUrl(text, sign) ? SecretKeyHint.PASSWORD : hint;
+    }
+
+    private static boolean isQueryParameter(SearchedText text, int sign, String name) {
+        return text.hasBefore(sign, name) && text.isIn(sign - name.length() - 1, "?&");
+    }
+
+    /// Recognises `?sig=…` and `&X-Amz-Signature=…`.
+    private static boolean signsUrl(SearchedText text, int sign) {
+        int name = text.startOfWord(sign, NameValuePairs.IN_NAME);
+        boolean isInQuery = text.isIn(name - 1, "?&") || text.hasBefore(name, "&amp;");
+        return isInQuery && !isPlural(text, sign) && text.has(sign + 1, SIGNATURE_IN_QUERY);
+    }
+
+    /// Recognises the name in `weak passwords: none found`.
+    private static boolean isPlural(SearchedText text, int nameEnd) {
+        return text.smallLetter(nameEnd - 1) == 's' && !text.endsWith(nameEnd, "ss");
+    }
+
+    /// Recognises `/etc/passwd: permission denied` and `passwd.5: Correct the example`.
+    private static boolean isPasswdFile(SearchedText text, int sign) {
+        int name = text.startOfWord(sign, ".");
+        return text.has(name - 1, "/passwd") || text.has(name, "passwd.");
+    }
+
+    /// Recognises `cannot get secret: not found`.
+    private static boolean isNounSecret(SearchedText text, int sign) {
+        String noun = " secret";
+        boolean followsWord = text.isLetter(sign - noun.length() - 1);
+        return text.hasBefore(sign, noun) && followsWord;
+    }
+
+    private static boolean onlyResemblesAssignment(SearchedText text, int sign) {
+        boolean isScopeOperator = text.has(sign, "::");
+        boolean isWorkingDirectory = text.hasBefore(sign, "PWD") && text.has(sign, "=/");
+        boolean isOwnReplacement = text.hasBefore(sign + 1, "<secret:");
+        boolean isSyslogTagWithPid = text.hasBefore(sign + 1, "]:") && text.isDigit(sign - 2);
+        return isScopeOperator || isWorkingDirectory || isOwnReplacement || isSyslogTagWithPid;
+    }
+
+    /// Recognises `password= user=ann`.
+    private static boolean isEmptyBeforeNextPair(SearchedText text, int sign) {
+        boolean hasBlankOnlyAfter = text.has(sign, "= ") && text.at(sign - 1) != ' ';
+        return hasBlankOnlyAfter && SecretValueBounds.beginsAssignment(text, sign + 2);
+    }
+
+    private static boolean hasQuotedName(SearchedText text, int sign) {
+        return text.isIn(text.at(sign - 1) == ' ' ? sign - 2 : sign - 1, QUOTES);
+    }
+
+    /// Marks the value of `--password x`.
+    ///
+    /// @param name the position after the dashes
+    static int ofOption(SearchedText text, int name) {
+        boolean beginsArgument = text.isIn(name - "--".length() - 1, SearchedText.OUTSIDE + " \"");
+        if (!beginsArgument) {
+            return NOT_FOUND;
+        }
+        int blank = text.afterWord(name, "-");
+        SecretKeyHint hint = SecretNames.hint(text, blank);
+        boolean hasValue = text.at(blank) == ' ' && text.at(blank + 1) != '-' && !isPlural(text, blank);
+        boolean isSecret = hasValue && hint.namesSecret() && !text.has(blank, NOUN_FOR_OPTION);
+        return isSecret ? SecretValueBounds.mark(text, blank, blank + 1, hint, false) : NOT_FOUND;
+    }
+
+    /// Marks the second string of `('x-api-key', 'x')` or `"--password", "x"`.
+    static int nextInList(SearchedText text, int comma) {
+        int nameEnd = comma - 1;
+        if (!SecretNames.hint(text, nameEnd).namesSecret()) {
+            return NOT_FOUND;
+        }
+        int name = text.startOfWord(nameEnd, NameValuePairs.IN_NAME);
+        int quote = SecretValueBounds.afterPrefix(text, text.after(comma + 1, WHITE_SPACE));
+        boolean areBothStrings = text.at(name - 1) == text.at(nameEnd) && text.isIn(quote, QUOTES);
+        if (!areBothStrings) {
+            return NOT_FOUND;
+        }
+        int beforeName = SecretNames.endOfName(text, text.startOfWord(name - 1, ""), WHITE_SPACE) - 1;
+        int afterValue = text.after(SecretValueBounds.closingQuote(text, quote, text.length()) + 1, WHITE_SPACE);
+        boolean isNextKeyOfObject = text.isIn(afterValue, ":=");
+        boolean isPair = text.isIn(beforeName, "([") && text.isIn(afterValue, ")]");
+        SecretKeyHint hint =
+                isNextKeyOfObject ? SecretKeyHint.NONE : NameValuePairs.hintOfElement(text, name, nameEnd, isPair);
+        return hint.namesSecret() ? SecretValueBounds.markQuoted(text, quote, hint) : NOT_FOUND;
+    }
+
+    /// Marks the content of `<password>x</password>`.
+    private static int inXmlElement(SearchedText text, int tagEnd) {
+        SecretKeyHint hint = SecretNames.hint(text, tagEnd);
+        int name = hint.namesSecret() ? text.startOfWord(tagEnd, NameValuePairs.IN_NAME + ":") : tagEnd;
+        boolean isOpeningTag = name < tagEnd && text.at(name - 1) == '<';
+        if (!isOpeningTag) {
+            return NOT_FOUND;
+        }
+        int end = text.next(tagEnd, '<', '<');
+        boolean isClosed = text.has(end, "</" + text.string(name, tagEnd + 1));
+        return isClosed && hint.fits(text, tagEnd + 1, end) ? text.mark(tagEnd + 1, end, SensitiveKind.SECRET)
+                : NOT_FOUND;
+    }
+}

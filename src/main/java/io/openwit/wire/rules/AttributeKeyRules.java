@@ -1,0 +1,96 @@
+package io.openwit.wire.rules;
+
+import io.openwit.wire.rules.RowSchema.Declared;
+import io.openwit.wire.rules.RowSchema.Unknown;
+import io.openwit.wire.rules.SecretKeyRules.Verdict;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// Applies the operator's rules to the keys of attribute lists. Each key is evaluated once and then remembered. Not
+/// thread-safe.
+public final class AttributeKeyRules {
+    /// Changes nothing. It is shared by all threads, so [#of] must not be called.
+    public static final AttributeKeyRules NONE =
+            new AttributeKeyRules(RowRules.NONE, new SecretKeyRules(RowRules.NONE), true);
+
+    /// Most keys that are remembered. If there are more, all are forgotten.
+    private static final int MAX_KNOWN = 256;
+
+    /// Longer keys are evaluated each time.
+    private static final int MAX_KNOWN_LENGTH = 256;
+
+    private final Normalisation normalisation;
+    private final @Nullable RowSchema schema;
+    private final boolean isPlain;
+    private final boolean rejectsConflicts;
+    private final SecretKeyRules secrets;
+    private final Map<String, AttributeKeyRule> known = new HashMap<>();
+
+    /// @param ofRows whether the lists belong to rows. A schema does not apply to resources, scopes, events, links and
+    ///     exemplars
+    AttributeKeyRules(RowRules source, SecretKeyRules secrets, boolean ofRows) {
+        this.secrets = secrets;
+        normalisation = source.normalisation();
+        schema = ofRows ? source.schema().orElse(null) : null;
+        isPlain = schema == null && normalisation.equals(Normalisation.NONE);
+        rejectsConflicts = ofRows && source.schema().isEmpty() && source.rejectConflicts();
+    }
+
+    /// Whether all attributes are stored as received.
+    public boolean isPlain() {
+        return isPlain;
+    }
+
+    /// Whether values of some keys must not be stored as received.
+    public boolean removesValues() {
+        return !secrets.isEmpty() || secrets.reachesIntoValues()
+                || (schema != null && schema.unknown() == Unknown.DROP);
+    }
+
+    /// Whether a row is rejected if a key has another type than it had first.
+    public boolean rejectsConflicts() {
+        return rejectsConflicts;
+    }
+
+    /// Whether rows can be rejected for their attributes.
+    public boolean canReject() {
+        return schema != null || rejectsConflicts;
+    }
+
+    public @Nullable RowSchema schema() {
+        return schema;
+    }
+
+    public SecretKeyRules secrets() {
+        return secrets;
+    }
+
+    /// Whether `normalisation.rename` or the semantic conventions give a key another name.
+    public boolean renames(String key) {
+        return normalisation.rename().containsKey(key);
+    }
+
+    public AttributeKeyRule of(String key) {
+        if (key.length() > MAX_KNOWN_LENGTH) {
+            return evaluate(key);
+        }
+        AttributeKeyRule rule = known.get(key);
+        if (rule == null) {
+            if (known.size() == MAX_KNOWN) {
+                known.clear();
+            }
+            rule = evaluate(key);
+            known.put(key, rule);
+        }
+        return rule;
+    }
+
+    private AttributeKeyRule evaluate(String key) {
+        Declared declared = schema == null ? null : schema.attributes().get(key);
+        boolean isUnknownDropped = schema != null && declared == null && schema.unknown() == Unknown.DROP;
+        Verdict verdict = secrets.of(key);
+        return new AttributeKeyRule(
+                verdict.isDropped() || isUnknownDropped, verdict.isHashed(), normalisation.storedName(key), declared);
+    }
+}

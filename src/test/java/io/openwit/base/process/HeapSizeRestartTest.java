@@ -1,0 +1,125 @@
+package io.openwit.base.process;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Test;
+
+class HeapSizeRestartTest {
+    @Test
+    void theProcessGoesOnWithThePlannedHeapAndTheSameArgumentsAndFiles() throws Exception {
+        Process process = start(Planner.class, "a b", "");
+
+        assertThat(new String(process.getInputStream().readAllBytes(), UTF_8))
+                .contains(process.pid() + " [" + JvmFlags.NATIVE_ACCESS + ", -Xmx96m] [a b, ]")
+                .contains("inherited: /dev/zero", "open before the restart: []");
+        assertThat(process.waitFor()).isZero();
+    }
+
+    @Test
+    void aStopSignalThatComesJustBeforeTheRestartEndsTheProcess() throws Exception {
+        Process process = start(StoppedPlanner.class);
+        BufferedReader output = process.inputReader(UTF_8);
+        assertThat(output.lines().anyMatch("started"::equals)).isTrue();
+
+        process.toHandle().destroy();
+
+        assertThat(output.lines()).doesNotContain("started again");
+        assertThat(process.waitFor()).isEqualTo(143);
+    }
+
+    /// The process inherits the descriptor 7, as it does with `--config <(…)`.
+    private static Process start(Class<?> program, String... arguments) throws IOException {
+        List<String> command = new ArrayList<>(List.of(
+                "sh", "-c", "exec \"$@\" 7</dev/zero", "sh", ProcessHandle.current().info().command().orElseThrow(),
+                JvmFlags.NATIVE_ACCESS, "-Xmx64m", HeapSizeRestart.MARK, "-cp", System.getProperty("java.class.path"),
+                program.getName()));
+        command.addAll(List.of(arguments));
+        return new ProcessBuilder(command).redirectErrorStream(true).start();
+    }
+
+    @Test
+    void aProcessThatHasThePlannedHeapStartsOnce() {
+        assertThat(
+                HeapSizeRestart.asPlanned(List.of("java", "-Xmx448m", HeapSizeRestart.MARK, "run"), "-Xmx448m", false))
+                .isEmpty();
+    }
+
+    @Test
+    void theAotCacheStaysOnlyIfThePlanHasRoomForIt() {
+        List<String> command = List.of("java", "-Xmx448m", HeapSizeRestart.MARK, "-XX:AOTCache=a", "run");
+
+        assertThat(HeapSizeRestart.asPlanned(command, "-Xmx448m", true)).isEmpty();
+        assertThat(HeapSizeRestart.asPlanned(command, "-Xmx448m", false)).contains(List.of("java", "-Xmx448m", "run"));
+    }
+
+    static final class Planner {
+        private Planner() {}
+
+        static void main(String[] arguments) throws CommandException, InterruptedException, IOException {
+            if (HeapSizeRestart.isProvisional()) {
+                // The search opens all jars.
+                var _ = ClassLoader.getSystemResource("missing");
+                HeapSizeRestart.ensure("-Xmx96m", true);
+            }
+            System.out.println(ProcessHandle.current().pid() + " "
+                    + ManagementFactory.getRuntimeMXBean().getInputArguments() + " " + List.of(arguments));
+            System.out.println("inherited: " + Files.readSymbolicLink(Path.of("/proc/self/fd/7")));
+            var _ = ClassLoader.getSystemResource("missing");
+            System.out.println("open before the restart: " + filesThatAreOpenTwice());
+        }
+
+        private static List<Path> filesThatAreOpenTwice() throws IOException {
+            Set<Path> seen = new HashSet<>();
+            List<Path> twice = new ArrayList<>();
+            try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(Path.of("/proc/self/fd"))) {
+                for (Path descriptor : descriptors) {
+                    if (descriptor.toFile().length() > 0 && Files.isRegularFile(descriptor)) {
+                        Path file = Files.readSymbolicLink(descriptor);
+                        if (!seen.add(file)) {
+                            twice.add(file);
+                        }
+                    }
+                }
+            }
+            return twice;
+        }
+    }
+
+    /// Asks for the restart when the JVM has caught the signal, and keeps the JVM alive until the restart gives up.
+    static final class StoppedPlanner {
+        private StoppedPlanner() {}
+
+        static void main(String[] arguments) throws CommandException, InterruptedException {
+            if (!HeapSizeRestart.isProvisional()) {
+                System.out.println("started again");
+                return;
+            }
+            Thread main = Thread.currentThread();
+            CountDownLatch caught = new CountDownLatch(1);
+            Runtime.getRuntime().addShutdownHook(new Thread(() -> {
+                caught.countDown();
+                while (main.isAlive() && main.getState() != Thread.State.WAITING) {
+                    LockSupport.parkNanos(1_000_000);
+                }
+            }));
+            System.out.println("started");
+            if (caught.await(1, TimeUnit.MINUTES)) {
+                HeapSizeRestart.ensure("-Xmx96m", true);
+            }
+        }
+    }
+}

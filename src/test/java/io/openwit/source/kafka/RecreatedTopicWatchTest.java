@@ -1,0 +1,261 @@
+package io.openwit.source.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.openwit.base.disk.FileDisk;
+import io.openwit.source.SourceFixture;
+import io.openwit.source.kafka.KafkaClient.Range;
+import io.openwit.source.kafka.KafkaClient.TopicId;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class RecreatedTopicWatchTest {
+    private static final Partition PARTITION = new Partition("otlp_logs", 0);
+
+    private final SourceFixture source = new SourceFixture();
+    private final PlayedClient client = new PlayedClient();
+    private final AssignedPartitions partitions = new AssignedPartitions(client, source.clocks, source.telemetry);
+    private StartOffsetChooser startOffsets = startOffsets(false);
+    private RecreatedTopicWatch topics;
+    private long now;
+
+    @TempDir
+    private Path directory;
+
+    /// Starts as a node does, with the ids that its data directory has.
+    @BeforeEach
+    void start() {
+        TopicIdFile known = new TopicIdFile(new FileDisk(), directory);
+        topics = new RecreatedTopicWatch(client, partitions, startOffsets, known, new LostRecordAlarm(source.telemetry),
+                0);
+    }
+
+    @AfterEach
+    void close() {
+        source.close();
+    }
+
+    private StartOffsetChooser startOffsets(boolean fromEarliest) {
+        return new StartOffsetChooser(
+                KafkaKeys.of(fromEarliest, 1, Duration.ofSeconds(1)),
+                List.of(new TopicMapping("otlp_{signal}", PayloadFormat.OTLP_PROTO, null, null, false, false)),
+                client,
+                new LostRecordAlarm(source.telemetry),
+                source.clocks,
+                source.telemetry);
+    }
+
+    private void begin() {
+        client.committed.put(PARTITION, new CommittedProgress(100, ""));
+        client.range = new Range(10, 200);
+        startOffsets.add(PARTITION);
+    }
+
+    private void place() {
+        startOffsets.place(partitions::begin);
+    }
+
+    /// Simulates a request to the brokers that returns this id.
+    private void say(String id) throws KafkaFailure {
+        say("cluster", id);
+    }
+
+    private void say(String cluster, String id) throws KafkaFailure {
+        client.ids.put(PARTITION.topic(), new TopicId(cluster, id));
+        now += 10_000_000_000L;
+        topics.look(now);
+        topics.look(now);
+    }
+
+    private long toRead() {
+        place();
+        PartitionReader reader = partitions.find(PARTITION);
+        return reader == null ? -1 : reader.toRead();
+    }
+
+    @Test
+    void aTopicWithAnotherIdIsReadFromItsBeginningWhateverTheGroupKnows() throws Exception {
+        begin();
+        place();
+        partitions.all().forEach(reader -> reader.sawEnd(120));
+        say("one");
+        say("one");
+        assertThat(toRead()).isEqualTo(100);
+        say("other");
+
+        assertThat(client.told.getLast()).as("for whoever gets it next")
+                .isEqualTo(Map.of(PARTITION, new CommittedProgress(0, "").in(new TopicId("cluster", "other"))));
+        assertThat(toRead()).isEqualTo(10);
+        assertThat(source.telemetry.alarms().standing().get("kafka-records-lost"))
+                .contains("offsets 100 to 119 are lost");
+    }
+
+    @Test
+    void anUnplacedPartitionOfARecreatedTopicIsReadFromItsBeginning() throws Exception {
+        begin();
+        say("one");
+        say("other");
+
+        assertThat(toRead()).isEqualTo(10);
+    }
+
+    @Test
+    void aBrokerThatIsBehindChangesNothing() throws Exception {
+        begin();
+        say("one");
+        say("other");
+        place();
+        partitions.all().forEach(reader -> reader.inFlight(10));
+        say("one");
+        say("other");
+
+        assertThat(toRead()).isEqualTo(11);
+    }
+
+    /// The copy of a topic has the same offsets but another id.
+    @Test
+    void aTopicOfAnotherClusterGoesOnWhereThisOneWas() throws Exception {
+        begin();
+        place();
+        say("one");
+        say("mirror", "copy");
+
+        assertThat(toRead()).isEqualTo(100);
+    }
+
+    @Test
+    void aRecreationDetectedByTheEndOffsetDoesNotRewindTwice() throws Exception {
+        startOffsets = startOffsets(true);
+        start();
+        begin();
+        say("one");
+        client.range = new Range(0, 50);
+        place();
+        partitions.all().forEach(reader -> reader.inFlight(0));
+        say("other");
+
+        assertThat(toRead()).isEqualTo(1);
+    }
+
+    @Test
+    void aRecreationDetectedDuringAMetadataLookupDoesNotRewindTwice() throws Exception {
+        startOffsets = startOffsets(true);
+        start();
+        begin();
+        say("one");
+        for (String id : List.of("one", "other")) { // The first broker has outdated metadata.
+            client.ids.put(PARTITION.topic(), new TopicId("cluster", id));
+            now += 10_000_000_000L;
+            topics.look(now);
+            if (id.equals("one")) {
+                client.range = new Range(0, 50);
+                place();
+                partitions.all().forEach(reader -> reader.inFlight(0));
+            }
+            topics.look(now);
+        }
+
+        assertThat(toRead()).isEqualTo(1);
+    }
+
+    @Test
+    void aBrokerThatIsBehindDoesNotOutweighTheGroup() throws Exception {
+        begin();
+        client.committed.put(PARTITION, new CommittedProgress(100, "").in(new TopicId("cluster", "other")));
+        place();
+        say("one");
+        say("other");
+        say("one");
+
+        assertThat(toRead()).isEqualTo(100);
+    }
+
+    /// The topic was created again while the partition moved to another node, or while its node restarted.
+    @Test
+    void theGroupTellsOfWhichTopicItsOffsetIs() throws Exception {
+        begin();
+        client.committed.put(PARTITION, new CommittedProgress(100, "").in(new TopicId("cluster", "one")));
+        place();
+        assertThat(toRead()).isEqualTo(100);
+        say("other");
+        assertThat(toRead()).as("a broker may be behind").isEqualTo(100);
+        say("other");
+
+        assertThat(toRead()).isEqualTo(10);
+    }
+
+    /// While another member had the partition, the topic may have been created again and read.
+    @Test
+    void aReassignedPartitionResumesAtTheOtherConsumersOffset() throws Exception {
+        begin();
+        say("one");
+        topics.forget(List.of(PARTITION));
+        say("other");
+
+        assertThat(toRead()).isEqualTo(100);
+    }
+
+    /// Reads the topic `one`, and restarts the node. The brokers then have this commit; null for none.
+    private void restartWith(@Nullable CommittedProgress committed) throws KafkaFailure {
+        begin();
+        place();
+        say("one");
+        partitions.remove(PARTITION);
+        client.committed.compute(PARTITION, (_, _) -> committed);
+        startOffsets = startOffsets(false);
+        start();
+        startOffsets.add(PARTITION);
+        place();
+    }
+
+    @Test
+    void aTopicThatIsRecreatedWhileTheNodeIsDownIsReportedOnceAndReadFromItsBeginning() throws Exception {
+        restartWith(null);
+        assertThat(toRead()).as("auto_offset_reset is latest").isEqualTo(200);
+        say("other");
+
+        assertThat(toRead()).isEqualTo(10);
+        assertThat(source.telemetry.alarms().standing().get("kafka-records-lost"))
+                .startsWith("topic otlp_logs was deleted and created again");
+        assertThat(new TopicIdFile(new FileDisk(), directory).update("otlp_logs", new TopicId("cluster", "other")))
+                .isFalse();
+    }
+
+    @Test
+    void aRecreationThatAnotherMemberHasSeenRaisesNoAlarm() throws Exception {
+        restartWith(new CommittedProgress(50, "").in(new TopicId("cluster", "other")));
+        say("other");
+
+        assertThat(toRead()).isEqualTo(50);
+        assertThat(source.telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
+    void expiredOffsetsOrAnotherClusterAreNoRecreation() throws Exception {
+        restartWith(null);
+        say("one");
+        restartWith(null);
+        say("mirror", "copy");
+
+        assertThat(toRead()).isEqualTo(200);
+        assertThat(source.telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
+    void aDamagedFileOfIdsIsWrittenAnew() throws Exception {
+        Files.writeString(directory.resolve("kafka-topics"), "damaged");
+        start();
+        restartWith(null);
+        say("other");
+
+        assertThat(source.telemetry.alarms().standing()).containsOnlyKeys("kafka-records-lost");
+    }
+}

@@ -1,0 +1,243 @@
+package io.openwit.source.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.source.SourceFixture;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// The node has one partition, and has read it up to offset 100.
+class StalledPartitionWatchTest {
+    private static final Partition OWN = new Partition("lines", 0);
+    private static final String LEADER = "broker 3 at kafka3:9092";
+    private static final TopicMapping RULE = new TopicMapping("lines", PayloadFormat.TEXT, null, null, false, false);
+
+    private final SourceFixture source = new SourceFixture();
+    private final List<Long> resumedAt = new ArrayList<>();
+    private final PlayedClient client = new PlayedClient() {
+        @Override
+        public OptionalLong end(Partition partition) {
+            return OptionalLong.of(100);
+        }
+
+        @Override
+        public void resume(Partition partition, long offset) {
+            resumedAt.add(offset);
+        }
+
+        @Override
+        public List<String> topics(Duration limit) {
+            return topics;
+        }
+
+        @Override
+        public CompletableFuture<BrokerSurvey> survey(Set<Partition> own) {
+            return hangs ? new CompletableFuture<>() : super.survey(own);
+        }
+    };
+    private final AssignedPartitions partitions = new AssignedPartitions(client, source.clocks, source.telemetry);
+    private final StalledPartitionWatch watch = new StalledPartitionWatch(client, partitions, source.telemetry);
+    private final PartitionReader reader = new PartitionReader(OWN, RULE, 100, new CommittedProgress(100, ""), true);
+    private long now = source.clocks.monotonicNanos();
+    private boolean hangs;
+    private List<String> topics = List.of("lines");
+
+    @BeforeEach
+    void begin() {
+        watch.assigned(OWN);
+        partitions.begin(reader);
+        brokersSay(Optional.of(LEADER), Map.of(OWN, 100L));
+        reader.reached(100);
+        pass(2);
+    }
+
+    @AfterEach
+    void close() {
+        source.close();
+    }
+
+    @Test
+    void anIdlePartitionAtItsEndIsBeingRead() {
+        pass(600);
+
+        assertThat(alarm()).isNull();
+        assertThat(lags()).containsExactly(0.0);
+        assertThat(resumedAt).isEmpty();
+    }
+
+    @Test
+    void aPartitionThatIsBehindAndAdvancesIsBeingRead() {
+        brokersSay(Optional.of(LEADER), Map.of(OWN, 1_000L));
+        for (int offset = 101; offset <= 110; offset++) {
+            reader.reached(offset);
+            pass(50);
+            assertThat(alarm()).isNull();
+        }
+
+        assertThat(lags()).containsExactly(890.0);
+    }
+
+    @Test
+    void aLeaderThatDoesNotAnswerIsNamedAfterAMinuteAndTheLagGoes() {
+        brokersSay(Optional.of(LEADER), Map.of());
+        pass(55);
+        assertThat(alarm()).isNull();
+        pass(6);
+
+        assertThat(alarm()).startsWith("lines/0: ").contains(LEADER);
+        assertThat(lags()).isEmpty();
+        assertThat(watch.end(OWN)).isEmpty();
+
+        brokersSay(Optional.of(LEADER), Map.of(OWN, 100L));
+        pass(11);
+        assertThat(alarm()).isNull();
+        assertThat(lags()).containsExactly(0.0);
+    }
+
+    @Test
+    void aSurveyThatNeverEndsKeepsNoLagAlive() {
+        hangs = true;
+        pass(61);
+
+        assertThat(alarm()).startsWith("lines/0: ");
+        assertThat(lags()).isEmpty();
+    }
+
+    @Test
+    void aClientThatBringsNoRecordsHasTheTrueLagAndAnAlarm() {
+        brokersSay(Optional.of(LEADER), Map.of(OWN, 301L));
+        pass(61);
+
+        assertThat(lags()).containsExactly(201.0);
+        assertThat(alarm()).contains("no records come", LEADER);
+    }
+
+    @Test
+    void aPausedPartitionIsNamedWithItsReasonUnlessAnotherAlarmNamesIt() {
+        brokersSay(Optional.of(LEADER), Map.of(OWN, 301L));
+        partitions.pause(reader, Duration.ofHours(1), "the WAL is full");
+        pass(61);
+        assertThat(alarm()).endsWith("paused: the WAL is full");
+
+        partitions.stop(reader, 100, "it is no JSON");
+        pass(1);
+        assertThat(source.telemetry.alarms().standing()).containsOnlyKeys("kafka-partition-stopped");
+        assertThat(lags()).containsExactly(201.0);
+    }
+
+    @Test
+    void eachCauseHasOneLineOfBoundedLength() {
+        Set<Partition> orphans =
+                IntStream.rangeClosed(1, 500).mapToObj(i -> new Partition("lines", i)).collect(Collectors.toSet());
+        client.survey = new BrokerSurvey(Map.of(), Map.of(OWN, Optional.empty()), Map.of(), orphans);
+        pass(71);
+
+        assertThat(alarm().lines()).satisfiesExactly(
+                line -> assertThat(line).isEqualTo("lines/0: not read for a minute or longer: no leader"),
+                line -> assertThat(line).startsWith("lines/1, lines/2, ").contains("lines/10 and 490 more")
+                        .endsWith("not assigned to any member of the group"));
+    }
+
+    @Test
+    void aPartitionThatIsNeverBegunIsNamedUntilItIsRevoked() {
+        Partition other = new Partition("lines", 1);
+        watch.assigned(other);
+        pass(61);
+        assertThat(alarm()).startsWith("lines/1: ");
+
+        watch.revoked(List.of(other));
+        pass(1);
+        assertThat(alarm()).isNull();
+    }
+
+    @Test
+    void withoutSurveysAnIdlePartitionIsFetchedAgainForItsEnd() {
+        client.survey = BrokerSurvey.NONE;
+        for (int round = 1; round <= 5; round++) {
+            pass(21);
+            assertThat(resumedAt).hasSize(round).containsOnly(100L);
+            reader.reached(100);
+        }
+
+        assertThat(alarm()).isNull();
+        assertThat(lags()).containsExactly(0.0);
+    }
+
+    @Test
+    void aMinuteOutsideTheGroupIsAFailure() throws KafkaFailure {
+        BrokerHealth brokers = new BrokerHealth(client, List.of(RULE), source.clocks, source.telemetry);
+        long left = now + TimeUnit.MINUTES.toNanos(5);
+        brokers.look(left);
+        client.isMember = false;
+        brokers.look(left + TimeUnit.SECONDS.toNanos(50));
+
+        assertThatThrownBy(() -> brokers.look(left + TimeUnit.SECONDS.toNanos(60)))
+                .hasMessageContaining("outside its consumer group");
+    }
+
+    @Test
+    void theMinuteOutsideTheGroupBeginsWhenThereIsATopicToJoinFor() throws KafkaFailure {
+        BrokerHealth brokers = new BrokerHealth(client, List.of(RULE), source.clocks, source.telemetry);
+        client.isMember = false;
+        topics = List.of();
+        assertThatThrownBy(() -> brokers.look(now + TimeUnit.SECONDS.toNanos(100))).isInstanceOf(KafkaFailure.class);
+
+        topics = List.of("lines");
+        brokers.look(now + TimeUnit.SECONDS.toNanos(110));
+
+        assertThat(brokers.failure()).isNull();
+    }
+
+    @Test
+    void anOutageOfAllBrokersRaisesOneAlarm() {
+        hangs = true;
+        source.telemetry.alarms().raise(Alarm.KAFKA_UNREACHABLE, "the brokers do not answer");
+        pass(61);
+
+        assertThat(source.telemetry.alarms().standing()).containsOnlyKeys("kafka-unreachable");
+    }
+
+    @Test
+    void aRecreatedTopicDoesNotShowTheLagOfTheOldOne() {
+        hangs = true;
+        partitions.remove(OWN);
+        partitions.begin(new PartitionReader(OWN, RULE, 0, new CommittedProgress(0, ""), true));
+        pass(1);
+
+        assertThat(lags()).isEmpty();
+    }
+
+    private void brokersSay(Optional<String> leader, Map<Partition, Long> ends) {
+        client.survey = new BrokerSurvey(Map.of(), Map.of(OWN, leader), ends, Set.of());
+    }
+
+    private void pass(int seconds) {
+        for (int i = 0; i < seconds; i++) {
+            now += TimeUnit.SECONDS.toNanos(1);
+            watch.look(now);
+        }
+    }
+
+    private String alarm() {
+        return source.telemetry.alarms().standing().get("kafka-partition-stalled");
+    }
+
+    private List<Double> lags() {
+        return source.telemetry.metrics().kafkaLag.collect().getDataPoints().stream().map(its -> its.getValue())
+                .toList();
+    }
+}
